@@ -30,6 +30,8 @@ export interface Binary {
   readonly goPackage: string;
   /** For `go build -ldflags`. */
   readonly ldflags: readonly string[];
+  /** False for a client that runs for seconds in all tests together: optimising it would take longer than it saves. */
+  readonly isOptimised?: false;
 }
 
 export const REPOSITORY_DIR = join(import.meta.dirname, '..', '..');
@@ -97,6 +99,7 @@ export function describeBinary(name: BinaryName): Binary {
         moduleDir: join(import.meta.dirname, 'helm'),
         goPackage: 'helm.sh/helm/v3/cmd/helm',
         ldflags: [...STRIPPED, `-X helm.sh/helm/v3/internal/version.version=v${HELM_VERSION}`],
+        isOptimised: false,
       };
     case 'helm4':
       return {
@@ -104,6 +107,7 @@ export function describeBinary(name: BinaryName): Binary {
         moduleDir: join(import.meta.dirname, 'helm4'),
         goPackage: 'helm.sh/helm/v4/cmd/helm',
         ldflags: [...STRIPPED, `-X helm.sh/helm/v4/internal/version.version=v${HELM4_VERSION}`],
+        isOptimised: false,
       };
     case 'argocd':
       return {
@@ -111,6 +115,7 @@ export function describeBinary(name: BinaryName): Binary {
         moduleDir: join(REPOSITORY_DIR, 'test', 'peers', 'argocd'),
         goPackage: '.',
         ldflags: STRIPPED,
+        isOptimised: false,
       };
     case 'flux':
       return {
@@ -118,6 +123,7 @@ export function describeBinary(name: BinaryName): Binary {
         moduleDir: join(REPOSITORY_DIR, 'test', 'peers', 'flux'),
         goPackage: '.',
         ldflags: STRIPPED,
+        isOptimised: false,
       };
     case 'cometbft':
       return {
@@ -132,6 +138,7 @@ export function describeBinary(name: BinaryName): Binary {
         moduleDir: join(REPOSITORY_DIR, 'test', 'install', 'krew'),
         goPackage: 'sigs.k8s.io/krew/cmd/krew',
         ldflags: STRIPPED,
+        isOptimised: false,
       };
   }
 }

@@ -40,6 +40,10 @@ const BESIDE = `package=$1; shift
 go list -deps "$package" || go list -deps "$package" || exit
 { echo 19 > /proc/$$/autogroup; } 2>/dev/null
 exec nice -n 19 "$@"`;
+/** The linker drops all debug information, so the compiler need not write it. */
+const BUILD_FLAGS = ['-mod=readonly', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false'];
+/** The last matching pattern counts, so the standard library stays the one that all other programs use. */
+const NOT_OPTIMISED = ['-gcflags=all=-dwarf=false -N -l', '-gcflags=std=-dwarf=false'];
 /** The last lines of a failed build that help to explain it. */
 const ERROR_LINES_MAX = 40;
 
@@ -128,7 +132,13 @@ function runGoBuild(
   onProgress: (doing: string) => void,
   signal?: AbortSignal,
 ): Promise<void> {
-  const args = ['build', '-mod=readonly', '-trimpath', '-buildvcs=false', '-ldflags', binary.ldflags.join(' ')];
+  const args = [
+    'build',
+    ...BUILD_FLAGS,
+    ...(binary.isOptimised === false ? NOT_OPTIMISED : []),
+    '-ldflags',
+    binary.ldflags.join(' '),
+  ];
   const child = spawn(
     '/bin/sh',
     ['-c', BESIDE, 'sh', binary.goPackage, 'go', ...args, '-o', output, binary.goPackage],
@@ -173,9 +183,12 @@ function runGoBuild(
   });
 }
 
-/** Static binaries, and no go.work of a parent folder. Everything else (GOPROXY, GOFLAGS, caches) comes from the caller. */
+/**
+ * Static binaries, no go.work of a parent folder, and a compiler that collects its garbage less often. Everything else (GOPROXY, GOFLAGS, caches) comes
+ * from the caller.
+ */
 function goEnvironment(): NodeJS.ProcessEnv {
-  return { ...process.env, CGO_ENABLED: '0', GOWORK: 'off' };
+  return { GOGC: '400', GOMEMLIMIT: '2GiB', ...process.env, CGO_ENABLED: '0', GOWORK: 'off' };
 }
 
 async function requireGo(name: BinaryName, binary: Binary): Promise<void> {
