@@ -31,6 +31,8 @@ const PROMISED_MS = 5_000;
 const CANARY_WITHIN_MS = 90_000;
 /** A hook that was called just before may wait this long for its witness. */
 const LET_PASS_WITHIN_MS = 90_000;
+/** f + 1 of four organisations. */
+const OBSERVERS_NEEDED = 2;
 /** Two gates and the record hook. */
 const HOOKS_EXPECTED = 3;
 const HOOKS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/kubectl-chain';
@@ -67,14 +69,22 @@ async function until<T>(what: string, look: () => Promise<T | undefined>, within
   }
 }
 
-/** Signed by min(f+1, observers) = 2 organisations. */
+/** A vote accepts only the objects that enough observers have named. Another one would come back as a new finding. */
+const agreed = (finding: Finding): Finding => ({
+  ...finding,
+  objects: finding.objects.filter(({ by }) => by.length >= OBSERVERS_NEEDED),
+});
+
+/** `fits` sees only what enough observers agree on. */
 function confirmed(
   kind: FindingKind,
   fits: (finding: Finding) => boolean = () => true,
   withinMs = FOUND_WITHIN_MS,
 ): Promise<Finding> {
   const look = async () =>
-    (await findingsNow()).find((finding) => finding.kind === kind && finding.state === 'CONFIRMED' && fits(finding));
+    (await findingsNow()).find(
+      (finding) => finding.kind === kind && finding.state === 'CONFIRMED' && fits(agreed(finding)),
+    );
   return until(`a confirmed finding ${kind}`, look, withinMs);
 }
 
