@@ -15,8 +15,11 @@ const root = dirname(import.meta.dirname);
 const withoutProcesses: readonly Tier[] = ['unit', 'sim'];
 /** Three files run at the same time, because tests with real processes often wait. */
 const withProcesses: readonly Tier[] = ['cluster', 'cli', 'fault'];
-/** The first uses all processors, so that tests next to it would fail because of slowness; the second must find something within seconds. */
-const aloneFiles = ['attribution', 'bypass'].map((name) => `test/cluster/${name}.test.ts`);
+/**
+ * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
+ * five seconds, a decision on a review of 12 MiB within eight.
+ */
+const aloneFiles = ['attribution', 'bypass', 'mutations'].map((name) => `test/cluster/${name}.test.ts`);
 /** Built before the first test of the tier, because a test that waits for a compiler would time out. */
 const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
   cli: ['kube-apiserver', 'etcd', 'kubectl'],

@@ -30,7 +30,7 @@ import { withPlayground } from './with-playground.ts';
 
 /** Rows that run at the same time: most of them wait for controllers and need little processor time. */
 const PLAYED_AT_ONCE = 4;
-/** Only for a play that hangs: next to another file, it takes ten minutes on two processors. */
+/** Only for a play that hangs: on two slow processors, it takes ten minutes. */
 const PLAY_TIMEOUT_MS = 1_800_000;
 /** Writes of the control plane reach the log a moment later, and the effects of a row may continue for a while. */
 const RECORDED_TIMEOUT_MS = 120_000;
