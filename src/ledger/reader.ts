@@ -148,8 +148,7 @@ export function createReader(
     validatorSetNumber: (n) => setNumber(docs(), n),
     joiners: () => listOf(docs(), KEY.joiners).map((org) => docs().get<Joiner>(joinerKey(org)) as Joiner),
     epoch: () => epochOf(docs()) ?? null,
-    receiptable: (bytes) =>
-      receiptable(docs(), cache.decode(bytes).payload, (attestation) => chain.facts.pairHash(attestation)),
+    receiptable: (bytes) => receiptable(docs(), chain, cache.decode(bytes)),
     params: () => docs().get<ChainParams>(KEY.params) as ChainParams,
     organisation: (name: OrgId): Organisation | undefined => organisation(docs(), name),
     cluster: (name): ClusterRecord | undefined => clusterRecord(docs(), name),

@@ -26,6 +26,8 @@ export interface Receiptable {
   readonly pair: Hash;
   readonly cluster: string;
   readonly user: string;
+  /** The block that it names. Until this block is executed here, its node can still replace the key that counts for it. */
+  readonly height: number;
   /** The last block that may contain it. */
   readonly untilHeight: number;
 }

@@ -134,10 +134,10 @@ export class Workload {
     }
   }
 
-  /** The node of a hook signs more attestations of the same review: for other blocks, and with other times. */
+  /** The node of a hook signs more attestations of the same review: for other blocks, also the next one, and with other times. */
   #lie(node: SimNode, attestation: ChangeAttestation, newest: number): void {
     this.#world.cover('two-faced');
-    for (const behind of [0, 1, 2, newest]) {
+    for (const behind of [-1, 0, 1, 2, newest]) {
       const height = Math.max(0, newest - behind);
       const tx = node.sign({ kind: 'mutation', attestation, notAfterMs: node.nowMs() + 1_000 + behind, height });
       this.#submit(this.#someNode() ?? node, tx, 'copy', false);

@@ -1,32 +1,29 @@
-import type { ClusterId, Hash, ValidatorId } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
-import type { ChangeAttestation } from '../../types/change.ts';
-import type { Payload } from '../../types/transaction.ts';
 import type { Receiptable } from '../../ports/ledger-reader.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { matchedPolicies } from '../../governance/match.ts';
+import type { DecodedTransaction } from '../transaction.ts';
+import { signerOf } from './admit-tx.ts';
 import { hookNode, readPolicies } from './committee.ts';
 import type { DocumentReader } from './documents.ts';
 import { epochOf, PLACES } from './epoch.ts';
+import type { Chain } from './execution.ts';
 import { KEY } from './keys.ts';
-import { isPlaced } from './placed.ts';
+import { isPlaced, type PlacedMutation } from './placed.ts';
 import { isOfEpoch } from './time-limit.ts';
 
 /**
  * What a validator needs to know before it gives a receipt for an attestation that the mempool has accepted. Null if only a block can decide: a policy
- * matches the change, or the rules are about to change. Otherwise the next blocks admit it, whatever else they contain.
+ * matches the change, or the rules are about to change. Otherwise the blocks after the one that it names admit it, whatever else they contain.
  */
-export function receiptable(
-  docs: DocumentReader,
-  payload: Payload,
-  pairHash: (attestation: ChangeAttestation) => Hash,
-): Receiptable | null {
+export function receiptable(docs: DocumentReader, chain: Chain, tx: DecodedTransaction): Receiptable | null {
+  const { payload } = tx;
   const epoch = epochOf(docs);
   if (!isPlaced(payload) || epoch === undefined || epoch.closing !== null || !isOfEpoch(docs, payload)) return null;
   const { attestation, node, height } = payload;
   const { attributes } = attestation;
   if (matchedPolicies(readPolicies(docs), attributes).length > 0) return null;
-  const served = servedBy(docs, attributes.cluster, node);
+  const served = servedBy(docs, chain, tx, payload);
   if (served === null) return null;
   const { cluster, hook } = served;
   return {
@@ -34,17 +31,25 @@ export function receiptable(
     node,
     hook,
     hooks: cluster.hooks.length,
-    pair: pairHash(attestation),
+    pair: chain.facts.pairHash(attestation),
     cluster: cluster.name,
     user: attributes.user,
+    height,
     untilHeight: height + PLACES,
   };
 }
 
-/** The committee may have taken the hook from this node since it signed. */
-function servedBy(docs: DocumentReader, cluster: ClusterId, node: ValidatorId): ReturnType<typeof hookNode> | null {
+/** Since the mempool accepted it, the committee may have taken the hook from its node, and the node may have replaced its key before the named block. */
+function servedBy(
+  docs: DocumentReader,
+  chain: Chain,
+  tx: DecodedTransaction,
+  payload: PlacedMutation,
+): ReturnType<typeof hookNode> | null {
+  const validators = docs.get<readonly Validator[]>(KEY.validators) ?? [];
   try {
-    return hookNode(docs, docs.get<readonly Validator[]>(KEY.validators) ?? [], cluster, node);
+    chain.verifyTx(tx, signerOf(docs, validators, payload).key);
+    return hookNode(docs, validators, payload.attestation.attributes.cluster, payload.node);
   } catch (error) {
     if (isChainError(error)) return null;
     throw error;

@@ -23,6 +23,11 @@ interface Deps {
   readonly fatal: (error: unknown) => void;
 }
 
+interface Attestation {
+  readonly tx: PooledTx;
+  readonly terms: Receiptable;
+}
+
 interface Given {
   readonly change: OwedChange;
   readonly nodes: readonly ValidatorId[];
@@ -34,6 +39,8 @@ interface Given {
  */
 export class Receipting {
   readonly #d: Deps;
+  /** Attestations that name a block which this node has not executed yet. */
+  readonly #early = new Set<Hash>();
   #ready: Given[] = [];
   #isWriting = false;
 
@@ -47,8 +54,7 @@ export class Receipting {
     const tx = mempool.get(hash);
     // The attestation of the other hook is not here yet.
     if (tx?.pair && mempool.equalTo(tx).length === 0) return;
-    // Null also while the rules are about to change: who has not closed yet must not owe more and more.
-    const terms = tx === undefined ? null : app.receiptable(tx.bytes);
+    const terms = tx === undefined ? null : this.#termsOf(tx);
     if (tx === undefined || terms === null || !mayGive(terms.epoch)) return;
     // After it has said that it owes nothing, it gives no more receipts in this epoch, also after a crash that lost newer blocks.
     if (list.closedEpoch === terms.epoch || app.epoch()?.validators.includes(self) !== true) return;
@@ -72,16 +78,33 @@ export class Receipting {
     if (!this.#isWriting) void this.#give();
   }
 
-  /** One for each hook. Each attestation serves one receipt only. */
-  #attestations(
-    tx: PooledTx,
-    terms: Receiptable,
-  ): readonly { readonly tx: PooledTx; readonly terms: Receiptable }[] | undefined {
-    const { app, mempool } = this.#d;
+  /** A block was executed here. A node that is a moment behind the node of a hook gives its receipt now. */
+  onCommitted(): void {
+    const early = [...this.#early];
+    this.#early.clear();
+    for (const hash of early) this.consider(hash);
+  }
+
+  /** Null also while the rules are about to change: who has not closed yet must not owe more and more. Each attestation serves one receipt only. */
+  #termsOf({ hash, bytes }: PooledTx): Receiptable | null {
+    const { app, mempool, height } = this.#d;
+    const terms = mempool.isOwed(hash) ? null : app.receiptable(bytes);
+    if (terms === null || terms.height <= height()) return terms;
+    // Its node could replace its key before that block, and no block could then contain the allowed change.
+    if (this.#early.size < owedMax) this.#early.add(hash);
+    return null;
+  }
+
+  /** One for each hook. */
+  #attestations(tx: PooledTx, terms: Receiptable): readonly Attestation[] | undefined {
     const found = new Map([[terms.hook, { tx, terms }]]);
-    for (const other of mempool.equalTo(tx)) {
-      const of = mempool.isOwed(other.hash) ? null : app.receiptable(other.bytes);
-      if (of !== null && !found.has(of.hook)) found.set(of.hook, { tx: other, terms: of });
+    const orgs = new Set([tx.org]);
+    for (const other of this.#d.mempool.equalTo(tx)) {
+      // A faulty node may have sent thousands of one change.
+      const of = orgs.has(other.org) ? null : this.#termsOf(other);
+      if (of === null) continue;
+      orgs.add(other.org);
+      if (!found.has(of.hook)) found.set(of.hook, { tx: other, terms: of });
     }
     return found.size === terms.hooks ? [...found.values()] : undefined;
   }

@@ -139,6 +139,7 @@ export class Receipts {
       for (const { hash } of txs) this.#d.mempool.release(hash);
     const lost = list.take(({ untilHeight }) => untilHeight < height);
     if (lost.length > 0) this.#d.onLost(lost.flatMap(({ txs }) => txs.map(({ hash }) => hash)));
+    this.#receipting.onCommitted();
     for (const look of [...this.#waits]) look();
     this.look();
   }

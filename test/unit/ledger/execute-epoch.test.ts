@@ -213,6 +213,17 @@ test('only changes that nothing holds back are receiptable', () => {
   expect(receiptable(tx)).toBeNull();
 });
 
+test('an attestation for a later block is not receiptable if its node has replaced its key before that block', () => {
+  const chain = begun();
+  const { height } = chain.app.info();
+  const [present, ahead] = [height, height + 1].map((named) => attested(chain, 'c', 'alpha', { height: named }));
+  expect(chain.app.checkTx(ahead!, chain.nowMs).ok).toBe(true);
+  expect(chain.app.receiptable(ahead!)).toMatchObject({ height: height + 1 });
+  expect(chain.verdict(rotation(chain, 'alpha', 'tx'))).toBe('DONE OK');
+  expect([chain.app.receiptable(present!)?.height, chain.app.receiptable(ahead!)]).toEqual([height, null]);
+  expect(chain.block(ahead!).txs).toEqual([]);
+});
+
 function digestOf(chain: TestChain): Hash {
   const [policy] = chain.policies();
   return policyDigest(sha256, 'production', parsePolicySpec(policy!.spec, 5));

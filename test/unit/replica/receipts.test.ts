@@ -135,9 +135,10 @@ function giver({ closed = null as number | null, mayGive = true, epoch = EPOCH, 
   syncs.length = 0;
   const mempool = new Mempool(() => 0);
   const terms = new Map<string, Receiptable | null>();
+  const receiptable = vi.fn((tx: Uint8Array) => terms.get(hashIn(tx)) ?? null);
   const receipting = new Receipting({
     self: 'alpha' as ValidatorId,
-    app: { epoch: () => epoch, receiptable: (tx) => terms.get(hashIn(tx)) ?? null },
+    app: { epoch: () => epoch, receiptable },
     height: () => height,
     mempool,
     list,
@@ -147,9 +148,9 @@ function giver({ closed = null as number | null, mayGive = true, epoch = EPOCH, 
       throw error;
     },
   });
-  const arrive = (name: string, node: 'alpha' | 'beta', more: Partial<Receiptable> | null = {}): void => {
+  const arrive = (name: string, node: 'alpha' | 'beta', more: Partial<Receiptable> | null = {}, copy = ''): void => {
     const pair = hashOf(name);
-    const { hash, bytes } = txOf(`${name} ${node}`);
+    const { hash, bytes } = txOf(`${name} ${node}${copy}`);
     const own = {
       epoch: 3,
       node: node as ValidatorId,
@@ -159,7 +160,7 @@ function giver({ closed = null as number | null, mayGive = true, epoch = EPOCH, 
       cluster: 'prod',
       user: 'ann',
     };
-    terms.set(hash, more === null ? null : { ...own, untilHeight: height + 1_000, ...more });
+    terms.set(hash, more === null ? null : { ...own, height, untilHeight: height + 1_000, ...more });
     const check = {
       ok: true as const,
       hash,
@@ -176,7 +177,11 @@ function giver({ closed = null as number | null, mayGive = true, epoch = EPOCH, 
     arrive(name, 'alpha', more);
     arrive(name, 'beta', more);
   };
-  return { arrive, both, syncs, sent, list, mempool };
+  const commit = (): void => {
+    height += 1;
+    receipting.onCommitted();
+  };
+  return { arrive, both, commit, receiptable, syncs, sent, list, mempool };
 }
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -209,6 +214,35 @@ describe('P8: a receipt', () => {
     both('one', terms);
     await turn();
     expect([syncs.length, mempool.neededInMs]).toEqual([0, 0]);
+  });
+
+  test.each(['first', 'second'])('waits for the block that the %s attestation names', async (which) => {
+    const { arrive, commit, list } = giver({ height: 10 });
+    arrive('one', 'alpha', which === 'first' ? { height: 12 } : {});
+    arrive('one', 'beta', which === 'second' ? { height: 12 } : {});
+    commit();
+    await turn();
+    expect(list.changes).toEqual([]);
+    commit();
+    await turn();
+    expect(list.changes).toHaveLength(1);
+  });
+
+  test('is given once if both attestations were early', async () => {
+    const { both, commit, list } = giver({ height: 10 });
+    both('one', { height: 11 });
+    commit();
+    await turn();
+    expect(list.changes).toHaveLength(1);
+  });
+
+  test('costs one look at each copy that a faulty node sends of its attestation', async () => {
+    const { arrive, receiptable, list } = giver();
+    for (let i = 0; i < 200; i += 1) arrive('one', 'beta', {}, `copy ${i}`);
+    arrive('one', 'alpha');
+    await turn();
+    expect(list.changes).toHaveLength(1);
+    expect(receiptable.mock.calls.length).toBeLessThanOrEqual(202);
   });
 
   test('one user gets no more than half of the room', async () => {
@@ -294,17 +328,26 @@ test('a hook waits longer for receipts where they are slow, and asks for a block
 });
 
 describe('P2: a validator', () => {
-  const running = async ({ epoch = EPOCH, heights = {} as Record<string, number> } = {}) => {
+  const running = async ({ epoch = EPOCH, heights = {} as Record<string, number>, knows = true } = {}) => {
     const said: string[] = [];
     const asked: string[] = [];
     let height = 5;
     const spool = await openOwed(folder(), nodeDisk);
     onTestFinished(() => spool.close());
     const list = new OwedList(spool, hashIn);
+    const mempool = new Mempool(() => 0);
+    const checkTx = (tx: Uint8Array) => ({
+      ok: true,
+      hash: hashIn(tx),
+      org: 'beta',
+      user: '',
+      lane: 'normal',
+      pair: null,
+    });
     const receipts = new Receipts({
       self: 'alpha' as ValidatorId,
-      app: { epoch: () => epoch, info: () => ({ height }), checkTx: () => ({ ok: false, code: 'LEDGER_PLACE' }) },
-      mempool: new Mempool(() => 0),
+      app: { epoch: () => epoch, info: () => ({ height }), checkTx },
+      mempool,
       network: {
         request: async (id: string) => {
           asked.push(id);
@@ -313,7 +356,7 @@ describe('P2: a validator', () => {
       },
       submitter: { awaitsReceipts: () => false },
       list,
-      memory: { knows: () => true, takesPart: async () => undefined },
+      memory: { knows: () => knows, takesPart: async () => undefined },
       takesPart: () => true,
       publish: async ({ act }: { readonly act: string }) => void said.push(act),
       onHurried: () => undefined,
@@ -325,7 +368,7 @@ describe('P2: a validator', () => {
       const block = { header: { height } };
       receipts.onCommitted({ block, txs: txs.map((hash) => ({ hash })), decisions: [] } as unknown as ExecutedBlock);
     };
-    return { receipts, list, said, asked, commit };
+    return { receipts, list, spool, mempool, said, asked, commit };
   };
 
   test('closes an epoch when everything that it owes is in the log', async () => {
@@ -339,6 +382,47 @@ describe('P2: a validator', () => {
     commit(txOf('one b').hash);
     await vi.waitFor(() => expect(said).toEqual(['closed']));
     expect(list.closedEpoch).toBe(3);
+  });
+
+  test('says that it has closed an epoch only when its disk has that', async () => {
+    const { receipts, spool, said } = await running({ epoch: { ...EPOCH, closing: { height: 4, atMs: 0 } } });
+    let sync = (_place: number): void => undefined;
+    vi.spyOn(spool, 'append').mockReturnValueOnce(new Promise((resolve) => (sync = resolve)));
+    receipts.look();
+    await turn();
+    expect(said).toEqual([]);
+    sync(spool.next);
+    await turn();
+    expect(said).toEqual(['closed']);
+  });
+
+  test.each([
+    ['asks for a new epoch', null, ['renew']],
+    ['does not close one', { height: 4, atMs: 0 }, []],
+  ])('that has lost its list %s, and tells nobody that it owes nothing', async (_what, closing, acts) => {
+    const { receipts, list, said } = await running({ epoch: { ...EPOCH, closing }, knows: false });
+    receipts.look();
+    await turn();
+    expect([said, list.closedEpoch === EPOCH.from]).toEqual([acts, false]);
+    await expect(receipts.serve()).rejects.toMatchObject({ code: 'NODE_NOT_READY' });
+  });
+
+  test('puts what it owes back into its pool', async () => {
+    const { receipts, list, mempool } = await running();
+    await list.add([change('one')]);
+    receipts.look();
+    expect(mempool.batch(1_000, 10, 0)).toEqual([bytesOf('one a'), bytesOf('one b')]);
+  });
+
+  test('tells another one its height when what it owed at the question is in the log', async () => {
+    const { receipts, list, commit } = await running();
+    await list.add([change('one')]);
+    const answer = receipts.serve();
+    await list.add([change('later')]);
+    commit(txOf('one a').hash);
+    await turn();
+    commit(txOf('one b').hash);
+    expect(await answer).toEqual(new ByteWriter().u64(7).finish());
   });
 
   test('knows what was allowed when it has the blocks of a quorum that owes nothing, whatever one of them says', async () => {

@@ -78,6 +78,24 @@ describe('P8: the answer to a review matches its outcome', () => {
     });
   });
 
+  it.each([
+    ['a policy matches', 'needs-votes', 'unavailable', 0],
+    ['no policy matches', 'unmatched', 'admitted', 1],
+  ])('if nobody knows whether all allowed changes are in the log, and %s', async (_what, kind, answer, submitted) => {
+    const reader = {
+      refusedOpenProposal: () => null,
+      brakeOn: () => null,
+      epoch: () => null,
+      info: () => ({ timeMs: 1_000 }),
+      evaluate: () => ({ kind }),
+    };
+    const node = ledger(committed('ADMITTED', 'OK'), {
+      reader,
+      allowedAreRecorded: async () => false,
+    } as unknown as Partial<Deps>);
+    expect([(await node.decide()).kind, node.submitted()]).toEqual([answer, submitted]);
+  });
+
   it('not admitted as long as the witness of the other hook is missing', async () => {
     expect((await ledger(committed('WAITING', 'OK')).decide()).kind).not.toBe('admitted');
   });
