@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const core = join(root, 'src', 'consensus');
-const page = readFileSync(join(core, 'README.md'), 'utf8');
+const page = readFileSync(join(root, 'docs', 'internals', 'consensus.md'), 'utf8');
 const rows = page
   .split('\n')
   .map((line) => line.split('|').map((cell) => cell.trim()))
@@ -28,7 +28,7 @@ function isThere(name: string): boolean {
   return existsSync(file);
 }
 
-describe('the tables in the README of the core', () => {
+describe('the tables in docs/internals/consensus.md', () => {
   it('name files and tests that exist, at least one of each in a row', () => {
     expect(rows.length).toBeGreaterThan(20);
     for (const [, what, , where, tests] of rows) {
