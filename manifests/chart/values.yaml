@@ -59,7 +59,7 @@ resources:
   limits: { memory: 1Gi }
 
 notify:
-  # Who is told of proposals and findings, as in "Notifications" of docs/operate.md: [{urlFile: /notify/chat.url, format: text}]
+  # Who is told of proposals and findings, as in docs/notifications.md: [{urlFile: /notify/chat.url, format: text}]
   receivers: []
   # Secret with the files that these receivers name. Its keys are the names of the files in /notify.
   secret: ''

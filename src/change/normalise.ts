@@ -12,7 +12,7 @@ const DELETION_MARKS = ['deletionTimestamp', 'deletionGracePeriodSeconds'];
 /** Subresources whose writes cannot change the status. Others (status, approval, resize ...) may change only the status. */
 const STATUS_UNTOUCHED_BY = ['', 'ephemeralcontainers'];
 
-/** An object of the review without the parts that differ between two attempts at the same change (admission.md). */
+/** An object of the review without the parts that differ between two attempts at the same change (docs/internals/changes.md). */
 export function normalise(object: JsonObject, review: Review): JsonObject {
   if (review.operation === 'CONNECT') return object;
   let result: JsonObject = stripsStatus(review) ? without(object, ['status']) : object;

@@ -8,7 +8,7 @@ import { strictest } from './requirement.ts';
 
 /**
  * Groups whose objects decide who may do what. A patch of them is always approved against exactly one base version
- * (governance.md).
+ * (docs/internals/policy-matching.md).
  */
 export const STRICT_GROUPS: readonly string[] = [
   'rbac.authorization.k8s.io',

@@ -1,7 +1,7 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { ChangeState, Proposal, ProposalState } from '../types/proposal.ts';
 
-/** Closed tables (governance.md): what is not listed does not happen. A state without an arrow is terminal and never changes. */
+/** Closed tables (README.md): what is not listed does not happen. A state without an arrow is terminal and never changes. */
 export const PROPOSAL_TRANSITIONS: { readonly [S in ProposalState]: readonly ProposalState[] } = {
   OPEN: ['APPROVED', 'REJECTED', 'WITHDRAWN', 'EXPIRED', 'SUPERSEDED', 'UNAVAILABLE'],
   // Only for configuration proposals. For changes the vote ends with APPROVED, and each change goes on by itself.

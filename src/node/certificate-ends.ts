@@ -64,7 +64,7 @@ export class CertificateEnds {
       const days = Math.ceil((endMs - this.#d.now()) / dayMs);
       if (days > noticeDays) return [];
       const when = days > 0 ? `ends in ${days} ${days === 1 ? 'day' : 'days'}` : 'has ended';
-      return [`${names[certificate]} ${when} (${new Date(endMs).toISOString()}): replace it, see docs/operate.md`];
+      return [`${names[certificate]} ${when} (${new Date(endMs).toISOString()}): replace it, see docs/certificates.md`];
     });
   }
 

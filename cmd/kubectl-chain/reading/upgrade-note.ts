@@ -5,7 +5,7 @@ import { organisations } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { printable } from '../terminal/printable.ts';
 
-const RECEIPTS = `note: from this version on, the API server's audit log names the record of a change that no policy matches by \`transaction\`, not by \`height\` and \`leaf\`. Check scripts that read these annotations: docs/rules.md
+const RECEIPTS = `note: from this version on, the API server's audit log names the record of a change that no policy matches by \`transaction\`, not by \`height\` and \`leaf\`. Check scripts that read these annotations: docs/upgrade.md
 `;
 
 /** Roles without an effect before version 4 of the rules, and what they allow since. */

@@ -38,7 +38,7 @@ export interface InstallOptions extends GlobalOptions, GateOptions {
 
 const APPLY = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
 const nextSteps = `
-Next, wait until the chain is healthy, then propose a policy (see docs/use.md):
+Next, wait until the chain is healthy, then propose a policy (see docs/policies.md):
   kubectl chain status --wait-for healthy
   kubectl chain propose policy -f policy.yaml
 `;

@@ -68,4 +68,4 @@
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }}: a certificate ends soon ({{ $labels.certificate }})'
-    description: 'It ends in {{ $value | humanizeDuration }}. After the end of a certificate of the hooks, every change is refused. Replace it: docs/operate.md.'
+    description: 'It ends in {{ $value | humanizeDuration }}. After the end of a certificate of the hooks, every change is refused. Replace it: docs/certificates.md.'

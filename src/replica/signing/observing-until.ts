@@ -81,7 +81,7 @@ interface Deps {
 }
 
 /**
- * A node whose store is empty, or comes from a backup, may have signed what it no longer knows (consensus.md,
+ * A node whose store is empty, or comes from a backup, may have signed what it no longer knows (docs/internals/consensus.md,
  * "Durable before sent"). It observes through one above the highest height in progress that q others report.
  *
  * Why that is enough: a signature at height h needs the certificate of h-1, so q validators, at least f+1 of them
