@@ -9,7 +9,7 @@ const indexesMax = 500;
 /** One object of up to three megabytes, which is parsed and hashed, counts as this many items. */
 export const objectItems = 100;
 const filters = ['object', 'namespace', 'actor', 'decision', 'operation', 'proposal', 'kind'] as const;
-const recordParameters = new Set<string>([...filters, 'since', 'until', 'before', 'limit', 'blocks']);
+const recordParameters = new Set<string>([...filters, 'since', 'until', 'before', 'limit', 'blocks', 'shared']);
 
 function bad(name: string, problem: string): ChainError {
   return new ChainError('API_BAD_PARAMETER', { name, problem });

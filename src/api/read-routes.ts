@@ -3,7 +3,7 @@ import { toBase64 } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { encodeHeadJson } from '../ledger/index.ts';
 import type { Hash } from '../types/brand.ts';
-import type { ApiBackend, CertifiedHeader, LeafProof } from '../ports/api-backend.ts';
+import type { ApiBackend, CertifiedHeader, LeafProof, LogLeaf } from '../ports/api-backend.ts';
 import { pauses } from './pauses.ts';
 import { indexList, integer, list, recordQuery, single, type Query } from './parameters.ts';
 
@@ -108,10 +108,28 @@ export async function readRoutes(app: FastifyInstance, { backend }: { backend: A
     if (query['before'] === undefined) await backend.settled();
     // From the same moment as the page, which is proven against it.
     const head = headOf(backend);
+    const { logSize } = head.state;
+    const isShared = integer(query, 'shared', 0, 1, 0) === 1;
     const page = await backend.records(recordQuery(query));
-    const items = page.items.map((item) => ({ ...leafJson(item), observations: item.observations }));
-    const observations = page.observations.map(leafJson);
-    return { head: encodeHeadJson(head), items, observations, blocks: page.blocks.map(leafJson), next: page.next };
+    const pause = pauses();
+    const listed = async (leaves: readonly LogLeaf[]): Promise<readonly object[]> => {
+      const list = [];
+      for (const item of leaves) {
+        const own = isShared ? {} : { proof: backend.leaf(item.index, logSize)?.proof };
+        list.push({ ...item, leaf: toBase64(item.leaf), ...own });
+        await pause();
+      }
+      return list;
+    };
+    const indexes = [...page.items, ...page.observations, ...page.blocks].map(({ index }) => index);
+    return {
+      head: encodeHeadJson(head),
+      items: await listed(page.items),
+      observations: await listed(page.observations),
+      blocks: await listed(page.blocks),
+      next: page.next,
+      ...(isShared && { proof: backend.sharedProof(indexes, logSize) }),
+    };
   });
 }
 

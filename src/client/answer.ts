@@ -6,6 +6,7 @@ import {
   decodeTransaction,
   encodeMerkleProofJson,
   verifyRecord,
+  verifyRecords,
   type CertifiedHead,
   type DecodedLeaf,
   type DecodedTransaction,
@@ -94,13 +95,30 @@ export function listOf(json: JsonObject, key: string, path: string): JsonObject[
 
 /** Throws CLIENT_ANSWER_FORM, LEDGER_INCLUSION and the errors of an invalid leaf. */
 export function verifiedLeaf(head: CertifiedHead, item: JsonObject): VerifiedLeaf {
-  const { index, leaf, proof } = item;
-  if (typeof index !== 'number' || typeof leaf !== 'string') throw malformed('leaf', 'index or leaf is missing');
-  const bytes = fromBase64(leaf);
-  const path = decodeMerkleProofJson(proof ?? null);
+  const { index, bytes } = leafIn(item);
+  const path = decodeMerkleProofJson(item['proof'] ?? null);
   const decoded = verifyRecord(head, index, bytes, path, sha256);
-  const tree = { height: head.header.height, size: head.state.logSize, root: head.state.logRoot };
-  return { index, bytes, proof: encodeMerkleProofJson(path), tree, decoded };
+  return { index, bytes, proof: encodeMerkleProofJson(path), tree: treeOf(head), decoded };
+}
+
+/** The same for the leaves of a page. Without a `shared` proof, each has its own. */
+export function verifiedLeaves(
+  head: CertifiedHead,
+  items: readonly JsonObject[],
+  shared: Json | undefined,
+): readonly VerifiedLeaf[] {
+  if (shared === undefined) return items.map((item) => verifiedLeaf(head, item));
+  const tree = treeOf(head);
+  return verifyRecords(head, items.map(leafIn), shared, sha256).map((leaf) => ({ ...leaf, tree }));
+}
+
+function leafIn({ index, leaf }: JsonObject): Pick<VerifiedLeaf, 'index' | 'bytes'> {
+  if (typeof index !== 'number' || typeof leaf !== 'string') throw malformed('leaf', 'index or leaf is missing');
+  return { index, bytes: fromBase64(leaf) };
+}
+
+function treeOf({ header, state }: CertifiedHead): Tree {
+  return { height: header.height, size: state.logSize, root: state.logRoot };
 }
 
 /** Throws CLIENT_ANSWER_FORM for the leaf of a block. */

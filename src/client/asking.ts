@@ -51,11 +51,16 @@ export class Asking {
   }
 
   /** Asks one node after the other until an answer passes `check`. */
-  async ask<T>(path: string, check: (answer: Answer, endpoint: string) => Promise<T>): Promise<T> {
+  ask<T>(path: string, check: (answer: Answer, endpoint: string) => Promise<T>): Promise<T> {
+    return this.inTurn(async (endpoint) => check(await this.get(endpoint, path), endpoint));
+  }
+
+  /** Tries one node after the other until `read` succeeds. */
+  async inTurn<T>(read: (endpoint: string) => Promise<T>): Promise<T> {
     const failures: ChainError[] = [];
     for (const endpoint of this.#endpoints) {
       try {
-        const value = await check(await this.get(endpoint, path), endpoint);
+        const value = await read(endpoint);
         this.#prefer(endpoint);
         return value;
       } catch (error) {

@@ -1,11 +1,13 @@
 import { parseJson } from '../codec/index.ts';
 import { decodeHeadJson, type CertifiedHead } from '../ledger/index.ts';
 import {
+  isRefusal,
   listOf,
   malformed,
   objectOf,
   recordOf,
   verifiedLeaf,
+  verifiedLeaves,
   type VerifiedLeaf,
   type VerifiedRecord,
 } from './answer.ts';
@@ -13,7 +15,6 @@ import type { Asking } from './asking.ts';
 import type { Heads } from './heads.ts';
 import { ChainWalk, checkFits, type ChainedBy, type RecordQuery } from './history.ts';
 import { statePath, stateValues } from './state-values.ts';
-import type { Answer } from './transport.ts';
 
 /** Maximum number of leaves in one request, and of records on one page. */
 const leavesPerRequest = 200;
@@ -66,8 +67,7 @@ export class LogReader {
 
   /** A page of records that match the query, newest first. Not proven complete: see `history`. */
   records(query: RecordQuery): Promise<RecordList> {
-    const path = `/v1/records?${new URLSearchParams(query).toString()}`;
-    return this.asking.ask(path, (answer, endpoint) => this.#recordPage(path, query, answer, endpoint));
+    return this.asking.inTurn((endpoint) => this.#recordPage(query, endpoint));
   }
 
   /**
@@ -90,8 +90,7 @@ export class LogReader {
           blocks: '1',
           ...(before === null ? {} : { before: String(before) }),
         };
-        const path = `/v1/records?${new URLSearchParams(query).toString()}`;
-        const page: RecordList = await this.#recordPage(path, query, await this.asking.get(endpoint, path), endpoint);
+        const page: RecordList = await this.#recordPage(query, endpoint);
         for (const record of page.records) walk.step(record);
         records.push(...page.records);
         before = page.next;
@@ -137,33 +136,38 @@ export class LogReader {
     return times;
   }
 
-  async #recordPage(path: string, query: RecordQuery, answer: Answer, endpoint: string): Promise<RecordList> {
+  async #recordPage(query: RecordQuery, endpoint: string): Promise<RecordList> {
+    const path = `/v1/records?${new URLSearchParams(query).toString()}`;
+    const answer = await this.asking.get(endpoint, `${path}&shared=1`).catch((error: unknown) => {
+      // A node of the first release knows only a proof for each leaf.
+      if (isRefusal(error, 'API_BAD_PARAMETER')) return this.asking.get(endpoint, path);
+      throw error;
+    });
     const json = objectOf(answer, path);
     const head = await this.heads.verified(json['head'] ?? null, endpoint);
     const before = query['before'] === undefined ? head.state.logSize : Number(query['before']);
-    const observed = new Map(
-      listOf(json, 'observations', path).map((item) => {
-        const observation = recordOf(verifiedLeaf(head, item));
-        return [observation.index as unknown, observation];
-      }),
+    const [items, reports] = [listOf(json, 'items', path), listOf(json, 'observations', path)];
+    const leaves = verifiedLeaves(head, [...items, ...reports, ...listOf(json, 'blocks', path)], json['proof']);
+    const blocksFrom = items.length + reports.length;
+    const observed = new Map<unknown, VerifiedRecord>(
+      leaves.slice(items.length, blocksFrom).map((leaf) => [leaf.index, recordOf(leaf)]),
     );
-    const records = listOf(json, 'items', path).map((item) => {
-      const { observations: about } = item;
+    const records = leaves.slice(0, items.length).map((leaf, i) => {
+      const about = items[i]?.['observations'];
       if (!Array.isArray(about)) throw malformed(path, 'observations is not a list');
       const observations = about.map((index) => {
         const observation = observed.get(index);
         if (observation === undefined) throw malformed(path, 'an observation is missing');
         return observation;
       });
-      const record = recordOf(verifiedLeaf(head, item), observations);
+      const record = recordOf(leaf, observations);
       checkFits(record, query);
       return record;
     });
     const isInOrder = records.every(({ index }, i) => index < (records[i - 1]?.index ?? before));
     if (!isInOrder) throw malformed(path, 'the records are not in order');
-    const blocks = listOf(json, 'blocks', path).map((item) => verifiedLeaf(head, item));
     if (this.#times.size > timesMax) this.#times.clear();
-    noteTimes(blocks, this.#times);
+    noteTimes(leaves.slice(blocksFrom), this.#times);
     const next = json['next'];
     if (next !== null && (typeof next !== 'number' || next !== records.at(-1)?.index))
       throw malformed(path, 'next is not the last record');

@@ -1,9 +1,10 @@
+import type { Hash } from '../types/brand.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { bytesEqual } from '../codec/index.ts';
-import { emptyRoot, isCount, nodeHash } from './merkle.ts';
+import { bytesEqual, toHex } from '../codec/index.ts';
+import { emptyRoot, isCount, nodeHash, splitOf } from './merkle.ts';
 
-/** Proofs of RFC 6962 trees, checked without the tree (RFC 9162 sections 2.1.3.2 and 2.1.4.2). These throw and return nothing. */
+/** Proofs of RFC 6962 trees, checked without the tree (RFC 9162 sections 2.1.3.2 and 2.1.4.2). These throw if a proof is invalid. */
 
 const HASH_BYTES = 32;
 
@@ -42,6 +43,54 @@ export function verifyInclusion(
   }
   if (last !== 0) throw refuse('the proof is too short');
   if (!bytesEqual(hash, root)) throw refuse('it leads to another root');
+}
+
+/**
+ * Throws LEDGER_INCLUSION unless `proof` (see `sharedProof`) shows that each of these leaves is at its index in the tree of `size` with `root`. Returns the
+ * inclusion proof of each leaf alone, in the order of `leaves`.
+ */
+export function verifySharedProof(
+  sha256: Sha256,
+  leaves: readonly { readonly index: number; readonly hash: Uint8Array }[],
+  size: number,
+  proof: readonly Uint8Array[],
+  root: Uint8Array,
+): readonly (readonly Hash[])[] {
+  const refuse = (detail: string, index = leaves[0]?.index ?? 0) =>
+    new ChainError('LEDGER_INCLUSION', { index, size, detail });
+  const outside = leaves.find(({ index }) => !isCount(index) || !isCount(size) || index >= size);
+  if (outside !== undefined) throw refuse('the index is not below the size', outside.index);
+  if (!allHashes(proof)) throw refuse('a hash of the proof is not 32 bytes');
+  const all = leaves.map((leaf) => ({ ...leaf, path: [] as Hash[] }));
+  let used = 0;
+  const rootOf = (start: number, end: number, inside: typeof all): Uint8Array => {
+    const [first] = inside;
+    if (first === undefined) {
+      const given = proof[used++];
+      if (given === undefined) throw refuse('the proof is too short');
+      return given;
+    }
+    if (end - start === 1) {
+      if (inside.some(({ hash }) => !bytesEqual(hash, first.hash))) throw refuse('two leaves have this index', start);
+      return first.hash;
+    }
+    const middle = start + splitOf(end - start);
+    const left = inside.filter(({ index }) => index < middle);
+    const right = inside.filter(({ index }) => index >= middle);
+    const [leftRoot, rightRoot] = [rootOf(start, middle, left), rootOf(middle, end, right)];
+    extend(left, rightRoot);
+    extend(right, leftRoot);
+    return nodeHash(sha256, leftRoot, rightRoot);
+  };
+  const found = rootOf(0, size, all);
+  if (used !== proof.length) throw refuse('the proof is too long');
+  if (!bytesEqual(found, root)) throw refuse('together with the other records, it leads to another root');
+  return all.map(({ path }) => path);
+}
+
+function extend(leaves: readonly { readonly path: Hash[] }[], sibling: Uint8Array): void {
+  const text = toHex(sibling) as Hash;
+  for (const { path } of leaves) path.push(text);
 }
 
 /** Throws LEDGER_CONSISTENCY unless `proof` shows that the tree of `from` leaves is the beginning of the one of `to` leaves. */

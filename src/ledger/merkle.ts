@@ -94,6 +94,29 @@ export function inclusionProof(sha256: Sha256, index: number, size: number, read
   return proof.reverse();
 }
 
+/**
+ * One proof for several leaves: the roots of the largest subtrees that contain none of them, from left to right. Neighbours share nearly their whole
+ * path, so a page of records needs few more hashes than one record. Throws LEDGER_TREE_RANGE.
+ */
+export function sharedProof(
+  sha256: Sha256,
+  indexes: readonly number[],
+  size: number,
+  reader: NodeReader,
+): Uint8Array[] {
+  const outside = indexes.find((index) => !isCount(index) || index >= size);
+  if (outside !== undefined) throw noSuchProof(`index ${outside} in a log of size ${size}`);
+  const of = (start: number, end: number, inside: readonly number[]): Uint8Array[] => {
+    if (inside.length === 0) return [rangeRoot(sha256, start, end, reader)];
+    if (end - start === 1) return [];
+    const middle = start + splitOf(end - start);
+    const left = inside.filter((index) => index < middle);
+    const right = inside.filter((index) => index >= middle);
+    return [...of(start, middle, left), ...of(middle, end, right)];
+  };
+  return of(0, size, indexes);
+}
+
 /** RFC 6962 2.1.2, PROOF(from, D[to]). Empty for from = 0 and from = to. Throws LEDGER_TREE_RANGE. */
 export function consistencyProof(sha256: Sha256, from: number, to: number, reader: NodeReader): Uint8Array[] {
   if (!isCount(from) || !isCount(to) || from > to) throw noSuchProof(`consistency from size ${from} to ${to}`);
@@ -141,7 +164,7 @@ function rangeRoot(sha256: Sha256, start: number, end: number, reader: NodeReade
 }
 
 /** The largest power of two below `size`, for size >= 2. */
-function splitOf(size: number): number {
+export function splitOf(size: number): number {
   let split = 1;
   while (split * 2 < size) split *= 2;
   return split;

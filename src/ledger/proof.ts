@@ -16,7 +16,7 @@ import {
 import { appHashOf, appStateSchema, blockIdOf, headerSchema, validatorsHashOf } from './header.ts';
 import { decodeLeaf, type DecodedLeaf } from './leaf.ts';
 import { leafHash } from './merkle.ts';
-import { verifyInclusion } from './merkle-verify.ts';
+import { verifyInclusion, verifySharedProof } from './merkle-verify.ts';
 import { hash } from './schema/scalars.ts';
 import { verifyStateProof, type StateProof } from './state-proof.ts';
 
@@ -50,7 +50,8 @@ export interface HeadJson {
 const headSchema = z.strictObject({ header: headerSchema, certificate: z.unknown(), state: appStateSchema });
 /** A tree of 2^53 leaves is 53 deep; a proof of consistency has at most one hash more. */
 const PROOF_HASHES_MAX = 54;
-const merkleProofSchema = z.array(hash).max(PROOF_HASHES_MAX);
+const hashesSchema = z.array(hash);
+const merkleProofSchema = hashesSchema.max(PROOF_HASHES_MAX);
 
 export function encodeHeadJson(head: CertifiedHead): HeadJson {
   return { header: head.header, certificate: certificateToJson(head.certificate), state: head.state };
@@ -107,6 +108,28 @@ export function verifyRecord(
 ): DecodedLeaf {
   const { logSize, logRoot } = head.state;
   verifyInclusion(sha256, index, logSize, leafHash(sha256, bytes), proof, fromHex(logRoot));
+  return provenLeaf(head, index, bytes);
+}
+
+/** The same for leaves with one shared proof, in JSON. Each result has the inclusion proof of that leaf alone. Throws CODEC_SCHEMA too. */
+export function verifyRecords<Leaf extends { readonly index: number; readonly bytes: Uint8Array }>(
+  head: CertifiedHead,
+  leaves: readonly Leaf[],
+  proof: Json,
+  sha256: Sha256,
+): readonly (Leaf & { readonly proof: readonly Hash[]; readonly decoded: DecodedLeaf })[] {
+  const { logSize, logRoot } = head.state;
+  const hashes = leaves.map(({ index, bytes }) => ({ index, hash: leafHash(sha256, bytes) }));
+  const shared = decodeWith(hashesSchema, proof, 'Merkle proof').map(fromHex);
+  const paths = verifySharedProof(sha256, hashes, logSize, shared, fromHex(logRoot));
+  return leaves.map((leaf, i) => ({
+    ...leaf,
+    proof: paths[i] ?? [],
+    decoded: provenLeaf(head, leaf.index, leaf.bytes),
+  }));
+}
+
+function provenLeaf(head: CertifiedHead, index: number, bytes: Uint8Array): DecodedLeaf {
   const decoded = decodeLeaf(bytes);
   const height = decoded.kind === 'block' ? decoded.leaf.block.height : decoded.leaf.height;
   if (decoded.kind === 'transaction' && decoded.leaf.index !== index) {

@@ -14,6 +14,7 @@ import {
   decodeTransaction,
   encodeMerkleProofJson,
   inclusionProof,
+  sharedProof,
   stateProofToJson,
   transactionHash,
   type LoadedGenesis,
@@ -125,6 +126,11 @@ export class NodeApiBackend implements ApiBackend {
     return { index, leaf, proof };
   }
 
+  sharedProof(indexes: readonly number[], size: number): readonly Hash[] {
+    const { store } = this.#d;
+    return this.#proof(() => sharedProof(sha256, indexes, size, (level, at) => store.readNode(level, at)));
+  }
+
   node(level: number, index: number): Uint8Array | undefined {
     return this.#stored((store) => store.readNode(level, index));
   }
@@ -194,7 +200,7 @@ export class NodeApiBackend implements ApiBackend {
     const { reader, store } = this.#d;
     // Readers would take an incomplete list for a complete one.
     if (store.gap !== null) throw notHere(store.gap);
-    return recordPage(store, reader.info(), query, (index, size) => this.leaf(index, size));
+    return recordPage(store, reader.info(), query);
   }
 
   async submit(envelope: Uint8Array): ReturnType<ApiBackend['submit']> {

@@ -2,7 +2,7 @@ import { pauses } from '../api/pauses.ts';
 import { parseJson } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { auditKey } from '../ledger/audit-index.ts';
-import type { LeafProof, RecordFilter, RecordPage, RecordQuery } from '../ports/api-backend.ts';
+import type { LogLeaf, RecordFilter, RecordPage, RecordQuery } from '../ports/api-backend.ts';
 import type { ApplicationInfo } from '../ports/application.ts';
 import type { Store } from '../store/index.ts';
 import type { ClusterId } from '../types/brand.ts';
@@ -11,17 +11,20 @@ const observationsOfRecordMax = 23;
 /** Size limit of a page, which stays in memory until the slowest reader has received it. */
 const pageBytesMax = 4 * 1024 * 1024;
 
-/** The records that a query finds, with their proofs. `leafAt` proves a leaf in the log of a size. Throws API_BAD_PARAMETER. */
+/** The records that a query finds. Throws API_BAD_PARAMETER. */
 export async function recordPage(
   store: Store,
   { height, state: { logSize } }: ApplicationInfo,
   query: RecordQuery,
-  leafAt: (index: number, size: number) => LeafProof | undefined,
 ): Promise<RecordPage> {
   const indexes = find(store, query, height, logSize);
+  const leafAt = (index: number): LogLeaf | undefined => {
+    const leaf = index < logSize ? store.readLeaf(index) : undefined;
+    return leaf === undefined ? undefined : { index, leaf };
+  };
   const items: RecordPage['items'][number][] = [];
-  const observations = new Map<number, LeafProof>();
-  const blocks = new Map<number, LeafProof>();
+  const observations = new Map<number, LogLeaf>();
+  const blocks = new Map<number, LogLeaf>();
   const answer = (next: number | null): RecordPage => ({
     items,
     observations: [...observations.values()],
@@ -33,16 +36,16 @@ export async function recordPage(
     const blockHeight = store.heightOfLeaf(index);
     if (blockHeight === undefined || blocks.has(blockHeight)) return;
     const size = store.state(blockHeight)?.logSize;
-    const leaf = size === undefined ? undefined : leafAt(size - 1, logSize);
+    const leaf = size === undefined ? undefined : leafAt(size - 1);
     if (leaf !== undefined) blocks.set(blockHeight, leaf);
   };
   const pause = pauses();
   let bytes = 0;
   for (const index of indexes) {
-    const item = leafAt(index, logSize);
+    const item = leafAt(index);
     if (item === undefined) continue;
     const about = store.index('observation', String(index), { limit: observationsOfRecordMax });
-    const found = about.flatMap((leaf) => observations.get(leaf) ?? leafAt(leaf, logSize) ?? []);
+    const found = about.flatMap((leaf) => observations.get(leaf) ?? leafAt(leaf) ?? []);
     const fresh = found.filter((observation) => !observations.has(observation.index));
     bytes += fresh.reduce((sum, { leaf }) => sum + leaf.length, item.leaf.length);
     const last = items.at(-1);

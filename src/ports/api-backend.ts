@@ -13,9 +13,12 @@ export interface CertifiedHeader {
   readonly state: AppState;
 }
 
-export interface LeafProof {
+export interface LogLeaf {
   readonly index: number;
   readonly leaf: Uint8Array;
+}
+
+export interface LeafProof extends LogLeaf {
   /** RFC 6962 inclusion proof in the tree of the head's size. */
   readonly proof: readonly Hash[];
 }
@@ -114,11 +117,11 @@ export interface RecordQuery {
 }
 
 export interface RecordPage {
-  readonly items: readonly (LeafProof & { readonly observations: readonly number[] })[];
+  readonly items: readonly (LogLeaf & { readonly observations: readonly number[] })[];
   /** Results that observers reported for the items, each once, because one report is about many records. */
-  readonly observations: readonly LeafProof[];
+  readonly observations: readonly LogLeaf[];
   /** Leaves of the blocks of the items, each once; empty unless they were requested. */
-  readonly blocks: readonly LeafProof[];
+  readonly blocks: readonly LogLeaf[];
   /** `before` of the next page; null at the end. */
   readonly next: number | null;
 }
@@ -142,6 +145,8 @@ export interface ApiBackend {
   head(): CertifiedHeader | undefined;
   block(height: number): (CertifiedHeader & { readonly txCount: number }) | undefined;
   leaf(index: number, size: number): LeafProof | undefined;
+  /** One proof for all these leaves in the log of this size. */
+  sharedProof(indexes: readonly number[], size: number): readonly Hash[];
   consistency(from: number, to: number): readonly Hash[];
   /** A node of the log's tree, and a leaf without proof; undefined if the log does not have it. */
   node(level: number, index: number): Uint8Array | undefined;
@@ -150,7 +155,7 @@ export interface ApiBackend {
   handovers(from: number, limit: number): readonly HandoverProof[];
   /** Proven against the head. */
   state(key: string): { readonly value: Uint8Array | null; readonly proof: unknown };
-  /** Newest first. If there would be too many bytes, it returns fewer, with `next`. The head for the proofs is taken before the first wait. */
+  /** Newest first. If there would be too many bytes, it returns fewer, with `next`. All its leaves are in the log of the head before the first wait. */
   records(query: RecordQuery): Promise<RecordPage>;
   submit(envelope: Uint8Array): Promise<SubmitAnswer>;
   /** The body for a signed request of a member. */

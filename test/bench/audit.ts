@@ -38,7 +38,7 @@ export async function benchAudit(args: readonly string[]): Promise<void> {
       const samples: number[] = [];
       let items = 0;
       for (let run = 0; run < RUNS; run += 1) {
-        const page = await pages.ask(`?limit=${PAGE}${query}`);
+        const page = await pages.ask(`?limit=${PAGE}&shared=1${query}`);
         samples.push(page.ms);
         items = page.items;
       }

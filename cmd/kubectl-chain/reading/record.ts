@@ -60,10 +60,10 @@ const housekeeping: ReadonlySet<Payload['kind']> = new Set([
 
 /**
  * One line per decided change: without the records of first witnesses, which are part of their decision, and without transactions that nodes make for
- * their own work.
+ * their own work. `witnesses` collects the first witnesses from page to page, because one may be on a later page than its decision.
  */
-export function folded(records: readonly VerifiedRecord[]): readonly VerifiedRecord[] {
-  const witnesses = new Set<number>(records.flatMap(({ leaf }) => leaf.result.witnesses));
+export function folded(records: readonly VerifiedRecord[], witnesses = new Set<number>()): readonly VerifiedRecord[] {
+  for (const { leaf } of records) for (const index of leaf.result.witnesses) witnesses.add(index);
   return records.filter(
     ({ index, transaction }) => !witnesses.has(index) && !housekeeping.has(transaction.payload.kind),
   );

@@ -117,7 +117,7 @@ async function find({ reader }: Session, query: Query, limit: number, options: A
       const history = await reader.history(chain.by, chain.key, chain.latestKey, length);
       take(await describe(reader, history.records, options));
       newest = history.records[0]?.index ?? -1;
-      const isEnough = lines.length >= limit || leftOut === 0 || history.next === null || length >= limitMax;
+      const isEnough = lines.length >= limit || history.next === null || length >= limitMax;
       if (isEnough)
         return {
           lines: lines.slice(0, limit),
@@ -133,15 +133,16 @@ async function find({ reader }: Session, query: Query, limit: number, options: A
     }
   }
   let before: number | null = null;
+  const witnesses = new Set<number>();
   do {
     const page = await reader.records({
       ...query.api,
       blocks: '1',
-      limit: String(Math.min(pageMax, 4 * limit + 16)),
+      limit: String(Math.min(pageMax, recordsFor(limit))),
       ...(before === null ? {} : { before: String(before) }),
     });
     if (newest < 0) newest = page.records[0]?.index ?? -1;
-    take(await describe(reader, page.records, options));
+    take(await describe(reader, page.records, options, witnesses));
     before = page.next;
   } while (before !== null && lines.length < limit);
   return {
@@ -156,15 +157,21 @@ async function find({ reader }: Session, query: Query, limit: number, options: A
 
 function chainLength(limit: number, options: AuditOptions): number {
   const isBounded = options.since !== undefined || options.until !== undefined;
-  return isBounded || isFiltered(options) ? limitMax : 3 * limit + 16;
+  return isBounded || isFiltered(options) ? limitMax : recordsFor(limit);
+}
+
+/** A line usually needs a record for each of two hooks. */
+function recordsFor(lines: number): number {
+  return 2 * lines + 16;
 }
 
 async function describe(
   reader: Session['reader'],
   records: readonly VerifiedRecord[],
   options: AuditOptions,
+  witnesses?: Set<number>,
 ): Promise<readonly RecordJson[]> {
-  const shown = options.raw === true ? records : folded(records);
+  const shown = options.raw === true ? records : folded(records, witnesses);
   return asRecorded(await describeRecords(reader, shown, records), options);
 }
 

@@ -734,4 +734,28 @@ export const ledgerFaults: readonly Fault[] = [
     named: 'happens on time, even if later proposals end earlier',
     project: 'unit',
   },
+  {
+    fault: 'A proof for a page may lead to any root.',
+    file: 'src/ledger/merkle-verify.ts',
+    find: 'if (!bytesEqual(found, root))',
+    replace: 'if (false)',
+    tests: ['test/unit/ledger/merkle.test.ts'],
+    project: 'unit',
+  },
+  {
+    fault: 'A second leaf at a proven index counts as proven.',
+    file: 'src/ledger/merkle-verify.ts',
+    find: '!bytesEqual(hash, first.hash)',
+    replace: 'false',
+    tests: ['test/unit/ledger/merkle.test.ts'],
+    project: 'unit',
+  },
+  {
+    fault: 'A leaf beyond the log passes for the last one.',
+    file: 'src/ledger/merkle-verify.ts',
+    find: 'if (outside !== undefined) throw',
+    replace: 'if (outside === null) throw',
+    tests: ['test/unit/ledger/merkle.test.ts'],
+    project: 'unit',
+  },
 ];

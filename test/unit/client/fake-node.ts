@@ -16,6 +16,7 @@ import {
   genesisBytes,
   inclusionProof,
   originOf,
+  sharedProof,
   stateProofToJson,
   transactionHash,
 } from '../../../src/ledger/index.ts';
@@ -26,6 +27,7 @@ import type {
   CertifiedHeader,
   HandoverProof,
   LeafProof,
+  LogLeaf,
   NodeStatus,
   RecordPage,
   RecordQuery,
@@ -106,6 +108,10 @@ export class FakeNode implements ApiBackend {
     return { index, leaf, proof: encodeMerkleProofJson(proof) };
   }
 
+  sharedProof(indexes: readonly number[], size: number): readonly Hash[] {
+    return encodeMerkleProofJson(sharedProof(sha256, indexes, size, (level, at) => this.node(level, at)));
+  }
+
   node(level: number, index: number): Uint8Array | undefined {
     return this.chain.source.readNode(level, index);
   }
@@ -154,21 +160,24 @@ export class FakeNode implements ApiBackend {
       .sort((a, b) => b - a);
     const page = found.slice(0, limit);
     const items = page.flatMap((index) => {
-      const item = this.leaf(index, size);
+      const [item] = this.#leafBelow(index, size);
       const seen = indexes.filter(([name, key]) => name === 'observation' && key === String(index));
       return item === undefined ? [] : [{ ...item, observations: seen.map(([, , leaf]) => leaf) }];
     });
     const about = new Set(items.flatMap(({ observations }) => observations));
-    const observations = [...about].flatMap((leaf) => this.leaf(leaf, size) ?? []);
+    const observations = [...about].flatMap((leaf) => this.#leafBelow(leaf, size));
     const heights = new Set(page.map((index) => this.chain.leaf(index).height));
     const blocks = withBlocks ? [...heights].flatMap((height) => this.#blockLeaf(height, size)) : [];
     return { items, observations, blocks, next: found.length > limit ? (page.at(-1) ?? null) : null };
   }
 
-  #blockLeaf(height: number, size: number): readonly LeafProof[] {
-    const last = (this.block(height)?.state.logSize ?? 0) - 1;
-    const leaf = last < 0 ? undefined : this.leaf(last, size);
-    return leaf === undefined ? [] : [leaf];
+  #blockLeaf(height: number, size: number): readonly LogLeaf[] {
+    return this.#leafBelow((this.block(height)?.state.logSize ?? 0) - 1, size);
+  }
+
+  #leafBelow(index: number, size: number): readonly LogLeaf[] {
+    const leaf = index >= 0 && index < size ? this.entry(index) : undefined;
+    return leaf === undefined ? [] : [{ index, leaf }];
   }
 
   async submit(envelope: Uint8Array): ReturnType<ApiBackend['submit']> {
@@ -270,7 +279,7 @@ export class FakeNode implements ApiBackend {
 /** The certificate hash of every node in memory. */
 export const AUDIENCE = 'ce'.repeat(32) as Hash;
 
-type Tamper = (path: string, answer: Answer) => Answer;
+export type Tamper = (path: string, answer: Answer) => Answer;
 
 /** Endpoints in memory; a proxy for one of them may change its answers. */
 export class FakeTransport implements Transport {

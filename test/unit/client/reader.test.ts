@@ -12,7 +12,7 @@ import type { ApiBackend, LeafProof, RecordQuery } from '../../../src/ports/api-
 import { encodeDetails, hashOfDetails } from '../../../src/ledger/details.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { attributesOf, changeOf, CLUSTER, hashOf, TestChain } from '../ledger/test-chain.ts';
-import { FakeNode, FakeTransport, tampering } from './fake-node.ts';
+import { FakeNode, FakeTransport, tampering, type Tamper } from './fake-node.ts';
 
 const { sha256 } = nativeBackend;
 const honest = 'https://honest.example';
@@ -73,7 +73,7 @@ describe('a reader that pins only the genesis', () => {
     expect(all.asked).toHaveLength(asked);
     expect([...times.keys()].sort((a, b) => a - b)).toEqual([2, 3, 4]);
     // If a node sends the leaves of records instead of those of blocks, there is no time.
-    const withoutBlocks = tampering('/v1/records', (page: Page) => ({ ...page, blocks: page.items }));
+    const withoutBlocks = lying(new FakeNode(chain), '/v1/records', (page: Page) => ({ ...page, blocks: page.items }));
     const other = new FakeTransport().add(honest, new FakeNode(chain), withoutBlocks);
     const cautious = readerOf(chain, other);
     const same = await cautious.history('object', webKey, webLatest, 50);
@@ -215,8 +215,11 @@ const history = (reader: ChainReader): Promise<unknown> => reader.history('objec
 const newest = (reader: ChainReader): Promise<unknown> => reader.records({ actor: 'ci' });
 const policy = (reader: ChainReader): Promise<unknown> => reader.state([policyKey('production')]);
 interface Page {
-  items: { index: number; leaf: string; proof: string[] }[];
-  blocks: { index: number; leaf: string; proof: string[] }[];
+  head: { state: { logSize: number } };
+  items: { index: number; leaf: string }[];
+  observations: { index: number }[];
+  blocks: { index: number; leaf: string }[];
+  proof?: readonly string[];
   next: number | null;
 }
 /** Replaces a character in the middle of a base64 text by another one of its alphabet. */
@@ -379,11 +382,54 @@ const lies: readonly Lie[] = [
   },
 ];
 
+/** A careful liar sends the right proof for the leaves that are left on its page. */
+function lying(node: FakeNode, path: string, change: Lie['change']): Tamper {
+  return tampering(path, (json: never) => {
+    const changed = change(json) ?? json;
+    const { proof, head, items, observations, blocks } = changed as Page;
+    if (path !== '/v1/records' || proof === undefined) return changed;
+    const indexes = [...items, ...observations, ...blocks].map(({ index }) => index);
+    return { ...(changed as Page), proof: node.sharedProof(indexes, head.state.logSize) };
+  });
+}
+
+/** It knows no proof for a whole page. */
+function ofFirstRelease(tamper: Tamper = (_path, answer) => answer): Tamper {
+  const refusal = { status: 400, body: Buffer.from('{"code":"API_BAD_PARAMETER"}') };
+  return (path, answer) => (path.includes('shared=') ? refusal : tamper(path, answer));
+}
+
+describe('P9: a node of the first release', () => {
+  const chain = chainOfChanges();
+  const node = new FakeNode(chain);
+
+  test('gives the same records with the same proofs', async () => {
+    const [earlier, present] = [
+      new FakeTransport().add(honest, node, ofFirstRelease()),
+      new FakeTransport().add(honest, node),
+    ];
+    expect(await history(readerOf(chain, earlier))).toEqual(await history(readerOf(chain, present)));
+    const pages = ({ asked }: FakeTransport): number =>
+      asked.filter((path) => path.startsWith(`${honest}/v1/records`)).length;
+    expect([pages(earlier), pages(present)]).toEqual([2, 1]);
+  });
+
+  test.each(lies.filter(({ path }) => path === '/v1/records'))(
+    'is named if it $lie',
+    async ({ path, change, read, code }) => {
+      const transport = new FakeTransport().add(liar, node, ofFirstRelease(tampering(path, change))).add(honest, node);
+      const reader = readerOf(chain, transport);
+      await read(reader);
+      expect(reader.liars).toMatchObject([{ endpoint: liar, code }]);
+    },
+  );
+});
+
 describe('a node that', () => {
   test.each(lies)('$lie is named as dishonest, and another node is asked', async ({ path, change, read, code }) => {
     const chain = chainOfChanges();
     const transport = new FakeTransport()
-      .add(liar, new FakeNode(chain), tampering(path, change))
+      .add(liar, new FakeNode(chain), lying(new FakeNode(chain), path, change))
       .add(honest, new FakeNode(chain));
     const reader = readerOf(chain, transport);
     await read(reader);
@@ -393,7 +439,10 @@ describe('a node that', () => {
 
   test.each(lies)('$lie is not believed, even if no other node is available', async ({ path, change, read }) => {
     const chain = chainOfChanges();
-    const reader = readerOf(chain, new FakeTransport().add(liar, new FakeNode(chain), tampering(path, change)));
+    const reader = readerOf(
+      chain,
+      new FakeTransport().add(liar, new FakeNode(chain), lying(new FakeNode(chain), path, change)),
+    );
     const error = await read(reader).then(
       () => undefined,
       (reason: unknown) => reason,
@@ -570,6 +619,7 @@ function bound(node: FakeNode): ApiBackend {
     'head',
     'block',
     'leaf',
+    'sharedProof',
     'consistency',
     'state',
     'records',

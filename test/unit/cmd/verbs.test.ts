@@ -119,6 +119,19 @@ describe('audit', () => {
     ]); // prettier-ignore
   });
 
+  test('shows no first witness as a line of its own, although its decision was on the page before', async () => {
+    const { chain, node } = newChain({ hooks: 2 });
+    const [first, second] = ['alpha', 'beta'].map((org) => chain.attest(dev.change, org)) as [Uint8Array, Uint8Array];
+    chain.block(first);
+    const { leaf } = chain.review(attested(updateRequest('v1', 'v3', 'ci', 'dev')).change, ['alpha', 'beta']);
+    for (let i = 0; i < 30; i += 1) chain.observe('gamma', [persisted(leaf)]);
+    chain.block(second);
+    const transport = beside(chain, node);
+    const { out } = await world.run('audit', '--limit=3', '-o=json');
+    expect(transport.asked.filter((path) => path.includes('/v1/records'))).toHaveLength(2);
+    expect(itemsOf(out).map(({ decision: result }) => result)).toEqual(['ADMITTED', 'ADMITTED']);
+  });
+
   test('for a cluster-scoped custom resource finds it without an option', async () => {
     const { chain, node } = newChain({ hooks: 2 });
     const group = 'certs.example.com';

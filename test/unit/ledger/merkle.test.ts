@@ -8,10 +8,12 @@ import {
   inclusionProof,
   leafHash,
   rootOf,
+  sharedProof,
   verifyConsistency,
   verifyInclusion,
   type NodeReader,
 } from '../../../src/ledger/index.ts';
+import { verifySharedProof } from '../../../src/ledger/merkle-verify.ts';
 import vectors from '../../vectors/ledger/rfc6962.json' with { type: 'json' };
 import { sha256 } from './fixtures.ts';
 import { codeOf } from './refusal.ts';
@@ -93,6 +95,60 @@ describe('the eight leaves that RFC 6962 logs commonly use for tests', () => {
     expect(codeOf(() => verifyConsistency(sha256, from, to, proof.map(fromHex), fromHex(a), fromHex(b)))).toBe(
       'accepted',
     );
+  });
+});
+
+describe('one proof for several leaves', () => {
+  const pages = fc
+    .integer({ min: 1, max: MAX })
+    .chain((size) => fc.record({ size: fc.constant(size), indexes: fc.array(fc.nat(size - 1), { maxLength: 20 }) }));
+  const at = (indexes: readonly number[]) => indexes.map((index) => ({ index, hash: leaves[index] as Uint8Array }));
+  const other = sha256(new Uint8Array([7]));
+
+  test('gives each leaf the proof of the definition, in any order and with repetitions', () => {
+    fc.assert(
+      fc.property(pages, ({ size, indexes }) => {
+        const proof = sharedProof(sha256, indexes, size, tree.read);
+        expect(verifySharedProof(sha256, at(indexes), size, proof, root(size))).toEqual(
+          indexes.map((index) => dumbPath(index, leaves.slice(0, size)).map(toHex)),
+        );
+      }),
+    );
+  });
+
+  test('has only the hashes at both ends of a run of leaves', () => {
+    const run = Array.from({ length: 32 }, (_, i) => 16 + i);
+    expect(sharedProof(sha256, run, 64, tree.read)).toEqual([leaves.slice(0, 16), leaves.slice(48, 64)].map(dumbRoot));
+  });
+
+  test('is refused with another leaf, a second leaf at one index, a leaf beyond the log, and any other hash, more or fewer', () => {
+    fc.assert(
+      fc.property(pages, ({ size, indexes }) => {
+        const proof = sharedProof(sha256, indexes, size, tree.read);
+        const page = at(indexes);
+        const wrongPages = [
+          ...page.flatMap(({ index }, i) => [page.with(i, { index, hash: other }), [...page, { index, hash: other }]]),
+          ...[size, -1, 0.5].map((index) => [
+            ...page,
+            { index, hash: leaves[Math.abs(index) >= size ? size - 1 : 0] as Uint8Array },
+          ]),
+        ];
+        const wrongProofs = [
+          [...proof, other],
+          ...proof.flatMap((_, i) => [proof.with(i, other), proof.toSpliced(i, 1)]),
+        ];
+        const codes = [
+          ...wrongPages.map((wrong) => codeOf(() => verifySharedProof(sha256, wrong, size, proof, root(size)))),
+          ...wrongProofs.map((wrong) => codeOf(() => verifySharedProof(sha256, page, size, wrong, root(size)))),
+        ];
+        expect(new Set(codes)).toEqual(new Set(['LEDGER_INCLUSION']));
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  test('does not exist for a leaf beyond the log', () => {
+    expect(codeOf(() => sharedProof(sha256, [1, 8], 8, tree.read))).toBe('LEDGER_TREE_RANGE');
   });
 });
 
