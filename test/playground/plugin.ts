@@ -19,7 +19,8 @@ export function writeLaunchers(layout: PlaygroundLayout, cluster: Pick<Cluster, 
   mkdirSync(layout.binDir, { recursive: true });
   const compiled = join(layout.programsDir, 'compiled');
   const environment = `NODE_COMPILE_CACHE=${quoted(compiled)} KUBECTL_CHAIN_KUBECTL=${quoted(cluster.kubectl)}`;
-  const program = `${quoted(NODE)} ${quoted(layout.kubectlChain)}`;
+  // With the flag of cmd/launch.
+  const program = `${quoted(NODE)} --min-semi-space-size=16 ${quoted(layout.kubectlChain)}`;
   writeFileSync(layout.plugin, `#!/bin/sh\n${environment} exec ${program} "$@"\n`, { mode: 0o755 });
   rmSync(`${layout.binDir}/kubectl`, { force: true });
   symlinkSync(cluster.kubectl, `${layout.binDir}/kubectl`);
