@@ -106,6 +106,15 @@ async function underLoad(name: string, doing: () => Promise<unknown>): Promise<{
   return { made: await load, refused };
 }
 
+/** Alice proposes it, and a majority approves. */
+async function decided(...what: string[]): Promise<void> {
+  const signedBy = (member: string): string[] => [`--key=${member}.pem`, '--passphrase-file=passphrase', '--yes'];
+  const [proposal = ''] = (await kubectl('chain', 'propose', ...what, ...signedBy('alice'))).split(' ');
+  for (const member of ['alice', 'bob', 'carol'])
+    await kubectl('chain', 'vote', proposal, '--approve', ...signedBy(member));
+  await kubectl('chain', 'wait', proposal, '--for=executed', '--timeout=60s');
+}
+
 describe('the chart', () => {
   test('is valid for Helm, and refuses values that cannot work', async () => {
     expect(await must('helm', 'lint', '--strict', chart, '--set=org=alpha')).toContain('0 chart(s) failed');
@@ -243,6 +252,36 @@ describe('the chart', () => {
     expect(made).toBeGreaterThan(20);
   });
 
+  test('admits what a policy in mode warn would refuse, and tells it afterwards', async () => {
+    file('policy.yaml', warningPolicy);
+    await decided('policy', '--filename=policy.yaml');
+    const { code, err } = await machine.run('kubectl', ['create', 'configmap', 'watched']);
+    expect([code, err]).toEqual([
+      0,
+      expect.stringContaining('policy watched is in mode warn; if enforced, it would refuse'),
+    ]);
+    await kubectl('create', 'configmap', 'unwatched');
+    const warned = await kubectl(
+      'chain',
+      'audit',
+      '-A',
+      '--decision=WARNED',
+      '--since=1h',
+      '--output=jsonpath={.items[*].name}',
+    );
+    expect(warned.trim()).toBe('watched');
+  });
+
+  test('gets the next version of the rules by vote, under load without one refused change', async () => {
+    const rules = (): Promise<string> => kubectl('chain', 'status', '--output=jsonpath={.nodes[*].rules.inForce}');
+    expect((await rules()).trim()).toBe('5 5 5 5');
+    const { refused } = await underLoad('upgrading', () => decided('upgrade'));
+    expect(refused).toEqual([]);
+    await kubectl('create', 'configmap', 'upgraded');
+    expect(await kubectl('chain', 'audit', 'configmap/upgraded')).toContain('ADMITTED');
+    expect((await rules()).trim()).toBe('6 6 6 6');
+  });
+
   test('provides the metrics that its alerts and its dashboard use', async () => {
     const pods = JSON.parse(await kubectl('get', 'pods', ...NAMESPACE, '--output=json')) as {
       items: { metadata: { name: string }; status: { podIP: string } }[];
@@ -293,6 +332,16 @@ describe('the chart', () => {
     expect(await kubectl('chain', 'audit', 'configmap/first')).toContain('ADMITTED');
   });
 });
+
+const warningPolicy = `apiVersion: kubectl-chain.dev/v1alpha1
+kind: ChangePolicy
+metadata: {name: watched}
+spec:
+  clusters: ["*"]
+  match: [{resources: [{group: "", resource: configmaps}], names: [watched]}]
+  require: {approvals: 2}
+  mode: warn
+`;
 
 const plan = `apiVersion: kubectl-chain.dev/v1alpha1
 kind: GenesisPlan

@@ -1,5 +1,5 @@
 import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -43,6 +43,21 @@ describe('the package', () => {
     expect((await run('kubectl-chain', ['version', '--client'], { prefix })).out).toMatch(/^Client Version: \d/);
     expect((await run('chain-node', ['--help'], { prefix })).out).toContain('keygen');
     expect((await run('kubectl_complete-chain', ['propo'], { prefix })).out).toContain('proposals\n');
+  });
+
+  test('says which Node.js it needs if it has none of its own, and that of the machine is too old', async () => {
+    const prefix = join(folder, 'old');
+    for (const name of ['bin', 'cmd']) mkdirSync(join(prefix, name), { recursive: true });
+    copyFileSync(join(root, 'cmd', 'launch'), join(prefix, 'cmd', 'launch'));
+    symlinkSync(join(prefix, 'cmd', 'launch'), join(prefix, 'bin', 'chain-node'));
+    writeFileSync(join(prefix, 'bin', 'node'), '#!/bin/sh\n[ "$1" = -p ] && echo 22 || echo v22.11.0\n', {
+      mode: 0o755,
+    });
+    expect(await run('chain-node', ['--help'], { prefix })).toEqual({
+      code: 1,
+      out: '',
+      err: 'chain-node needs Node.js 24 or newer, and node is v22.11.0: install it\n',
+    });
   });
 
   test('installs from an archive that contains only the programs, and creates a chain that votes on its first policy', async () => {

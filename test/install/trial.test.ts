@@ -17,7 +17,11 @@ beforeAll(async () => {
   const volumes = Array.from({ length: VOLUMES }, (_, i) => volume(`volume${i}`));
   writeFileSync(
     join(folder, 'storage.json'),
-    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [storageClass, ...volumes] }),
+    JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'List',
+      items: [storageClass, { ...storageClass, metadata: { name: 'full' } }, ...volumes],
+    }),
   );
   await kubectl('apply', '--filename=storage.json');
 });
@@ -63,11 +67,20 @@ async function traces(): Promise<readonly string[]> {
 }
 
 describe('kubectl chain trial', () => {
-  test('reports why it does not start, and then leaves nothing', async () => {
+  test.each([
+    [
+      'an image that the cluster cannot pull',
+      '--image=kubectl-chain:none',
+      /pod \S+: (ErrImagePull|ImagePullBackOff)[^]*kind load image-archive/,
+    ],
+    ['no rights', '--as=nobody', /you may not create namespaces[^]*cluster-admin/],
+    ['an unknown storage class', '--storage-class=other', /the cluster has full, local/],
+    ['no free volume', '--storage-class=full', /cannot schedule[^]*four volumes of 1 GiB/],
+  ])('with %s says what to do, and leaves nothing', async (_what, flag, message) => {
     const before = await traces();
-    const { code, err } = await machine.run('kubectl', ['chain', 'trial', '--image=kubectl-chain:none', '--yes']);
+    const { code, err } = await machine.run('kubectl', ['chain', 'trial', flag, '--yes']);
     expect(code).toBe(1);
-    expect(err).toMatch(/pod \S+: (ErrImagePull|ImagePullBackOff)[^]*kind load image-archive/);
+    expect(err).toMatch(message);
     expect(await traces()).toEqual(before);
   });
 
