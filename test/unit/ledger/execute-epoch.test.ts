@@ -171,6 +171,13 @@ describe('P8: an allowed change gets into the log', () => {
     expect(chain.block(own).txs).toEqual([]);
   });
 
+  test('also after another attestation of the same review and node', () => {
+    const chain = begun();
+    const own = attested(chain, 'c', 'alpha');
+    expect(chain.block(attested(chain, 'other', 'alpha', { admissionUid: 'uid c' })).txs).toHaveLength(1);
+    expect(chain.block(own).txs).toHaveLength(1);
+  });
+
   test('with the key that its node had when it signed', () => {
     const chain = begun();
     const tx = attested(chain, 'c', 'alpha');

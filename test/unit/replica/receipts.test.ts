@@ -299,6 +299,12 @@ describe('P2: a hook counts receipts', () => {
     expect(answered).toEqual([]);
   });
 
+  test('not of an earlier epoch, even from all validators', () => {
+    const { from, answered } = counting();
+    for (const org of ORGS) from(org, signed(org, 2));
+    expect(answered).toEqual([]);
+  });
+
   test('and reports if a block decides otherwise', () => {
     const { from, count, lost } = counting();
     for (const org of ORGS) from(org);
