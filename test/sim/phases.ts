@@ -123,12 +123,21 @@ export class Phases {
     };
     const forgotten = (backup: ReturnType<SimNode['copyDisk']>): void => {
       this.#world.count('forgot-most');
+      const signed = checker.signing.highestOf(node);
       node.crash('power');
       goBack(this.#world, node, backup);
       node.start();
+      const observed = (): number => Number(/up to height (\d+)/.exec(node.host?.observeReason ?? '')?.[1] ?? 0);
       until(
-        () => node.host?.observeReason.includes('up to height') === true,
-        () => (network.holds = null),
+        () => observed() > 0,
+        () => {
+          // If it signs there again, it is usually the same vote, which no other check would notice.
+          if (observed() < signed)
+            checker.fail(
+              `forget: node ${node.validator} has signed at ${signed}, and observes only up to ${observed()}`,
+            );
+          network.holds = null;
+        },
       );
     };
     this.#world.heal();

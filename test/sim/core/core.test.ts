@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { firstBroken } from './report.ts';
 
 /** These seeds detect the planted faults (test/mutants/faults/sim.ts). */
-const fixedSeeds = 400;
+const fixedSeeds = 500;
 const freshSeeds = 100;
 
 describe('P7 never fork, P2 and P8: consensus cores alone, crashed between any two effects', () => {

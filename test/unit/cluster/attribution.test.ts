@@ -554,6 +554,21 @@ describe('objects of controllers lead back to an admitted change (P4)', () => {
     expect(await look()).toEqual([]);
   });
 
+  test('the controller of a ReplicaSet may scale it, but not change what runs in its pods', async () => {
+    admit('CREATE', made(deployments, 'web', 0), null);
+    const set = (version: number, replicas: number, image: string): JsonObject => ({
+      ...made(replicaSets, 'rs', version, { kind: 'Deployment', name: 'web' }),
+      spec: { replicas, template: { spec: { containers: [{ name: 'c', image }] } } },
+    });
+    saw(replicaSets, set(12, 1, 'i'));
+    await look();
+    saw(replicaSets, set(13, 2, 'i'));
+    expect(await look(20_000)).toEqual([]);
+    saw(replicaSets, set(14, 2, 'other'));
+    await look(20_000);
+    expect(await look(20_000)).toEqual([expect.stringMatching(/^rs \S+ 14$/)]);
+  });
+
   test('a pod whose ReplicaSet has no admitted Deployment does not', async () => {
     live = [made(replicaSets, 'rs', 12, { kind: 'Deployment', name: 'web' }), made(deployments, 'web', 11)];
     saw(pods, made(pods, 'pod', 13, rs));
