@@ -46,7 +46,7 @@ export function goBack(world: World, node: SimNode, backup: NonNullable<SimNode[
 
 /**
  * The disk loses synced data, once and in one place. The node must notice this, and sign nothing that contradicts its earlier signatures. If the
- * newest slot and the last frames are lost together, nobody can notice it; such a node counts as Byzantine (consensus.md).
+ * newest slot and the last frames are lost together, nobody can notice it; such a node counts as Byzantine.
  */
 export function damage(world: World, node: SimNode): void {
   const { prng } = world;
