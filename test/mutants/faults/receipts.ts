@@ -280,4 +280,12 @@ export const receiptFaults: readonly Fault[] = [
     tests: [answers],
     project: 'unit',
   },
+  {
+    fault: 'A new block does not bring back the attestations that waited for it.',
+    file: 'src/replica/receipts/receipts.ts',
+    find: 'this.#receipting.onCommitted();',
+    replace: '',
+    tests: [receipts],
+    project: 'unit',
+  },
 ];

@@ -350,9 +350,10 @@ describe('P2: a validator', () => {
       lane: 'normal',
       pair: null,
     });
+    const terms = { epoch: 3, node: 'beta', hook: 'a', hooks: 1, pair: 'pair', height: 6, untilHeight: 1_006 };
     const receipts = new Receipts({
       self: 'alpha' as ValidatorId,
-      app: { epoch: () => epoch, info: () => ({ height }), checkTx },
+      app: { epoch: () => epoch, info: () => ({ height }), checkTx, receiptable: () => terms },
       mempool,
       network: {
         request: async (id: string) => {
@@ -411,6 +412,21 @@ describe('P2: a validator', () => {
     await turn();
     expect([said, list.closedEpoch === EPOCH.from]).toEqual([acts, false]);
     await expect(receipts.serve()).rejects.toMatchObject({ code: 'NODE_NOT_READY' });
+  });
+
+  test('owes a change that came one block too early as soon as it has that block', async () => {
+    const { receipts, mempool, commit } = await running();
+    const { hash, bytes } = txOf('early');
+    mempool.add(
+      { ok: true, hash, org: 'beta', user: '', lane: 'normal', bytes: bytes.length, notAfterMs: 1e9, pair: null },
+      bytes,
+    );
+    receipts.onTransaction(hash);
+    expect(mempool.isOwed(hash)).toBe(false);
+    commit();
+    expect(mempool.isOwed(hash)).toBe(true);
+    // Before it signs the receipt: this validator has no key.
+    receipts.stop();
   });
 
   test('puts what it owes back into its pool', async () => {
