@@ -7,10 +7,10 @@ export interface Database {
   /** `[from, to)` in the order of the keys; `reverse` swaps start and end. */
   getKeys(range: DatabaseRange): Iterable<Buffer>;
   getRange(range: DatabaseRange): Iterable<{ readonly key: Buffer; readonly value: Buffer }>;
-  /** All puts and removes inside `action` are one transaction; resolves when it is synced. */
+  /** All puts and removes inside `action` are one transaction; resolves when it is synced. Only this promise can reject. */
   batch(action: () => void): Promise<unknown>;
-  put(key: Buffer, value: Buffer): Promise<unknown>;
-  remove(key: Buffer): Promise<unknown>;
+  put(key: Buffer, value: Buffer): unknown;
+  remove(key: Buffer): unknown;
   getStats(): object;
   close(): Promise<void>;
 }
@@ -41,6 +41,8 @@ export function openLmdb(path: string, options: { readonly readOnly: boolean }):
     keyEncoding: 'binary',
     encoding: 'binary',
     overlappingSync: false,
+    // The table makes its own batches. lmdb's have a promise that nobody gets, so a failed commit would end the process with an error without a code.
+    eventTurnBatching: false,
     cache: false,
     noSubdir: false,
   });

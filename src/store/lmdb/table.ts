@@ -174,9 +174,8 @@ export class Table {
   async #commit(writes: Iterable<Write>): Promise<void> {
     await this.#db.batch(() => {
       for (const [key, value] of writes) {
-        // The promise of the batch covers each of its writes.
-        if (value === null) void this.#db.remove(key).catch(ignore);
-        else void this.#db.put(key, asBuffer(value)).catch(ignore);
+        if (value === null) this.#db.remove(key);
+        else this.#db.put(key, asBuffer(value));
       }
     });
   }
@@ -230,8 +229,6 @@ export class Table {
     }
   }
 }
-
-function ignore(): void {}
 
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -692,6 +692,15 @@ export const nodeFaults: readonly Fault[] = [
     project: 'unit',
   },
   {
+    fault: 'A failed commit of LMDB ends the node with an error that has no code.',
+    file: 'src/store/lmdb/database.ts',
+    find: '    eventTurnBatching: false,\n',
+    replace: '',
+    tests: ['test/unit/store/full-disk.test.ts'],
+    named: 'after a failed write nothing more is written',
+    project: 'unit',
+  },
+  {
     fault: 'A block that a failed store could not take is missing under the next one.',
     file: 'src/store/lmdb/table.ts',
     find: '      this.#keep(writes, this.#layers.at(-1));\n',

@@ -137,14 +137,12 @@ export class ModelDatabase implements Database {
     this.#file.apply(changes);
   }
 
-  put(key: Buffer, value: Buffer): Promise<void> {
+  put(key: Buffer, value: Buffer): void {
     this.#collecting?.push([key.toString('latin1'), Buffer.from(value)]);
-    return Promise.resolve();
   }
 
-  remove(key: Buffer): Promise<void> {
+  remove(key: Buffer): void {
     this.#collecting?.push([key.toString('latin1'), null]);
-    return Promise.resolve();
   }
 
   getStats(): object {

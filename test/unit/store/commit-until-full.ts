@@ -1,4 +1,5 @@
 // Commits blocks until the disk (here: the limit of a file's size) is full; prints the result as one line of JSON.
+import { setImmediate } from 'node:timers/promises';
 import { openStore } from '../../../src/store/index.ts';
 import { blockOf } from './block-fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
@@ -29,4 +30,6 @@ const later = await store.local.put('small', Buffer.from('1')).then(
   (error: { code?: unknown }) => String(error.code),
 );
 process.stdout.write(`${JSON.stringify({ durable: store.durableHeight(), codes: [...codes], later })}\n`);
+// A node learns of a rejection that nobody handles before it closes the store.
+await setImmediate();
 await store.close();

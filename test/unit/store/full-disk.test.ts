@@ -9,6 +9,7 @@ test('after a failed write nothing more is written, and everything durable is th
   // A limit of 2 MB for the size of files has the same effect as a full disk.
   const limited = `trap '' XFSZ; ulimit -f 2000; exec "$0" "$@"`;
   const child = spawnSync('bash', ['-c', limited, process.execPath, script, dir, chain], { encoding: 'utf8' });
+  expect(child.status, child.stderr).toBe(0);
   const said = JSON.parse(child.stdout) as { durable: number; codes: string[]; later: string };
   expect(said.codes).toHaveLength(1);
   expect(['STORE_FULL', 'STORE_IO']).toContain(said.codes[0]);
