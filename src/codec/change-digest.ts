@@ -1,11 +1,10 @@
 import type { BindingMode, ChangeAttributes, Commitments, PerBinding, ResultParts } from '../types/change.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Sha256 } from '../ports/crypto.ts';
-import { canonicalJson } from './json-canonical.ts';
+import { canonicalText } from './json-canonical.ts';
 import { toHex } from './hex.ts';
-import { utf8Encode } from './utf8.ts';
 
-const DOMAIN = utf8Encode('kubectl-chain/digest/v1\0');
+const DOMAIN = 'kubectl-chain/digest/v1\0';
 
 /**
  * What the voters approve (docs/evidence.md, "The signed statement"). It is computed from attributes and commitment only, so everyone who has the
@@ -21,23 +20,23 @@ function changeDigest(
   binding: Exclude<BindingMode, 'result'>,
 ): Hash {
   const bindsUid = attributes.operation === 'UPDATE' || attributes.operation === 'DELETE';
-  const content = canonicalJson({
-    v: 1,
+  const content = canonicalText({
     alg: 'sha256',
+    binding,
     cluster: attributes.cluster,
-    operation: attributes.operation,
+    commitment,
+    // Some names may contain asterisks (RBAC): a literal asterisk must not match a generated name.
+    generatedName: attributes.generatedName || undefined,
     group: attributes.group,
-    version: attributes.version,
+    name: digestName(attributes),
+    namespace: attributes.namespace,
+    operation: attributes.operation,
+    options: attributes.options,
     resource: attributes.resource,
     subresource: attributes.subresource,
-    namespace: attributes.namespace,
-    name: digestName(attributes),
-    // Some names may contain asterisks (RBAC): a literal asterisk must not match a generated name.
-    ...(attributes.generatedName ? { generatedName: true } : {}),
     uid: bindsUid ? attributes.uid : '',
-    options: attributes.options,
-    commitment,
-    binding,
+    v: 1,
+    version: attributes.version,
   });
   return toHex(sha256(DOMAIN, content)) as Hash;
 }
@@ -64,7 +63,7 @@ export function resultDigest(sha256: Sha256, parts: ResultParts): Hash {
   };
   const object = { v: 1, alg: 'sha256', cluster, group, resource, namespace, name };
   return toHex(
-    sha256(DOMAIN, canonicalJson({ ...object, ...deletion, ...asked, commitment: result, binding: 'result' })),
+    sha256(DOMAIN, canonicalText({ ...object, ...deletion, ...asked, commitment: result, binding: 'result' })),
   ) as Hash;
 }
 

@@ -1,15 +1,23 @@
 import { ChainError } from '../errors/chain-error.ts';
 
 const DIGITS = '0123456789abcdef';
-const BYTE_TEXT: readonly string[] = Array.from({ length: 256 }, (_, i) => `${DIGITS[i >> 4]}${DIGITS[i & 15]}`);
+/** Few enough to be the arguments of one call. */
+const PIECE_BYTES = 1_024;
 const INVALID = 255;
 const DIGIT_VALUE = new Uint8Array(128).fill(INVALID);
 for (let i = 0; i < DIGITS.length; i++) DIGIT_VALUE[DIGITS.charCodeAt(i)] = i;
 
-/** Lowercase hexadecimal, two digits per byte. */
+/** Lowercase hexadecimal, two digits per byte. Written in one piece: V8 would store a text that grows digit by digit as a tree of its parts. */
 export function toHex(bytes: Uint8Array): string {
   let text = '';
-  for (let i = 0; i < bytes.length; i++) text += BYTE_TEXT[bytes[i] ?? 0];
+  for (let from = 0; from < bytes.length; from += PIECE_BYTES) {
+    const codes: number[] = [];
+    for (let i = from; i < Math.min(bytes.length, from + PIECE_BYTES); i++) {
+      const byte = bytes[i] ?? 0;
+      codes.push(DIGITS.charCodeAt(byte >> 4), DIGITS.charCodeAt(byte & 15));
+    }
+    text += String.fromCharCode(...codes);
+  }
   return text;
 }
 

@@ -12,6 +12,7 @@ const DEPTH_MAX = 1_000;
  * surrogates, cycles and values deeper than `depthMax` are CODEC_CANONICAL.
  */
 export function canonicalText(value: unknown, depthMax: number = DEPTH_MAX): string {
+  if (isInOrder(value, depthMax)) return JSON.stringify(value);
   const out = new Output(Infinity);
   write(value, depthMax, out);
   return out.text;
@@ -19,9 +20,36 @@ export function canonicalText(value: unknown, depthMax: number = DEPTH_MAX): str
 
 /** canonicalText in UTF-8. */
 export function canonicalJson(value: unknown): Uint8Array {
+  if (isInOrder(value, DEPTH_MAX)) return utf8Encode(JSON.stringify(value));
   const out = new Output(PIECE_CHARS);
   write(value, DEPTH_MAX, out);
   return out.bytes();
+}
+
+/** True if JSON.stringify, which is several times faster, writes the canonical text: as for every value that was parsed from such a text. */
+function isInOrder(value: unknown, depthLeft: number): boolean {
+  if (typeof value === 'string') return value.isWellFormed();
+  if (typeof value !== 'object') return typeof value === 'boolean' || Number.isFinite(value);
+  if (value === null) return true;
+  if (depthLeft === 0) return false;
+  if (Array.isArray(value)) {
+    for (const item of value) if (!isInOrder(item, depthLeft - 1)) return false;
+    return true;
+  }
+  if (!isPlainObject(value)) return false;
+  let before = '';
+  for (const key of Object.keys(value)) {
+    const member = (value as Record<string, unknown>)[key];
+    if (key < before || !key.isWellFormed() || (member !== undefined && !isInOrder(member, depthLeft - 1)))
+      return false;
+    before = key;
+  }
+  return true;
+}
+
+function isPlainObject(object: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(object);
+  return prototype === null || prototype === Object.prototype;
 }
 
 /** V8 stores a string that grows in small parts as a tree, many times its size, until it is read. So it is converted to bytes from time to time. */
@@ -84,10 +112,9 @@ function writeArray(array: readonly unknown[], depthLeft: number, out: Output): 
 
 /** Keys in the order of their UTF-16 code units (RFC 8785 section 3.2.3), which is what sort() does by itself. */
 function writeObject(object: Record<string, unknown>, depthLeft: number, out: Output): void {
-  const prototype: unknown = Object.getPrototypeOf(object);
-  if (prototype !== null && prototype !== Object.prototype) throw refused('an object of a class');
+  if (!isPlainObject(object)) throw refused('an object of a class');
   let before = '{';
-  for (const key of sortedKeys(object)) {
+  for (const key of Object.keys(object).sort()) {
     const member = object[key];
     if (member === undefined) continue;
     out.put(`${before}${quoted(key)}:`);
@@ -95,13 +122,6 @@ function writeObject(object: Record<string, unknown>, depthLeft: number, out: Ou
     write(member, depthLeft, out);
   }
   out.put(before === '{' ? '{}' : '}');
-}
-
-/** Most objects are in order already, because they were decoded from canonical text or written in its order. */
-function sortedKeys(object: Record<string, unknown>): readonly string[] {
-  const keys = Object.keys(object);
-  for (let i = 1; i < keys.length; i++) if ((keys[i - 1] as string) > (keys[i] as string)) return keys.sort();
-  return keys;
 }
 
 /** Printable ASCII without quote and backslash: JSON does not escape it. */

@@ -13,8 +13,17 @@ const encoder = new TextEncoder();
 // ignoreBOM keeps a byte order mark in the text, so that it is refused or kept like any other character, never dropped silently.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+/** V8 keeps an array of this size in its heap. The encoder always allocates outside of it, which takes ten times as long. */
+const HEAP_BYTES_MAX = 64;
+
 /** UTF-8 of a text. CODEC_SURROGATE for a lone surrogate, which a plain encoder would silently replace. */
 export function utf8Encode(text: string): Uint8Array {
+  if (text.length <= HEAP_BYTES_MAX) {
+    const ascii = new Uint8Array(text.length);
+    let units = 0;
+    for (let i = 0; i < text.length; i++) units |= ascii[i] = text.charCodeAt(i);
+    if (units < 0x80) return ascii;
+  }
   if (!text.isWellFormed()) throw new ChainError('CODEC_SURROGATE', { offset: loneSurrogateIndex(text) });
   return encoder.encode(text);
 }

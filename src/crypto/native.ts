@@ -45,22 +45,27 @@ const verifyEd25519: VerifyEd25519 = (publicKey, message, signature) => {
 const SHA256_BYTES = 32;
 /** More than the largest leaf; a longer input gets its own array. */
 const JOIN_BYTES = 128 * 1024;
-const joined = new Uint8Array(JOIN_BYTES);
+const joined = Buffer.alloc(JOIN_BYTES);
+/** Bytes of UTF-8 for one UTF-16 unit, at most. */
+const UNIT_BYTES_MAX = 3;
 
 /**
  * Every node computes about thirty of these for each transaction, most of them over a few dozen bytes. One call that returns the digest as text takes
  * 0.4 us; a hash object that returns a buffer outside of the heap takes 1.0 us.
  */
-function sha256(...parts: readonly Uint8Array[]): Uint8Array {
-  let bytes = 0;
-  for (const part of parts) bytes += part.length;
-  const whole = bytes <= JOIN_BYTES ? joined.subarray(0, bytes) : new Uint8Array(bytes);
+function sha256(...parts: readonly (Uint8Array | string)[]): Uint8Array {
+  let bytesMax = 0;
+  for (const part of parts) bytesMax += typeof part === 'string' ? UNIT_BYTES_MAX * part.length : part.length;
+  const whole = bytesMax <= JOIN_BYTES ? joined : Buffer.allocUnsafeSlow(bytesMax);
   let at = 0;
   for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
+    if (typeof part === 'string') at += whole.write(part, at);
+    else {
+      whole.set(part, at);
+      at += part.length;
+    }
   }
-  const text = digest('sha256', whole, 'binary');
+  const text = digest('sha256', new Uint8Array(whole.buffer, whole.byteOffset, at), 'binary');
   const result = new Uint8Array(SHA256_BYTES);
   for (let i = 0; i < SHA256_BYTES; i++) result[i] = text.charCodeAt(i);
   return result;

@@ -1,6 +1,6 @@
 import type { Hash } from '../types/brand.ts';
 import type { Sha256 } from '../ports/crypto.ts';
-import { canonicalJson } from '../codec/index.ts';
+import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from './domain-hash.ts';
 
 /**
@@ -27,5 +27,5 @@ export const APP_VERSION_AT_FIRST = 5;
  * only from the next block on. No body has this hash.
  */
 export function upgradeMark(sha256: Sha256, appVersion: number): Hash {
-  return domainHashHex(sha256, 'app-version', canonicalJson({ appVersion }));
+  return domainHashHex(sha256, 'app-version', canonicalText({ appVersion }));
 }

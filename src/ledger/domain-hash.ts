@@ -41,11 +41,11 @@ function hashPrefix(domain: HashDomain): Uint8Array {
 }
 
 /** 32 bytes. */
-export function domainHash(sha256: Sha256, domain: HashDomain, ...parts: readonly Uint8Array[]): Uint8Array {
+export function domainHash(sha256: Sha256, domain: HashDomain, ...parts: readonly (Uint8Array | string)[]): Uint8Array {
   return sha256(hashPrefix(domain), ...parts);
 }
 
-export function domainHashHex(sha256: Sha256, domain: HashDomain, ...parts: readonly Uint8Array[]): Hash {
+export function domainHashHex(sha256: Sha256, domain: HashDomain, ...parts: readonly (Uint8Array | string)[]): Hash {
   return toHex(domainHash(sha256, domain, ...parts)) as Hash;
 }
 

@@ -1,6 +1,6 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { Sha256 } from '../ports/crypto.ts';
-import { bytesEqual, compareBytes, utf8Encode } from '../codec/index.ts';
+import { compareBytes } from '../codec/index.ts';
 import { domainHash } from './domain-hash.ts';
 import { STATE_KEY_BYTES_MAX, STATE_VALUE_BYTES_MAX } from './limits.ts';
 
@@ -17,10 +17,12 @@ export interface BucketEntry {
   readonly value: Uint8Array;
 }
 
+const KEY_LENGTH_BYTES = 2;
+const VALUE_LENGTH_BYTES = 4;
 const EMPTY_HASH = new Uint8Array(STATE_HASH_BYTES);
 
 export function bucketOf(sha256: Sha256, key: string): number {
-  const hash = sha256(utf8Encode(key));
+  const hash = sha256(key);
   return ((hash[0] ?? 0) << 8) | (hash[1] ?? 0);
 }
 
@@ -36,7 +38,10 @@ export function stateNodeHash(sha256: Sha256, left: Uint8Array, right: Uint8Arra
 
 /** `entries` sorted by compareBytes of their keys, each key once. */
 export function encodeBucket(entries: readonly BucketEntry[]): Uint8Array {
-  const length = entries.reduce((sum, { key, value }) => sum + 2 + key.length + 4 + value.length, 0);
+  const length = entries.reduce(
+    (sum, { key, value }) => sum + KEY_LENGTH_BYTES + key.length + VALUE_LENGTH_BYTES + value.length,
+    0,
+  );
   const bytes = new Uint8Array(length);
   let at = 0;
   for (const { key, value } of entries) {
@@ -57,44 +62,47 @@ export function encodeBucket(entries: readonly BucketEntry[]): Uint8Array {
 /** Views into `bytes`, not copies. Throws LEDGER_STATE_BUCKET if they are cut off, not sorted, or not of this bucket's form. */
 export function decodeBucket(bucket: number, bytes: Uint8Array): BucketEntry[] {
   const entries: BucketEntry[] = [];
-  let previous: Uint8Array | undefined;
-  scan(bucket, bytes, (key, value) => {
+  scan(bucket, bytes, (keyAt, keyEnd, end) => {
+    const key = bytes.subarray(keyAt, keyEnd);
+    const previous = entries.at(-1)?.key;
     if (previous !== undefined && compareBytes(previous, key) >= 0) throw malformed(bucket, 'keys are not sorted');
-    previous = key;
-    entries.push({ key, value });
+    entries.push({ key, value: bytes.subarray(keyEnd + VALUE_LENGTH_BYTES, end) });
     return false;
   });
   return entries;
 }
 
-/** The value of `key`, a copy; undefined if the bucket does not hold it. */
-export function findInBucket(bucket: number, bytes: Uint8Array, key: Uint8Array): Uint8Array | undefined {
+/** The value of `key`, a copy; undefined if the bucket does not hold it. Keys are ASCII, so a code unit is a byte. */
+export function findInBucket(bucket: number, bytes: Uint8Array, key: string): Uint8Array | undefined {
   let found: Uint8Array | undefined;
-  scan(bucket, bytes, (candidate, value) => {
-    if (!bytesEqual(candidate, key)) return false;
-    found = new Uint8Array(value);
+  scan(bucket, bytes, (keyAt, keyEnd, end) => {
+    if (keyEnd - keyAt !== key.length) return false;
+    for (let i = 0; i < key.length; i++) if (bytes[keyAt + i] !== key.charCodeAt(i)) return false;
+    found = new Uint8Array(bytes.subarray(keyEnd + VALUE_LENGTH_BYTES, end));
     return true;
   });
   return found;
 }
 
-/** Entries in order until `visit` returns true. */
-function scan(bucket: number, bytes: Uint8Array, visit: (key: Uint8Array, value: Uint8Array) => boolean): void {
+/** The positions of the entries in order, until `visit` returns true. */
+function scan(bucket: number, bytes: Uint8Array, visit: (keyAt: number, keyEnd: number, end: number) => boolean): void {
   let at = 0;
-  const take = (count: number): Uint8Array => {
+  const skip = (count: number): number => {
     if (count > bytes.length - at) throw malformed(bucket, `cut off at byte ${at}`);
-    at += count;
-    return bytes.subarray(at - count, at);
+    return (at += count);
+  };
+  const lengthOf = (count: number): number => {
+    let length = 0;
+    for (let i = skip(count) - count; i < at; i++) length = length * 256 + (bytes[i] ?? 0);
+    return length;
   };
   while (at < bytes.length) {
-    const [k0 = 0, k1 = 0] = take(2);
-    const keyLength = (k0 << 8) | k1;
+    const keyLength = lengthOf(KEY_LENGTH_BYTES);
     if (keyLength === 0 || keyLength > STATE_KEY_BYTES_MAX) throw malformed(bucket, `a key of ${keyLength} bytes`);
-    const key = take(keyLength);
-    const [v0 = 0, v1 = 0, v2 = 0, v3 = 0] = take(4);
-    const valueLength = v0 * 0x100_0000 + ((v1 << 16) | (v2 << 8) | v3);
+    const keyEnd = skip(keyLength);
+    const valueLength = lengthOf(VALUE_LENGTH_BYTES);
     if (valueLength > STATE_VALUE_BYTES_MAX) throw malformed(bucket, `a value of ${valueLength} bytes`);
-    if (visit(key, take(valueLength))) return;
+    if (visit(keyEnd - keyLength, keyEnd, skip(valueLength))) return;
   }
 }
 

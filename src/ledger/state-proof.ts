@@ -3,7 +3,7 @@ import type { Hash } from '../types/brand.ts';
 import type { Json } from '../types/json.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
-import { decodeWith, fromBase64, fromHex, toBase64, toHex, utf8Encode } from '../codec/index.ts';
+import { decodeWith, fromBase64, fromHex, toBase64, toHex } from '../codec/index.ts';
 import { hash } from './schema/scalars.ts';
 import { STATE_HASH_BYTES, bucketHash, bucketOf, findInBucket, stateNodeHash } from './state-bucket.ts';
 import { checkStateKey } from './state-key.ts';
@@ -43,7 +43,7 @@ export function verifyStateProof(
   }
   if (toHex(node) !== root) throw refuse('it leads to another root');
   try {
-    return { value: findInBucket(bucket, bytes, utf8Encode(key)) };
+    return { value: findInBucket(bucket, bytes, key) };
   } catch (error) {
     if (isChainError(error, 'LEDGER_STATE_BUCKET')) throw refuse(error.message, error);
     throw error;

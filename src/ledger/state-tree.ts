@@ -2,7 +2,7 @@ import type { Hash } from '../types/brand.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { StateReader, TreeSource } from '../ports/state.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { bytesEqual, toHex, utf8Encode } from '../codec/index.ts';
+import { bytesEqual, toHex } from '../codec/index.ts';
 import { BUCKET_COUNT, STATE_HASH_BYTES, bucketHash, bucketOf, findInBucket, stateNodeHash } from './state-bucket.ts';
 import { StateOverlay } from './state-overlay.ts';
 import { STATE_TREE_DEPTH, type StateProof } from './state-proof.ts';
@@ -46,7 +46,7 @@ export class StateTree implements StateReader {
 
   get(key: string): Uint8Array | undefined {
     const bucket = bucketOf(this.#sha256, key);
-    return findInBucket(bucket, this.bucketBytes(bucket), utf8Encode(key));
+    return findInBucket(bucket, this.bucketBytes(bucket), key);
   }
 
   root(): Hash {

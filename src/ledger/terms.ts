@@ -1,7 +1,7 @@
 import type { Hash } from '../types/brand.ts';
 import type { Proposal } from '../types/proposal.ts';
 import type { Sha256 } from '../ports/crypto.ts';
-import { canonicalJson } from '../codec/index.ts';
+import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from './domain-hash.ts';
 
 type Terms = Omit<
@@ -51,5 +51,5 @@ export function termsHashOf(sha256: Sha256, chain: Hash, proposal: Terms, digest
     votingMs: proposal.votingMs,
     executionMs: proposal.executionMs,
   };
-  return domainHashHex(sha256, 'terms', canonicalJson(terms));
+  return domainHashHex(sha256, 'terms', canonicalText(terms));
 }

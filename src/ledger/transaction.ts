@@ -87,9 +87,9 @@ export function transactionHash(bytes: Uint8Array, sha256: Sha256): Hash {
 
 /**
  * All checks that need neither state nor key: form, limits, version, canonical bytes, schema, and equal statement and predicate. verifyTransaction
- * checks the signature.
+ * checks the signature. `hash`: that of the bytes, if the caller has it.
  */
-export function decodeTransaction(bytes: Uint8Array, sha256: Sha256): DecodedTransaction {
+export function decodeTransaction(bytes: Uint8Array, sha256: Sha256, hash?: Hash): DecodedTransaction {
   if (bytes.length > TX_BYTES_MAX) {
     throw new ChainError('LEDGER_TX_TOO_LARGE', { bytes: bytes.length, bytesMax: TX_BYTES_MAX });
   }
@@ -103,7 +103,7 @@ export function decodeTransaction(bytes: Uint8Array, sha256: Sha256): DecodedTra
   const payload = decodePayload(payloadType, payloadBytes);
   const keyId = only.keyid as KeyId;
   return {
-    hash: transactionHash(bytes, sha256),
+    hash: hash ?? transactionHash(bytes, sha256),
     bytes,
     payload,
     keyId,

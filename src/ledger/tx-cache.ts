@@ -37,7 +37,7 @@ export class TxCache {
     const hash = transactionHash(bytes, this.#crypto.sha256);
     const known = this.#entries.get(hash);
     if (known !== undefined) return known.decoded;
-    const decoded = decodeTransaction(bytes, this.#crypto.sha256);
+    const decoded = decodeTransaction(bytes, this.#crypto.sha256, hash);
     this.#entries.set(hash, { decoded, verified: undefined });
     this.#bytes += bytes.length;
     for (const oldest of this.#entries.keys()) {

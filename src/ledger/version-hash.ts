@@ -5,7 +5,7 @@ import type { Sha256 } from '../ports/crypto.ts';
 import type { Brake } from '../types/emergency.ts';
 import type { ExpectedHook } from '../types/finding.ts';
 import type { PolicySpec } from '../governance/policy.ts';
-import { canonicalJson } from '../codec/index.ts';
+import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from './domain-hash.ts';
 
 /**
@@ -16,10 +16,10 @@ export function versionHash(
   sha256: Sha256,
   thing: ClusterRecord | Binding | Member | ChainParams | ConfigPolicy | ExpectedHook | Validator | Brake | Amendment,
 ): Hash {
-  return domainHashHex(sha256, 'version', canonicalJson(thing));
+  return domainHashHex(sha256, 'version', canonicalText(thing));
 }
 
 /** Digest of a policy: its name and its canonical spec (`parsePolicySpec`), so that the same rule with another name is a different policy. */
 export function policyDigest(sha256: Sha256, name: string, spec: PolicySpec): Hash {
-  return domainHashHex(sha256, 'policy', canonicalJson({ name, spec }));
+  return domainHashHex(sha256, 'policy', canonicalText({ name, spec }));
 }

@@ -1,7 +1,7 @@
 import type { PublicKeyHex } from '../types/brand.ts';
 
-/** SHA-256 of the concatenation of the parts; 32 bytes. */
-export type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
+/** SHA-256 of the concatenation of the parts; 32 bytes. A text counts as its UTF-8, and must be well-formed. */
+export type Sha256 = (...parts: readonly (Uint8Array | string)[]) => Uint8Array;
 /** HMAC-SHA-256; 32 bytes. */
 export type HmacSha256 = (key: Uint8Array, message: Uint8Array) => Uint8Array;
 /** Cofactorless Ed25519 with S < L and a 64-byte signature. Never throws: invalid input is false. */

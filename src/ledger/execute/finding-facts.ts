@@ -2,7 +2,7 @@ import type { Hash } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingFacts } from '../../types/finding.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import { canonicalJson } from '../../codec/index.ts';
+import { canonicalText } from '../../codec/index.ts';
 import { faultyMax } from '../../math/quorum.ts';
 import { domainHashHex } from '../domain-hash.ts';
 
@@ -40,7 +40,7 @@ export function factsOf(finding: Finding, observers: ClusterRecord['observers'],
 
 /** The value of `replaces` in a finding-ratify. */
 export function factsHash(sha256: Sha256, facts: FindingFacts): Hash {
-  return domainHashHex(sha256, 'finding', canonicalJson(facts));
+  return domainHashHex(sha256, 'finding', canonicalText(facts));
 }
 
 /** Sorts decimal numbers in text form, the highest first and an empty one last. */

@@ -2,7 +2,7 @@ import type { Hash } from '../../types/brand.ts';
 import type { Payload } from '../../types/transaction.ts';
 import type { SpooledRecordPayload } from '../../types/spool.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import { canonicalJson } from '../../codec/index.ts';
+import { canonicalText } from '../../codec/index.ts';
 import { domainHashHex } from '../domain-hash.ts';
 import type { Expiring, Passing } from './documents.ts';
 
@@ -17,7 +17,7 @@ export interface NaturalKeyDocument extends Partial<Expiring & Passing> {
  * otherwise a conflict.
  */
 export function naturalKeyHash(sha256: Sha256, payload: Exclude<Payload, SpooledRecordPayload>): Hash {
-  return domainHashHex(sha256, 'natural-key', canonicalJson([payload.kind, ...naturalKey(payload)]));
+  return domainHashHex(sha256, 'natural-key', canonicalText([payload.kind, ...naturalKey(payload)]));
 }
 
 function naturalKey(payload: Exclude<Payload, SpooledRecordPayload>): readonly (string | number)[] {

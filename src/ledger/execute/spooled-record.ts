@@ -1,7 +1,7 @@
 import type { Hash, LeafIndex } from '../../types/brand.ts';
 import type { SpoolHead, SpoolTotals, SpooledRecordPayload, SpoolEntry } from '../../types/spool.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import { canonicalJson, utf8Encode } from '../../codec/index.ts';
+import { canonicalText, utf8Encode } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { domainHashHex } from '../domain-hash.ts';
 import type { DecodedTransaction } from '../transaction.ts';
@@ -15,7 +15,7 @@ const NO_TOTALS: SpoolTotals = { records: 0, gaps: 0, lost: 0, openSinceMs: null
 
 /** Hash of a spool up to and including this entry. */
 function spoolHash(sha256: Sha256, previous: Hash | '', entry: SpoolEntry): Hash {
-  return domainHashHex(sha256, 'spool', utf8Encode(previous), canonicalJson(entry));
+  return domainHashHex(sha256, 'spool', utf8Encode(previous), canonicalText(entry));
 }
 
 /**

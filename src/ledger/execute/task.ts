@@ -3,7 +3,7 @@ import type { ClusterRecord } from '../../types/chain.ts';
 import type { ProposalPayload } from '../../types/proposal.ts';
 import type { TaskResultPayload } from '../../types/observing.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
-import { canonicalJson } from '../../codec/index.ts';
+import { canonicalText } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { domainHashHex } from '../domain-hash.ts';
 import { TASKS_MAX } from '../limits.ts';
@@ -78,7 +78,7 @@ export function sealOf(
     secret,
   }: Readonly<Record<'org' | 'result' | 'secret', string>> & { readonly proposal: number },
 ): Hash {
-  return domainHashHex(sha256, 'task', canonicalJson([org, proposal, result, secret]));
+  return domainHashHex(sha256, 'task', canonicalText([org, proposal, result, secret]));
 }
 
 /** Whether the results are shown. Before that every cluster may seal one, and afterwards none, because it could be a copy. */

@@ -1,5 +1,5 @@
 import { changeDigests } from '../../codec/change-digest.ts';
-import { canonicalJson } from '../../codec/index.ts';
+import { canonicalText } from '../../codec/index.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ChangeAttestation, PerBinding } from '../../types/change.ts';
@@ -51,5 +51,5 @@ function remembered<K extends object, V>(known: WeakMap<K, V>, key: K, compute: 
 /** The parts that must be byte-equal between witnesses; only node, admission UID and notAfterMs may differ. */
 function pairHashOf(sha256: Sha256, attestation: ChangeAttestation): Hash {
   const { attributes, commitment, digest, bodyHash, keyId } = attestation;
-  return domainHashHex(sha256, 'pair', canonicalJson({ attributes, commitment, digest, bodyHash, keyId }));
+  return domainHashHex(sha256, 'pair', canonicalText({ attributes, bodyHash, commitment, digest, keyId }));
 }

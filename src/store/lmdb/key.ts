@@ -61,20 +61,12 @@ export function hashKey(bucket: BucketName, hash: string): Buffer {
   return Buffer.concat([Buffer.from([buckets[bucket].number]), bytes]);
 }
 
-/** Half of the index keys of a leaf are the same as for the leaf before: its kind, decision, actor, operation and namespace. */
-const prefixesMax = 1_024;
-const prefixes = new Map<string, Buffer>();
-
-/** The part of an index key before the leaf index. The caller must not change it. */
+/** The part of an index key before the leaf index. */
 export function indexPrefix(name: string, key: string): Buffer {
-  const text = `${name}\0${key}`;
-  const known = prefixes.get(text);
-  if (known !== undefined) return known;
-  const prefix = Buffer.allocUnsafeSlow(1 + indexHashBytes);
+  const prefix = Buffer.allocUnsafe(1 + indexHashBytes);
   prefix[0] = buckets.index.number;
-  prefix.set(digest('sha256', text, 'buffer').subarray(0, indexHashBytes), 1);
-  if (prefixes.size >= prefixesMax) prefixes.clear();
-  prefixes.set(text, prefix);
+  // As text, because a buffer for the digest would take longer than the digest.
+  prefix.write(digest('sha256', `${name}\0${key}`, 'binary'), 1, indexHashBytes, 'latin1');
   return prefix;
 }
 
@@ -89,7 +81,7 @@ export function orderedKey(name: string, key: string): Buffer {
 
 export function withLeaf(prefix: Buffer, leaf: number): Buffer {
   const key = Buffer.allocUnsafe(prefix.length + u48Bytes);
-  prefix.copy(key);
+  key.set(prefix);
   writeU48(key, leaf, prefix.length, 'leaf');
   return key;
 }

@@ -464,8 +464,8 @@ export const ledgerFaults: readonly Fault[] = [
   {
     fault: 'Witnesses are paired although their bodies differ.',
     file: 'src/ledger/execute/tx-facts.ts',
-    find: 'canonicalJson({ attributes, commitment, digest, bodyHash, keyId })',
-    replace: 'canonicalJson({ attributes, commitment, digest, keyId })',
+    find: 'canonicalText({ attributes, bodyHash, commitment, digest, keyId })',
+    replace: 'canonicalText({ attributes, commitment, digest, keyId })',
     tests: [admission],
     named: 'that differ in',
     project: 'unit',
@@ -473,8 +473,8 @@ export const ledgerFaults: readonly Fault[] = [
   {
     fault: 'Witnesses are paired although one leaves out a changed path.',
     file: 'src/ledger/execute/tx-facts.ts',
-    find: 'canonicalJson({ attributes,',
-    replace: 'canonicalJson({ attributes: { ...attributes, paths: [] },',
+    find: 'canonicalText({ attributes,',
+    replace: 'canonicalText({ attributes: { ...attributes, paths: [] },',
     tests: [admission],
     named: 'a changed path left out',
     project: 'unit',

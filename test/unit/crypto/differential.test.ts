@@ -98,6 +98,15 @@ describe('the two backends', () => {
     expect(second).toEqual(long.map((part) => nobleBackend.sha256(part, new Uint8Array([1]))));
   });
 
+  test('hash a text as its UTF-8, also one that is longer in bytes than in characters', () => {
+    const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('€'.repeat(50_000), 'a'.repeat(50_000)));
+    fc.assert(
+      fc.property(fc.array(fc.oneof(texts, fc.uint8Array()), { maxLength: 4 }), (parts) => {
+        expect(nativeBackend.sha256(...parts)).toEqual(nobleBackend.sha256(...parts));
+      }),
+    );
+  });
+
   test('give the same hash for any parts', () => {
     fc.assert(
       fc.property(

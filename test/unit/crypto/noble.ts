@@ -44,7 +44,7 @@ function littleEndian(bytes: Uint8Array): bigint {
 export const nobleBackend: CryptoBackend = {
   sha256: (...parts) => {
     const hash = sha256.create();
-    for (const part of parts) hash.update(part);
+    for (const part of parts) hash.update(typeof part === 'string' ? new TextEncoder().encode(part) : part);
     return hash.digest();
   },
   hmacSha256: (key, message) => hmac(sha256, key, message),
