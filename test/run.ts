@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { constants, setPriority, tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import type { BinaryName } from './control-plane/binaries.ts';
 import { ensureBinaries } from './control-plane/build.ts';
@@ -12,7 +12,6 @@ import { MACHINE_BINARIES } from './install/machine/machine.ts';
 import { TIERS, type Tier } from './tiers.ts';
 
 const root = dirname(import.meta.dirname);
-const withoutProcesses: readonly Tier[] = ['unit', 'sim'];
 /** Three files run at the same time, because tests with real processes often wait. */
 const withProcesses: readonly Tier[] = ['cluster', 'cli', 'fault'];
 /**
@@ -33,7 +32,7 @@ const staticChecks: readonly (readonly [name: string, command: string, args: rea
   ['types', 'tsc', ['-p', 'tsconfig.json']],
   ['types of the pure parts', 'tsc', ['-p', 'src/tsconfig.pure.json']],
   ['lint', 'oxlint', ['--type-aware', '--quiet']],
-  ['format', 'prettier', ['--check', '--log-level', 'warn', '.']],
+  ['format', 'prettier', ['--check', '--cache', '--log-level', 'warn', '.']],
   ['unused code', 'knip', []],
 ];
 
@@ -43,10 +42,11 @@ interface Tally {
   skipped: number;
 }
 
-/** Exit code. */
-function run(command: string, args: readonly string[]): Promise<number> {
+/** Exit code. `isFiller`: it gets only the processor time that nothing else needs. */
+function run(command: string, args: readonly string[], isFiller = false): Promise<number> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
+    if (isFiller && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
     child.on('error', reject);
     child.on('close', (code) => resolve(code ?? 1));
   });
@@ -92,7 +92,7 @@ function failuresOf({ name, message, assertionResults }: FileResult): readonly s
   return failures.map(({ fullName, why }) => `${relative(root, name)} > ${fullName}: ${why.split('\n', 1)[0]}`);
 }
 
-async function runTiers(tiers: readonly Tier[], options: readonly string[] = []): Promise<void> {
+async function runTiers(tiers: readonly Tier[], options: readonly string[] = [], isFiller = false): Promise<void> {
   console.log(`\n== ${tiers.join(', ')}`);
   const folder = await mkdtemp(join(tmpdir(), 'kubectl-chain-test-'));
   const report = join(folder, 'report.json');
@@ -108,7 +108,7 @@ async function runTiers(tiers: readonly Tier[], options: readonly string[] = [])
       `--outputFile.json=${report}`,
       ...options,
     ];
-    const code = await run(process.execPath, vitest);
+    const code = await run(process.execPath, vitest, isFiller);
     const text = await readFile(report, 'utf8').catch(() => '');
     const { numPassedTests, numFailedTests, numPendingTests, numTodoTests, testResults }: Report =
       text === '' ? NOTHING : (JSON.parse(text) as Report);
@@ -132,19 +132,20 @@ const tiers = known.filter((tier) => wanted.includes(tier));
 const filters = wanted.filter((word) => !(known as readonly string[]).includes(word));
 const total: Tally = { passed: 0, failed: 0, skipped: 0 };
 const failed: string[] = [];
-const selected = tiers.length > 0 ? tiers : [...withoutProcesses, ...withProcesses];
+const selected = tiers.length > 0 ? tiers : (['unit', 'sim', ...withProcesses] as const);
 const built = ensureBinaries(selected.flatMap((tier) => binariesOf[tier] ?? []));
 // Awaited below: a failed build must not end the tests that need none.
 built.catch(() => {});
 if (wanted.length === 0) {
-  await Promise.all([runStatic(total), runTiers(withoutProcesses)]);
+  await Promise.all([runStatic(total), runTiers(['unit'])]);
   await built;
   await runTiers(withProcesses, [
     '--fileParallelism',
     '--maxWorkers=3',
     ...aloneFiles.map((file) => `--exclude=${file}`),
   ]);
-  await runTiers(['cluster'], aloneFiles);
+  // These wait for much of their time. The simulator has its own clock, so it can use that time.
+  await Promise.all([runTiers(['cluster'], aloneFiles), runTiers(['sim'], [], true)]);
 } else {
   await built;
   for (const tier of selected) await runTiers([tier], filters);

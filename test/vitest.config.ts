@@ -42,7 +42,7 @@ export default defineConfig({
     // Real API servers and real processes need minutes on two cores. A unit test that needs them is in the wrong tier.
     projects: [
       tier('unit', 60_000, { isolate: false }),
-      tier('sim', 900_000),
+      tier('sim', 900_000, { isolate: false }),
       tier('fault', 300_000, { fileParallelism: false }),
       tier('cluster', 400_000, { fileParallelism: false }),
       tier('install', 900_000, { fileParallelism: false }),

@@ -28,6 +28,7 @@ async function approve(id: number): Promise<void> {
     const voted = await chain(voter, ['vote', String(id), '--approve', '--yes']);
     expect(voted).toMatchObject({ code: 0, stdout: `proposal/${id} voted\n` });
   }
+  await world.committee.decidedEverywhere();
 }
 
 async function propose(args: readonly string[], stdin?: string): Promise<number> {

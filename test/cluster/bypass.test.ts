@@ -515,7 +515,7 @@ describe('P4 no silent bypass', () => {
       await removeHooks();
       return confirmed('webhook');
     })();
-    for (const i of playground.state.nodes.keys()) await playground.stopNode(i);
+    await Promise.all([...playground.state.nodes.keys()].map((i) => playground.stopNode(i)));
     await untilUnhooked();
     for (let i = 0; i < 5; i += 1) expect((await createConfigMap(playground, 'mallory', NS, `outage-${i}`)).status).toBe(201);
     expect((await createConfigMap(playground, 'mallory', FREE_NS, 'ghost')).status).toBe(201);

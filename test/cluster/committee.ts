@@ -91,7 +91,7 @@ export class Committee {
     return this.submit<'ballot'>(person, { kind: 'ballot', proposal: id, sequence, choice, reason: '', termsHash });
   }
 
-  /** Votes of these people, when enough nodes have the proposal's bodies; then waits until it is in `state`. */
+  /** Votes of these people, when enough nodes have the proposal's bodies; then waits until it is in `state` on every node that answers hooks. */
   async approve(id: number, people: readonly string[], state: Proposal['state'] = 'APPROVED'): Promise<SeenProposal> {
     const open = await this.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
     // Together, so that they are decided in one block.
@@ -101,13 +101,9 @@ export class Committee {
         if (decision !== 'DONE') throw new Error(`${person}'s vote on proposal/${id}: ${decision} ${code}`);
       }),
     );
-    return this.until(id, (proposal) => proposal.state === state);
-  }
-
-  /** The same, for a request that follows at once: a node that has not executed the votes yet would refuse it. All nodes must run. */
-  async approveEverywhere(...votes: Parameters<Committee['approve']>): Promise<void> {
-    await this.approve(...votes);
+    const approved = await this.until(id, (proposal) => proposal.state === state);
     await this.decidedEverywhere();
+    return approved;
   }
 
   /** The proposal and the uses of its changes, at the same height. */
@@ -130,7 +126,13 @@ export class Committee {
     id: number,
     keys: readonly string[],
   ): Promise<{ proposal: Proposal; values: ReadonlyMap<string, Uint8Array | undefined> }> {
-    const { values } = await this.reader.state([proposalKey(id), ...keys]);
+    const read = async () => (await this.reader.state([proposalKey(id), ...keys])).values;
+    let values = await read();
+    if (values.get(proposalKey(id)) === undefined) {
+      // A refusal shows only that the nodes of the hooks have the block.
+      await this.decidedEverywhere();
+      values = await read();
+    }
     const bytes = values.get(proposalKey(id));
     if (bytes === undefined) throw new Error(`there is no proposal/${id}`);
     return { proposal: parseJson(bytes) as unknown as Proposal, values };
@@ -184,15 +186,22 @@ export class Committee {
     return head;
   }
 
-  /** Returns when every node has executed what is decided now. One that is behind would still refuse what was approved. */
+  /**
+   * Returns when every node that answers and has not halted has executed what any of them has now. One that is behind would still refuse what was
+   * approved, and show less than was acknowledged.
+   */
   async decidedEverywhere(): Promise<void> {
-    const { height } = (await this.head()).header;
+    const read = async (): Promise<readonly number[]> =>
+      (await this.reader.statuses()).flatMap(({ status }) =>
+        status?.['halted'] === null ? [Number(status['height'])] : [],
+      );
+    let heights = await read();
+    const height = Math.max(...heights);
     const deadline = performance.now() + WAIT_MS;
-    for (;;) {
-      const heights = (await this.reader.statuses()).map(({ status }) => Number(status?.['height'] ?? 0));
-      if (heights.every((reached) => reached >= height)) return;
+    while (heights.some((reached) => reached < height)) {
       if (performance.now() > deadline) throw new Error(`not every node reaches height ${height}: ${heights.join()}`);
       await sleep(POLL_INTERVAL_MS);
+      heights = await read();
     }
   }
 

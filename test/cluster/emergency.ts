@@ -49,13 +49,14 @@ describe('in an emergency', () => {
   test('one organisation stops approved changes within a second, and only these', { timeout: TIMEOUT_MS }, async () => {
     const { playground, committee } = world;
     await createConfigMap(playground, 'admin', NS, 'settings', { data: { colour: 'red' } });
-    await committee.approveEverywhere(proposalOf(await set('blue')), ['bob', 'carol']);
+    await committee.approve(proposalOf(await set('blue')), ['bob', 'carol']);
     expect(await set('blue')).toMatchObject({ status: 200 });
     expect(await set('red', 'admin')).toMatchObject({ status: 200 });
 
     const lease = await leaseRenewal(playground);
     const engaged = await playground.chain('dave', ['brake', '-n', NS, '--reason=odd colours', '--yes']);
     expect(engaged).toMatchObject({ code: 0, stdout: 'brake/delta engaged\n' });
+    await committee.decidedEverywhere();
     const startedMs = performance.now();
     expect(await set('blue')).toMatchObject({
       status: 403,
@@ -67,14 +68,14 @@ describe('in an emergency', () => {
 
     // What needs votes still gets them, other namespaces and the API server itself go on.
     const next = proposalOf(await set('green'));
-    await committee.approveEverywhere(next, ['bob', 'carol']);
+    await committee.approve(next, ['bob', 'carol']);
     expect(await set('green')).toMatchObject({ status: 403 });
     expect(await createConfigMap(playground, 'alice', 'default', 'free')).toMatchObject({ status: 201 });
     await until('a lease is renewed', async () => (await leaseRenewal(playground)) > lease);
 
     const released = await playground.chain('alice', ['propose', 'brake', '--release=delta', '--yes']);
     const id = Number(/proposal\/(\d+)/.exec(released.stdout)?.[1]);
-    await committee.approveEverywhere(id, ['alice', 'bob', 'carol'], 'EXECUTED');
+    await committee.approve(id, ['alice', 'bob', 'carol'], 'EXECUTED');
     expect(await set('green')).toMatchObject({ status: 200 });
   });
 
@@ -100,7 +101,7 @@ describe('in an emergency', () => {
       // Accepted or not, the state before can be proposed from the record.
       const undone = await playground.chain('bob', ['propose', 'change', `--undo=${record}`, '--yes', '--context=bob']);
       expect(undone).toMatchObject({ code: 0, stderr: expect.stringContaining('yellow') as string });
-      await committee.approveEverywhere(proposalIn(undone.stdout), ['alice', 'carol']);
+      await committee.approve(proposalIn(undone.stdout), ['alice', 'carol']);
       expect(await set('green')).toMatchObject({ status: 200 });
     },
   );
@@ -161,7 +162,7 @@ describe('in an emergency', () => {
       // Observers compare the versions of an object in order, so they have seen the change of the ticket before this one.
       await playground.waitUntilHooked();
       const next = proposalOf(await set('grey'));
-      await committee.approveEverywhere(next, ['bob', 'carol']);
+      await committee.approve(next, ['bob', 'carol']);
       expect(await set('grey')).toMatchObject({ status: 200 });
       await committee.until(next, ({ executed }) => executed === 1);
       expect((await allFindings(committee.reader)).filter(({ kind }) => kind === 'unattributed')).toEqual([]);

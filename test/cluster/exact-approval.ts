@@ -96,7 +96,7 @@ async function setQuota(configMaps: number): Promise<void> {
 /** Sends the request, has two others approve the first refusal, and sends it again. */
 async function withApproval(ask: () => Promise<ApiResult>): Promise<ApiResult> {
   const refused = await ask();
-  await world.committee.approveEverywhere(proposalOf(refused), ['bob', 'carol']);
+  await world.committee.approve(proposalOf(refused), ['bob', 'carol']);
   return ask();
 }
 
@@ -126,6 +126,7 @@ describe('P1 exact approval', () => {
     const refused = await createConfigMap(playground, 'alice', QUOTA_NS, 'over');
     expect(refused.status).toBe(403);
     expect(refused.message).toContain('exceeded quota');
+    await committee.decidedEverywhere();
     const { changes } = await committee.proposal(quotaProposal);
     expect(changes.map(({ state }) => state)).toEqual(['RESERVED']);
   });
@@ -245,6 +246,7 @@ describe('P1 exact approval', () => {
     const claimed = await committee.submit<'claim'>('alice', { kind: 'claim', proposal: id, sequence: 1, claim: true });
     expect(claimed.decision).toBe('DONE');
     await committee.until(id, ({ state }) => state === 'APPROVED');
+    await committee.decidedEverywhere();
     expect((await createConfigMap(playground, 'mallory', NS, 'unclaimed')).status).toBe(201);
   });
 

@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { installArguments } from '../playground/hooks.ts';
 import { reviewsAnswered } from '../playground/node-process.ts';
@@ -82,7 +81,9 @@ describe('P4 no silent bypass if a single node answers', () => {
       expect(answer.message).toContain('a.guard.kubectl-chain.dev');
       return proposalOf(answer);
     };
-    await expect.poll(async () => (await call(playground, 'admin', `${BINDING}?dryRun=All`, { method: 'DELETE' })).status, { timeout: 15_000 }).toBe(200);
+    // The API server needs a moment to load the file.
+    const dryRun = ['delete', 'validatingadmissionpolicybinding/kubectl-chain-guard', '--dry-run=server'];
+    await expect.poll(async () => (await playground.kubectl('alice', dryRun)).stderr, { timeout: 90_000, interval: 500 }).toContain('needs 2 approvals');
     const ofBinding = await refused(BINDING);
     expect((await remove(HOOKS)).status).toBeGreaterThanOrEqual(400);
     expect((await call(playground, 'admin', BINDING)).status).toBe(200);
@@ -91,8 +92,7 @@ describe('P4 no silent bypass if a single node answers', () => {
     // The policy is enforced for a moment after its binding is deleted; then the gate itself waits for votes.
     await expect.poll(async () => (await remove(HOOKS)).message, { timeout: 20_000, interval: 500 }).toContain('a.guard.kubectl-chain.dev');
     expect((await call(playground, 'admin', HOOKS)).status).toBe(200);
-    await sleep(1_000);
     // The observers report the missing guard even after the vote for its deletion, until a vote accepts that it is missing.
-    expect((await openFindings(world.committee.reader)).map(({ kind }) => kind)).toContain('guard');
+    await expect.poll(async () => (await openFindings(committee.reader)).map(({ kind }) => kind), { timeout: FOUND_WITHIN_MS, interval: 200 }).toContain('guard');
   }); // prettier-ignore
 });

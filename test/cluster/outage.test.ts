@@ -116,9 +116,12 @@ describe('P6 the chain is down', () => {
       return `${code} ${stdout.split('\n')[1] ?? ''}`;
     };
     expect(await verified(items[0]?.name ?? '')).toMatch(/^0 \S+ +MATCH +\d+ +deleted by \S+, as recorded$/);
-    // Pods are replaced all the time, so this one may just have been deleted.
+    // While pods are replaced, the record of the last one may still be in a spool.
+    await settle(playground);
+    await untilAnchored(playground);
     const [pod] = await pods(playground);
     expect(await verified(pod?.metadata.name ?? '')).toMatch(/^(2 \S+ +BODY_UNAVAILABLE +\d+ +made by |0 \S+ +MATCH +\d+ +(being )?deleted by )/);
+    await taint(playground);
   }, TIMEOUT_MS); // prettier-ignore
 });
 

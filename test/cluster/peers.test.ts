@@ -79,7 +79,6 @@ class Deployer {
     const { committee } = world;
     const voters = committee.people.filter((one) => one !== this.person).slice(0, 2);
     for (const id of ids) await committee.approve(id, voters);
-    await committee.decidedEverywhere();
   }
 
   /** Somebody changes, scales and removes what the tools have applied. */

@@ -43,7 +43,6 @@ async function approved(args: readonly string[], stdin?: string): Promise<number
   expect(refused.code, refused.stdout).toBe(1);
   const id = proposalIn(refused.stderr);
   await world.committee.approve(id, ['bob', 'carol']);
-  await world.committee.decidedEverywhere();
   await passes(args, stdin);
   return id;
 }
@@ -81,7 +80,7 @@ describe('P1 approval of a result', () => {
 
   test('a quota can stop an approved change after its admission', { timeout: TIMEOUT_MS }, async () => {
     await createNamespace(world.playground, FULL, 'admin');
-    await world.committee.approveEverywhere(proposalIn((await createLimited()).stderr), ['bob', 'carol']);
+    await world.committee.approve(proposalIn((await createLimited()).stderr), ['bob', 'carol']);
     expect(await createLimited()).toMatchObject({ code: 0 });
     await inFull('delete', 'configmap', 'limited');
     await inFull('create', 'quota', 'full', '--hard=count/configmaps=0');
@@ -198,7 +197,7 @@ describe('P1 approval of a result', () => {
     /** Refused, voted on, and not asked for. */
     async function voted(args: readonly string[], stdin?: string): Promise<number> {
       const id = proposalIn((await run('alice', args, stdin)).stderr);
-      await world.committee.approveEverywhere(id, ['bob', 'carol']);
+      await world.committee.approve(id, ['bob', 'carol']);
       return id;
     }
 
@@ -216,7 +215,6 @@ describe('P1 approval of a result', () => {
       const deadlines = { voting: '24h', execution: `${EXECUTION_S}s` };
       await committee.enforce('jobs', { ...POLICY, match, deadlines });
       await committee.approve(proposalIn((await createJob()).stderr), ['bob', 'carol']);
-      await committee.decidedEverywhere();
       expect(await createJob()).toMatchObject({ code: 0 });
       const remove = ['delete', 'job/migrate', '--namespace=jobs'];
       expect(await playground.kubectl('admin', remove)).toMatchObject({ code: 0 });
@@ -305,7 +303,7 @@ describe('P1 approval of a result', () => {
       await approved(clientSide, workload('hot', {}));
       const hotfix = ['set', 'image', 'deployment/hot', 'main=nginx:1-fixed'];
       const id = proposalIn((await run('dave', hotfix)).stderr);
-      await world.committee.approveEverywhere(id, ['alice', 'bob']);
+      await world.committee.approve(id, ['alice', 'bob']);
       await passes(hotfix, undefined, 'dave');
       await refused(clientSide, workload('hot', {}));
     });
@@ -320,7 +318,7 @@ describe('P1 approval of a result', () => {
       const object = workload('again', {}, { namespace });
       const apply = (): Promise<CommandResult> => playground.kubectl('alice', clientSide, { stdin: object });
       await createNamespace(playground, namespace, 'admin');
-      await world.committee.approveEverywhere(proposalIn((await apply()).stderr), ['bob', 'carol']);
+      await world.committee.approve(proposalIn((await apply()).stderr), ['bob', 'carol']);
       expect(await apply()).toMatchObject({ code: 0 });
 
       await admin(['delete', 'deployment/again', `--namespace=${namespace}`]);

@@ -20,6 +20,7 @@ import { createConfigMap, createNamespace } from './objects.ts';
 const NS = 'rotation';
 const TIMEOUT_MS = 240_000;
 const WRITERS = 3;
+const PAUSE_MS = 100;
 const NODES = [0, 1, 2, 3];
 const CLUSTER = 'main';
 
@@ -60,7 +61,7 @@ async function whileWriting(prefix: string, body: (writing: Writing) => Promise<
       counts[writer] = (counts[writer] ?? 0) + 1;
       if (status === 201) created.push(name);
       else failed.push(`${name}: ${status} ${message}`);
-      await sleep(20);
+      await sleep(PAUSE_MS);
     }
   };
   const more = async (count: number): Promise<void> => {
@@ -157,6 +158,7 @@ describe('rotation under load, without one failed admission (P6, P8)', () => {
       }
     });
     expect(failed, failed.length === 0 ? '' : logTails()).toEqual([]);
+    await world.committee.decidedEverywhere();
     for (const index of NODES) {
       const recorded = await createdOn(playground, index, NS);
       expect(created.filter((name) => !recorded.has(name))).toEqual([]);

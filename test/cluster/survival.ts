@@ -25,7 +25,7 @@ function startWriting(prefix: string): { stop: () => Promise<string[]>; done: ()
       const { status } = await createConfigMap(world.playground, 'alice', NS, name);
       if (status === 201) created.push(name);
       // Immediate refusals must not cause a busy loop.
-      else await sleep(50);
+      else await sleep(250);
     }
   };
   const writing = Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(writer)));
@@ -157,6 +157,7 @@ describe('P1 exact approval', () => {
       // Without observers, the kill is certainly between the admission and the observation.
       await withoutObservers(async () => {
         expect((await create()).status).toBe(201);
+        await committee.decidedEverywhere();
         expect((await committee.proposal(id)).changes.map(({ state }) => state)).toEqual(['RESERVED']);
         await Promise.all(ALL.map((node) => playground.kill(node)));
       });

@@ -17,6 +17,7 @@ type Company = keyof typeof PEOPLE;
 
 const world = withPlayground({
   profile: 'single',
+  steady: true,
   orgs: Object.entries(PEOPLE).map(([name, person]) => ({ name, person })),
 });
 const kubectl = (
@@ -32,8 +33,11 @@ describe('an order of three companies in two clusters: examples/purchase-order',
     const stdin = edit(readFileSync(join(EXAMPLE, file), 'utf8'));
     return kubectl(company, ['apply', '--filename=-'], { env: clusters[cluster] ?? {}, stdin });
   };
-  const vote = (company: Company, id: number) =>
-    world.playground.chain(PEOPLE[company], ['vote', String(id), '--approve', '--yes']);
+  const vote = async (company: Company, id: number): Promise<CommandResult> => {
+    const voted = await world.playground.chain(PEOPLE[company], ['vote', String(id), '--approve', '--yes']);
+    await world.committee.decidedEverywhere();
+    return voted;
+  };
   const phase = async (cluster: string): Promise<string> =>
     (
       await kubectl('admin', ['get', 'purchaseorders/po-1', '-o=jsonpath={.spec.phase}'], {

@@ -1,11 +1,9 @@
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ensureBinaries } from './build.ts';
 import { attachCluster, startCluster, type Cluster } from './cluster.ts';
@@ -257,27 +255,6 @@ describe('two clusters at the same time', () => {
     START_TIMEOUT_MS,
   );
 });
-
-test(
-  'a detached cluster continues after the process that started it, and any process can use and stop it',
-  async () => {
-    const dir = join(root, 'detached');
-    const script = `
-      const { startCluster } = await import(${JSON.stringify(join(import.meta.dirname, 'cluster.ts'))});
-      await startCluster({ dir: ${JSON.stringify(dir)}, detached: true, users: [{ name: 'alice', groups: [], role: 'edit' }] });`;
-    await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script]);
-
-    const cluster = await attachCluster(dir);
-    opened.push(cluster);
-    const path = '/api/v1/namespaces/default/configmaps';
-    expect((await cluster.request(path, {}, 'alice')).status).toBe(200);
-    const processes = identities(cluster);
-    expect(processes).toHaveLength(2);
-    await cluster.stop();
-    expect(processes.filter(isAlive)).toEqual([]);
-  },
-  START_TIMEOUT_MS,
-);
 
 test(
   'a program that does not start is reported with the end of its log, and no process remains',

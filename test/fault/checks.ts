@@ -13,7 +13,9 @@ export async function expectOneLogWith(
   const { height } = await committee.agreed();
   const running = committee.nodes.filter(({ isRunning }) => isRunning);
   const outcomes = await Promise.all(running.map(async ({ reader }) => (await reader.blocks()).slice(0, height)));
-  const logs = await Promise.all(running.map(({ reader }) => reader.records()));
+  const logs = await Promise.all(
+    running.map(async ({ reader }) => (await reader.records()).filter((record) => record.height <= height)),
+  );
   for (const [i, { org, reader }] of running.entries()) {
     expect(outcomes[i], `blocks of ${org}`).toEqual(outcomes[0]);
     expect(logs[i], `records of ${org}`).toEqual(logs[0]);
@@ -32,6 +34,17 @@ export async function expectOneLogWith(
     }
   }
   return log;
+}
+
+/** Delta signs again: without beta, no change is allowed unless it does. A certificate has only the first quorum of signatures, so it proves less. */
+export async function expectDeltaSigns(committee: Committee, name: string): Promise<Change> {
+  const beta = committee.node('beta');
+  beta.pause();
+  try {
+    return await committee.mustChange(name, ['alpha', 'gamma']);
+  } finally {
+    beta.resume();
+  }
 }
 
 /** Stops all nodes. Each must exit normally, have an undamaged store, and have the same log and state as the others. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeSlot, slotBytes, slotsName, type Slot } from '../../src/store/wal/slots.ts';
 import { segmentName } from '../../src/store/wal/segments.ts';
-import { expectOneLogWith } from './checks.ts';
+import { expectDeltaSigns, expectOneLogWith } from './checks.ts';
 import { Committee, type Change, type FaultNode } from './committee.ts';
 import { Load } from './load.ts';
 
@@ -130,13 +130,11 @@ describe('P8: a node that does not know what it signed', () => {
   }
 
   it('takes part again with its complete log', async () => {
-    const { height } = await committee.agreed();
     await delta.start();
     await delta.ready();
     expect((await delta.reader.status()).notReady).toEqual([]);
-    await goOn('whole');
+    changes.push(await expectDeltaSigns(committee, 'whole'));
     await expectOneLogWith(committee, changes);
-    expect((await delta.reader.signers(height + 1)).flat()).toContain(DELTA);
   });
 });
 

@@ -12,6 +12,8 @@ export class Load {
   readonly #mayAsk: (org: string) => boolean;
   readonly #clients: Promise<void>[];
   readonly changes: Change[] = [];
+  /** After each allowed change. */
+  pauseMs = 0;
   #sent = 0;
   #stopped = false;
 
@@ -67,7 +69,7 @@ export class Load {
       this.#sent += 1;
       const change = await this.#committee.change(`${this.#prefix}-${this.#sent}`, via, ASK_TIMEOUT_MS);
       this.changes.push(change);
-      if (!change.isAllowed) await sleep(REFUSED_PAUSE_MS);
+      await sleep(change.isAllowed ? this.pauseMs : REFUSED_PAUSE_MS);
     }
   }
 }

@@ -109,7 +109,6 @@ describe('P7: a node with a wrong clock', () => {
       const blocks = await committee.node('alpha').reader.blocks(before.height + 1);
       expect(blocks.length).toBeGreaterThanOrEqual(6);
       for (const { timeMs } of blocks) expect(Math.abs(timeMs - Date.now())).toBeLessThan(120_000);
-      await (await committee.rerun('delta')).ready();
     });
   }
 });

@@ -97,6 +97,7 @@ const anchored = (): Promise<NodeStatus> => status('an empty spool', ({ cluster 
 
 /** Checks that the log has all of `acknowledged` in order and once. Other writes may be there once too. */
 async function expectAllOnce(): Promise<void> {
+  await committee.agreed();
   const payloads = await committee.node('beta').reader.spooled();
   const next = new Map<string, number>();
   for (const { spool, first, entries } of payloads) {

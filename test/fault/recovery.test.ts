@@ -29,6 +29,8 @@ describe('P8: a block that is decided but not in the store', () => {
         '  async #commit(writes: Iterable<Write>): Promise<void> {\n    if ((this.#layers[0]?.size ?? 0) > 4) await new Promise(() => setInterval(() => {}, 1_000));',
     });
     await (await committee.rerun('delta', root)).ready();
+    // Every block needs delta, so it never falls behind: a fetched block would not be in its log.
+    await committee.node('beta').stop();
     for (const name of ['first', 'second', 'third'])
       changes.push(await committee.mustChange(`hung-${name}`, ['alpha', 'gamma']));
     const { height, stateRoot } = await committee.agreed();
@@ -56,8 +58,9 @@ describe(`a node that was down for ${BLOCKS_AWAY} blocks`, () => {
   it('does not stop the others', async () => {
     delta = committee.node('delta');
     away = (await committee.agreed()).height;
-    await delta.kill();
-    const load = new Load(committee, 'away', 2);
+    // Stopped in order, so that it has this height when it starts again.
+    await delta.stop();
+    const load = new Load(committee, 'away', 1);
     try {
       await load.progress(1);
       while (((await committee.node('alpha').reader.head())?.height ?? 0) < away + BLOCKS_AWAY) await load.progress(5);
@@ -75,7 +78,8 @@ describe(`a node that was down for ${BLOCKS_AWAY} blocks`, () => {
       replace: 'const block = store.block(height + 1);',
     };
     await committee.node('gamma').stop();
-    await Promise.all(['alpha', 'beta'].map((org) => committee.rerun(org, committee.patched(serve))));
+    const root = committee.patched(serve);
+    await Promise.all(['alpha', 'beta'].map((org) => committee.rerun(org, root)));
     await delta.start();
     await delta.answering();
     const isDropped = (peer: string): boolean =>

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { expectOneLogWith, expectSoundFolders } from './checks.ts';
+import { expectDeltaSigns, expectOneLogWith, expectSoundFolders } from './checks.ts';
 import { Committee, type Change, type FaultNode } from './committee.ts';
 import { openStore, openStoreForReading } from '../../src/store/index.ts';
 import { numberKey, stateBucketKey } from '../../src/store/lmdb/key.ts';
@@ -122,8 +122,8 @@ describe('P7: a node that does not know what it signed', () => {
     expect(await delta.command('restore', '--through', String(height))).toMatchObject({ code: 0 });
     await delta.start();
     await delta.ready();
-    await load('word', 5);
-    expect((await delta.reader.signers(height + 1)).flat()).toContain(DELTA);
+    changes.push(await expectDeltaSigns(committee, 'word'));
+    await expectOneLogWith(committee, changes);
   });
 });
 
@@ -161,9 +161,8 @@ describe('P3: a damaged store', () => {
     expect(readdirSync(delta.files.dataDir).filter((name) => name.startsWith('db-damaged-'))).toHaveLength(1);
     await delta.start();
     await delta.ready();
-    await load('healed', 5);
+    changes.push(await expectDeltaSigns(committee, 'healed'));
     await expectOneLogWith(committee, changes);
-    expect((await delta.reader.signers(height + 1)).flat()).toContain(DELTA);
   });
 
   it('is not changed if the repair fails without peers', async () => {

@@ -29,6 +29,7 @@ describe('P3, P7, P8: four validators become five, and four again, while changes
     'and no allowed change is lost, all nodes agree, and a reader that knows only the genesis can follow',
     async () => {
       const load = new Load(committee, 'sets', 2);
+      load.pauseMs = 100;
       await load.progress(10);
 
       // The descriptor contains keys that its author does not have.

@@ -93,6 +93,7 @@ describe('P3, P7, P8: a node with an empty folder, far behind, under load', () =
     await until('the others to be far ahead', async () =>
       ((await committee.node('alpha').reader.head())?.height ?? 0) > lost + 2 * BEHIND_BLOCKS ? true : undefined,
     );
+    load.pauseMs = 100;
     await delta.start({ root: committee.patched(WITHOUT_BLOCKS, ...UNTIL_THE_LIE) });
     await delta.answering();
     const { snapshot, notReady } = await until('half a state, and a lie that was found', async () => {

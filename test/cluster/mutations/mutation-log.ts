@@ -44,7 +44,7 @@ export class MutationLog {
       const page = await this.#committee.records({
         kind: 'mutation',
         // Each read usually finds only a few new ones.
-        limit: known < 0 ? '500' : '50',
+        limit: known < 0 ? '500' : '12',
         ...(before === null ? {} : { before: String(before) }),
       });
       // A node that is behind shows less than another one has acknowledged.

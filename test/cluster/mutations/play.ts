@@ -50,7 +50,6 @@ export async function voteAndRepeat(world: World, row: Row, { ns }: Played): Pro
   const before = decisionsOf(log, ns);
   const ids = new Set(before.flatMap(({ result }) => result.proposal ?? []));
   for (const id of ids) await committee.approve(id, VOTERS);
-  await committee.decidedEverywhere();
   // Not governed: the test waits for the effects of the change.
   const attempts = await row.change(new Stage(playground, ns, false, touchedBy(row, ns)));
   // A node that is behind still shows it as READY.
