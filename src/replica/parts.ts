@@ -282,7 +282,7 @@ export class Parts {
   }
 
   #createReceipts({ spool, memory }: { readonly spool: Spool; readonly memory: ReceiptMemory }): Receipts {
-    const { app, mempool, mesh, submitter, signatures, engine, catchingUp } = this;
+    const { app, mempool, gossip, mesh, submitter, signatures, engine, catchingUp } = this;
     const { genesis, self, identity, metrics, log, fatal, onEpoch } = this.#o;
     const { verifyEd25519, sha256 } = signatures.backend;
     return new Receipts({
@@ -292,6 +292,7 @@ export class Parts {
       verify: verifyEd25519,
       app,
       mempool,
+      gossip,
       network: mesh,
       submitter,
       list: new OwedList(spool, (tx) => transactionHash(tx, sha256)),

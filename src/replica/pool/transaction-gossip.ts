@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, fromHex, toHex } from '../../codec/index.ts';
+import { ByteReader, ByteWriter, concatBytes, fromHex, toHex } from '../../codec/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { TokenBucket, type Rate } from '../../math/token-bucket.ts';
 import type { Application, CheckResult } from '../../ports/application.ts';
@@ -111,6 +111,11 @@ export class TransactionGossip {
     return true;
   }
 
+  /** A transaction came into the mempool from this node's disk: peers may have lost it. */
+  pushSoon(hash: Hash): void {
+    this.#pushedMs.set(hash, -Infinity);
+  }
+
   /** A transaction left the mempool. */
   forget(hash: Hash): void {
     this.#acked.delete(hash);
@@ -218,8 +223,5 @@ export class TransactionGossip {
 }
 
 function pushFrame(bytes: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(1 + bytes.length);
-  frame[0] = kindPush;
-  frame.set(bytes, 1);
-  return frame;
+  return concatBytes(Uint8Array.of(kindPush), bytes);
 }

@@ -9,6 +9,7 @@ import type { Hash, ValidatorId } from '../../types/brand.ts';
 import type { EpochPayload } from '../../types/validator.ts';
 import type { Mempool } from '../pool/mempool.ts';
 import type { Submitter } from '../pool/submitter.ts';
+import type { TransactionGossip } from '../pool/transaction-gossip.ts';
 import { HookPatience } from './hook-patience.ts';
 import type { ReceiptMemory } from './memory.ts';
 import type { OwedList } from './owed-list.ts';
@@ -29,6 +30,7 @@ interface Deps {
   readonly verify: VerifyEd25519;
   readonly app: Application & LedgerReader;
   readonly mempool: Mempool;
+  readonly gossip: Pick<TransactionGossip, 'pushSoon'>;
   readonly network: Pick<PeerNetwork, 'send' | 'broadcast' | 'request' | 'connected'>;
   readonly submitter: Submitter;
   readonly list: OwedList;
@@ -242,6 +244,7 @@ export class Receipts {
         const check = app.checkTx(bytes, Date.now());
         if (check.ok) {
           mempool.addOwed(check, bytes);
+          this.#d.gossip.pushSoon(hash);
           this.#d.onHurried();
         }
         if (!check.ok && check.code === 'LEDGER_DUPLICATE') list.recorded([hash]);

@@ -8,6 +8,22 @@ const mempool = 'test/unit/replica/mempool.test.ts';
 /** What a quorum has receipted is in the log before the rules change. */
 export const receiptFaults: readonly Fault[] = [
   {
+    fault: 'A restarted node keeps what it owes to itself.',
+    file: 'src/replica/receipts/receipts.ts',
+    find: 'this.#d.gossip.pushSoon(hash);',
+    replace: '',
+    tests: [receipts],
+    project: 'unit',
+  },
+  {
+    fault: 'The newest owed change is proposed first.',
+    file: 'src/replica/pool/mempool.ts',
+    find: 'new Offered([this.#owed.values()])',
+    replace: 'new Offered([[...this.#owed.values()].reverse().values()])',
+    tests: [receipts],
+    project: 'unit',
+  },
+  {
     fault: 'An epoch ends without a quorum.',
     file: 'src/ledger/execute/epoch.ts',
     find: 'isQuorum(closed.length, validators.length)',

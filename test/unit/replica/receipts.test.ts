@@ -337,6 +337,7 @@ describe('P2: a validator', () => {
   const running = async ({ epoch = EPOCH, heights = {} as Record<string, number>, knows = true } = {}) => {
     const said: string[] = [];
     const asked: string[] = [];
+    const pushed: Hash[] = [];
     let height = 5;
     const spool = await openOwed(folder(), nodeDisk);
     onTestFinished(() => spool.close());
@@ -361,6 +362,7 @@ describe('P2: a validator', () => {
           return new ByteWriter().u64(heights[id] ?? 0).finish();
         },
       },
+      gossip: { pushSoon: (hash: Hash) => pushed.push(hash) },
       submitter: { awaitsReceipts: () => false },
       list,
       memory: { knows: () => knows, takesPart: async () => undefined },
@@ -375,7 +377,7 @@ describe('P2: a validator', () => {
       const block = { header: { height } };
       receipts.onCommitted({ block, txs: txs.map((hash) => ({ hash })), decisions: [] } as unknown as ExecutedBlock);
     };
-    return { receipts, list, spool, mempool, said, asked, commit };
+    return { receipts, list, spool, mempool, said, asked, pushed, commit };
   };
 
   test('closes an epoch when everything that it owes is in the log', async () => {
@@ -429,11 +431,22 @@ describe('P2: a validator', () => {
     receipts.stop();
   });
 
-  test('puts what it owes back into its pool', async () => {
-    const { receipts, list, mempool } = await running();
+  test('puts what it owes back into its pool, and sends it to its peers', async () => {
+    const { receipts, list, mempool, pushed } = await running();
     await list.add([change('one')]);
     receipts.look();
     expect(mempool.batch(1_000, 10, 0)).toEqual([bytesOf('one a'), bytesOf('one b')]);
+    expect(pushed).toEqual([txOf('one a').hash, txOf('one b').hash]);
+  });
+
+  test('proposes the oldest that it owes first, whoever made it, so that newer changes cannot outlast its place', async () => {
+    const { mempool } = await running();
+    for (const name of ['busy 1', 'busy 2', 'busy 3', 'calm 1']) {
+      const { hash, bytes } = txOf(name);
+      const place = { org: 'beta', user: name.slice(0, 4), lane: 'normal', notAfterMs: 0, pair: null } as const;
+      mempool.addOwed({ ok: true, hash, bytes: bytes.length, ...place } as never, bytes);
+    }
+    expect(mempool.batch(1_000, 3, 0)).toEqual(['busy 1', 'busy 2', 'busy 3'].map(bytesOf));
   });
 
   test('tells another one its height when what it owed at the question is in the log', async () => {
