@@ -6,11 +6,12 @@ import type { ClusterId, Hash } from '../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes, Commitments } from '../types/change.ts';
 import type { Json, JsonObject } from '../types/json.ts';
 import { BEGAN } from '../types/rules.ts';
+import { conditionalPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
 import { encodeBody } from './body.ts';
 import { canonicalChanges, commitmentOf, type CanonicalChanges, type WholeChange } from './canonical-change.ts';
+import { judgeOf } from './cel.ts';
 import type { ClusterKeys } from './cluster-key.ts';
-import { unmetPolicies } from './conditions.ts';
 import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX } from './limits.ts';
 import { isDryRun, normalise, normaliseDeleteOptions } from './normalise.ts';
 import { passingOf } from './passing.ts';
@@ -177,4 +178,17 @@ const emptyOptions: JsonObject = {};
 /** Finalizing a namespace deletes it even if the object does not change, so it is never an empty change. */
 function isEmpty(review: Review, canonical: CanonicalChanges): boolean {
   return review.operation === 'UPDATE' && review.subresource !== 'finalize' && canonical.changes.length === 0;
+}
+
+/** The policies that do not apply to a change because their condition is false for its objects. Sorted, so that all witnesses attest the same. */
+function unmetPolicies(
+  policies: readonly Policy[],
+  change: ChangeAttributes,
+  { object, oldObject }: { readonly object: Json; readonly oldObject: Json },
+): readonly Hash[] {
+  const holds = judgeOf(object, oldObject);
+  return conditionalPolicies(policies, change)
+    .filter(({ spec: { when } }) => when !== undefined && !holds(when))
+    .map(({ digest }) => digest)
+    .toSorted();
 }

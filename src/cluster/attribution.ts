@@ -4,7 +4,7 @@ import type { OperatorWrites } from '../types/chain.ts';
 import type { FoundObject } from '../types/finding.ts';
 import type { JsonObject } from '../types/json.ts';
 import { FoundObjects } from './found-objects.ts';
-import { judge, type JudgeDeps, type Judgement } from './judge.ts';
+import { findingAfter, judge, type JudgeDeps, type Judgement } from './judge.ts';
 import { judgeObserved, type ObservedDeps } from './observed-only.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
@@ -21,12 +21,6 @@ import {
 
 /** A record nearly always arrives before the object is seen. Only after this time is it worth searching the whole log for a missing one. */
 const graceMs = 1_000;
-/** How long to wait for a body from a connected node that attested it. A loaded machine needs seconds to send one. */
-const withheldMs = 20_000;
-/** The same while all nodes that attested it are away: a restart must be over by then. */
-const unreachableMs = 120_000;
-/** The object from which a controller made this one should be visible within this time. */
-const absentMs = 15_000;
 /** How long an approved version waits for its record after another one has replaced it. */
 const replacedMs = 30_000;
 /** How long deleted objects are remembered: longer than objects that were made from them wait. */
@@ -316,8 +310,8 @@ export class Attribution implements ObjectSink {
       if (isChainError(error)) return 'wait' as const;
       throw error;
     });
-    if (judgement === 'wait' || judgement === 'recorded' || judgement === 'derived') return judgement;
-    if (judgement === 'uncompared') return judgement;
+    if (judgement === 'wait' || judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared')
+      return judgement;
     if (judgement === 'waiting') return 'wait';
     if (version.isOld && typeof judgement !== 'object') return 'recorded';
     const waitedMs = this.#d.now() - version.seenMs;
@@ -332,10 +326,7 @@ export class Attribution implements ObjectSink {
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
     if (this.#d.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
-    if (judgement === 'absent') return waitedMs < absentMs ? 'wait' : 'unjustified';
-    if (judgement === 'unreachable') return waitedMs < unreachableMs ? 'wait' : 'content-withheld';
-    if (judgement === 'content-withheld' && waitedMs < withheldMs) return 'wait';
-    return judgement;
+    return findingAfter(waitedMs, judgement) ?? 'wait';
   }
 
   async #catchUp(): Promise<void> {

@@ -37,6 +37,23 @@ export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps {
  */
 export type Judgement = 'recorded' | 'derived' | 'uncompared' | 'unreachable' | 'waiting' | 'absent' | FoundReason;
 
+/** How long to wait for a body from a connected node that attested it. A loaded machine needs seconds to send one. */
+const withheldMs = 20_000;
+/** The same while all nodes that attested it are away: a restart must be over by then. */
+const unreachableMs = 120_000;
+/** The object from which a controller made this one should be visible within this time. */
+const absentMs = 15_000;
+
+/** The finding that a judgement becomes after it has stood for this time; undefined while what is missing may still come. */
+export function findingAfter(
+  waitedMs: number,
+  judgement: 'absent' | 'unreachable' | FoundReason,
+): FoundReason | undefined {
+  if (judgement === 'absent') return waitedMs < absentMs ? undefined : 'unjustified';
+  if (judgement === 'unreachable') return waitedMs < unreachableMs ? undefined : 'content-withheld';
+  return judgement === 'content-withheld' && waitedMs < withheldMs ? undefined : judgement;
+}
+
 /** Subresources that change the stored object. Others, such as a token or a stream, say nothing about its content. */
 const WRITING = ['scale', 'status', 'approval', 'ephemeralcontainers', 'resize', 'finalize', 'binding', 'eviction'];
 

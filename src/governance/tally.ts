@@ -1,6 +1,7 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Vote } from '../types/proposal.ts';
 import type { BallotChoice } from '../types/ballot.ts';
+import { faultyMax } from '../math/quorum.ts';
 import { authorOrgs, isBallotExcluded, isOrgExcluded, isUnclaimed } from './author.ts';
 
 export type TallyInput = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'requirements' | 'votes'>;
@@ -95,4 +96,17 @@ function ballotsOf(proposal: TallyInput, requirement: Requirement, org: OrgId): 
 /** A veto needs a reason: without one it is a plain rejection. */
 function hasReason(proposal: TallyInput, requirement: Requirement, org: OrgId): boolean {
   return ballotsOf(proposal, requirement, org).some((vote) => vote.choice === 'reject' && vote.reason.trim() !== '');
+}
+
+/**
+ * How many organisations besides the requester's must hold the bodies before voting starts: min(f+1, the others). So at
+ * least one of them is honest and can show the electors what they vote on.
+ */
+export function bodyHoldersNeeded(requester: OrgId | null, orgs: readonly OrgId[]): number {
+  const others = orgs.filter((org) => org !== requester).length;
+  return Math.min(faultyMax(orgs.length) + 1, others);
+}
+
+export function bodyHolders(proposal: Pick<Proposal, 'bodyHeldBy' | 'requester'>): readonly OrgId[] {
+  return proposal.bodyHeldBy.filter((org) => org !== proposal.requester.org);
 }

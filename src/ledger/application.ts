@@ -1,52 +1,33 @@
-import type { AppState, Block, BlockHeader, ChainParams, Genesis, Validator } from '../types/chain.ts';
+import type { Block, BlockHeader, Genesis } from '../types/chain.ts';
 import type { Hash, Height, PublicKeyHex, ValidatorId } from '../types/brand.ts';
-import type { Payload } from '../types/transaction.ts';
-import type {
-  Application,
-  ApplicationInfo,
-  CheckResult,
-  ExecutedBlock,
-  Lane,
-  PairHint,
-  ProposeInput,
-} from '../ports/application.ts';
+import type { Application, ApplicationInfo, CheckResult, ExecutedBlock, ProposeInput } from '../ports/application.ts';
 import type { CryptoBackend, SignedBytes, VerifyEd25519 } from '../ports/crypto.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { StateReader, TreeSource } from '../ports/state.ts';
-import { toHex } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { APP_VERSION_NEWEST } from './app-version.ts';
 import { checkBlockParts } from './block.ts';
 import { verifyCertificate, type PrecommitBytes } from './certificate.ts';
 import { originOf } from './checkpoint.ts';
 import { signerOf } from './execute/admit-tx.ts';
-import { checkTransaction } from './execute/check-tx.ts';
-import { clusterRecord, nextAppVersion } from './execute/committee.ts';
+import { checkTransaction, pairHintOf, placeOf } from './execute/check-tx.ts';
 import { DocumentReader, Documents } from './execute/documents.ts';
 import { beginExecution, executeTxs, type BlockFacts } from './execute/execute-block.ts';
 import type { Chain } from './execute/execution.ts';
 import { writeGenesisState } from './execute/genesis-state.ts';
-import { KEY } from './execute/keys.ts';
-import { waitingWitnesses } from './execute/pairing.ts';
 import { isRefusal } from './execute/refusal.ts';
 import { TxFacts } from './execute/tx-facts.ts';
-import { noteLastBlock, validatorsAt } from './execute/validator-sets.ts';
+import { noteLastBlock } from './execute/validator-sets.ts';
 import { genesisHashOf } from './genesis.ts';
 import { blockIdOf } from './header.ts';
-import { rootOf } from './merkle.ts';
 import { checkContinues, checkResults } from './next-header.ts';
 import { createReader, type Committed } from './reader.ts';
 import { sealBlock, type BlockTerms } from './seal-block.ts';
 import type { StateOverlay } from './state-overlay.ts';
+import { infoAfter, infoAtGenesis, type LastBlock } from './start-info.ts';
 import { StateTree } from './state-tree.ts';
 import { TxCache } from './tx-cache.ts';
 import type { DecodedTransaction } from './transaction.ts';
-
-/** The last committed block, from the store. */
-export interface LastBlock {
-  readonly header: BlockHeader;
-  readonly state: AppState;
-}
 
 export interface ApplicationOptions {
   /** Checked by loadGenesis. */
@@ -69,8 +50,6 @@ export interface ApplicationOptions {
 const HEADERS_MAX = 64;
 /** Number of executed blocks that are kept: one per round, for the rounds that still matter. */
 const EXECUTED_MAX = 16;
-/** After this time a transaction that never expires leaves the mempool too: its node sends it again until it is in a block. */
-const SPOOLED_POOL_MS = 30_000;
 
 /**
  * The deterministic state machine (see README.md in execute). All its decisions follow from the genesis and the blocks; the caller provides clock,
@@ -129,7 +108,8 @@ class StateMachine {
     const base = last === undefined ? this.#overlay() : this.#tree;
     this.#base = base;
     this.#docs = new DocumentReader(base);
-    this.#last = last === undefined ? this.#atGenesis(base.root()) : this.#atBlock(last, this.#docs);
+    this.#last =
+      last === undefined ? infoAtGenesis(this.chain, genesis, base.root()) : infoAfter(this.chain, last, this.#docs);
     if (base.root() !== this.#last.state.stateRoot) {
       throw new ChainError('LEDGER_STATE_MISMATCH', {
         height: this.#last.height,
@@ -188,17 +168,8 @@ class StateMachine {
       // These two are compared with data that only the next block will store.
       if (tx.payload.kind === 'handover' || tx.payload.kind === 'validator-join') noteLastBlock(x, facts.last);
       const { org } = checkTransaction(x, tx, nowMs);
-      return {
-        ok: true,
-        hash: tx.hash,
-        org,
-        user: tx.payload.kind === 'mutation' ? tx.payload.attestation.attributes.user : '',
-        lane: laneOf(tx.payload),
-        bytes: bytes.length,
-        notAfterMs: 'notAfterMs' in tx.payload ? tx.payload.notAfterMs : nowMs + SPOOLED_POOL_MS,
-        pair: this.#pairHint(tx.payload, org),
-        isOneOfMany: tx.payload.kind === 'body-held' || tx.payload.kind === 'observation',
-      };
+      const pair = pairHintOf(this.chain, this.#docs, tx.payload, org, this.#last.timeMs);
+      return { ok: true, hash: tx.hash, org, bytes: bytes.length, ...placeOf(tx.payload, nowMs), pair };
     } catch (error) {
       const { code, message } = this.#refusalOf(error);
       return { ok: false, code, message };
@@ -220,17 +191,6 @@ class StateMachine {
   signedHere(bytes: Uint8Array, key: PublicKeyHex): void {
     const tx = this.#decodedOrNone(bytes);
     if (tx !== undefined) this.cache.signedHere(tx, key);
-  }
-
-  #pairHint(payload: Payload, org: string): PairHint | null {
-    if (payload.kind !== 'mutation') return null;
-    const { attestation } = payload;
-    const hooks = clusterRecord(this.#docs, attestation.attributes.cluster)?.hooks ?? [];
-    if (hooks.length < 2) return null;
-    const key = this.chain.facts.pairHash(attestation);
-    const waiting = waitingWitnesses(this.#docs, key, this.#last.timeMs).map(({ hook }) => hook);
-    const missing = hooks.filter(({ name, orgs }) => orgs.some((one) => one === org) || !waiting.includes(name));
-    return { key, witnesses: missing.length };
   }
 
   /** Takes the transactions that are valid in this block, in the given order, up to the governed limits. */
@@ -356,48 +316,5 @@ class StateMachine {
     const { lastValidators } = this.#last;
     const signers = (lastCertificate?.signatures ?? []).flatMap(({ validator }) => lastValidators[validator]?.id ?? []);
     return [proposer, ...signers];
-  }
-
-  #atGenesis(stateRoot: Hash): ApplicationInfo {
-    const { createdMs, appVersion, validators, params } = this.#options.genesis;
-    const logRoot = toHex(rootOf(this.chain.sha256, 0, () => undefined)) as Hash;
-    return {
-      height: 0 as Height,
-      appVersion,
-      blockId: this.chain.hash,
-      timeMs: createdMs,
-      state: { logSize: 0, logRoot, stateRoot },
-      validators,
-      lastValidators: validators,
-      params,
-    };
-  }
-
-  #atBlock({ header, state }: LastBlock, docs: DocumentReader): ApplicationInfo {
-    return {
-      height: header.height,
-      appVersion: nextAppVersion(docs, this.chain.sha256),
-      blockId: blockIdOf(header, this.chain.sha256),
-      timeMs: header.timeMs,
-      state,
-      validators: docs.get<readonly Validator[]>(KEY.validators) ?? [],
-      lastValidators: validatorsAt(docs, header.height),
-      params: docs.get<ChainParams>(KEY.params) as ChainParams,
-    };
-  }
-}
-
-/** The reserved lane lets the committee act even under load. */
-function laneOf(payload: Payload): Lane {
-  switch (payload.kind) {
-    case 'mutation':
-    case 'observation':
-    case 'spooled-record':
-    case 'notarisation':
-      return 'normal';
-    case 'proposal':
-      return payload.config.length > 0 ? 'reserved' : 'normal';
-    default:
-      return 'reserved';
   }
 }

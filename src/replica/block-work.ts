@@ -1,10 +1,15 @@
-import type { BlockVerdict } from '../consensus/index.ts';
+import { encodeWalRecord } from '../codec/consensus-wal.ts';
+import type { BlockVerdict, ConsensusEvent } from '../consensus/index.ts';
+import { encodeBlock } from '../ledger/block.ts';
 import { certificateHashOf } from '../ledger/certificate.ts';
+import { BLOCK_BYTES_CAP } from '../ledger/limits.ts';
 import { transactionHash } from '../ledger/transaction.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { Hash, Height, ValidatorId } from '../types/brand.ts';
 import type { Block, Certificate } from '../types/chain.ts';
+import type { WalRecord } from '../types/consensus.ts';
+import type { BlockExchange } from './blocks/block-exchange.ts';
 import { BlockPace } from './pool/block-pace.ts';
 import type { Mempool } from './pool/mempool.ts';
 
@@ -12,10 +17,13 @@ interface Deps {
   readonly app: Application;
   readonly self: ValidatorId;
   readonly mempool: Mempool;
+  readonly exchange: Pick<BlockExchange, 'get' | 'put'>;
   readonly sha256: Sha256;
   readonly now: () => number;
   readonly warn: (message: string, details: object) => void;
 }
+
+type Built = Extract<ConsensusEvent, { type: 'block-built' }>['built'];
 
 /** Blocks of the height in progress that this node has executed: its own and those of peers. */
 export class BlockWork {
@@ -42,9 +50,9 @@ export class BlockWork {
     this.#executed.clear();
   }
 
-  /** Builds a block from the mempool. Null if it would be empty and must not be, or if the height is over. */
-  build(height: Height, lastCertificate: Certificate | null, allowEmpty: boolean): ExecutedBlock | null {
-    const { app, mempool, self, sha256, now } = this.#d;
+  /** Builds a block from the mempool, and offers it to peers. Null if it would be empty and must not be, or if the height is over. */
+  build(height: Height, lastCertificate: Certificate | null, allowEmpty: boolean): Built {
+    const { app, mempool, exchange, self, sha256, now } = this.#d;
     const info = app.info();
     if (info.height + 1 !== height) return null;
     const { blockBytesMax } = info.params;
@@ -63,8 +71,26 @@ export class BlockWork {
     this.#pace.note(txs.length, now() - startedMs);
     this.#dropRefused(txs, executed);
     if (executed.txs.length === 0 && !allowEmpty) return null;
-    this.#executed.set(executed.blockId, executed);
-    return executed;
+    const { blockId, block } = executed;
+    this.#executed.set(blockId, executed);
+    exchange.put(blockId, block);
+    return { blockId, timeMs: block.header.timeMs, appHash: block.header.appHash };
+  }
+
+  /** Records as the log stores them, with the bodies of their blocks. A block that came from a peer in the meantime needs no record. */
+  logged(records: readonly WalRecord[]): Uint8Array[] {
+    const { height } = this.#d.app.info();
+    return records
+      .filter((record) => record.kind !== 'block' || record.height > height)
+      .map((record) => encodeWalRecord({ record, body: this.#bodyOf(record) }, BLOCK_BYTES_CAP));
+  }
+
+  #bodyOf(record: WalRecord): Uint8Array | null {
+    if (record.kind !== 'block') return null;
+    const block = this.get(record.blockId)?.block ?? this.#d.exchange.get(record.blockId);
+    if (block === undefined)
+      throw new Error(`the body of block ${record.blockId} must be logged, but this node does not have it`);
+    return encodeBlock(block);
   }
 
   /** Executes a received block and tells whether it is valid; null if its height is over. */

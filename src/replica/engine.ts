@@ -1,4 +1,4 @@
-import { encodeWalRecord } from '../codec/consensus-wal.ts';
+import { concatBytes } from '../codec/index.ts';
 import { encodeConsensusMessage } from '../codec/consensus-wire.ts';
 import {
   footprintOf,
@@ -11,14 +11,12 @@ import {
   type Footprint,
   type HaltReason,
 } from '../consensus/index.ts';
-import { BLOCK_BYTES_CAP } from '../ledger/limits.ts';
-import { encodeBlock } from '../ledger/block.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import type { WriteAheadLog } from '../ports/log-file.ts';
-import type { Hash, Height, Round, ValidatorId } from '../types/brand.ts';
+import type { Hash, Height, ValidatorId } from '../types/brand.ts';
 import type { Block, Certificate, Validator } from '../types/chain.ts';
-import type { ConsensusMessage, WalRecord } from '../types/consensus.ts';
+import type { ConsensusMessage } from '../types/consensus.ts';
 import { AfterDurable } from './after-durable.ts';
 import { BlockWork } from './block-work.ts';
 import { HeldBuild } from './pool/held-build.ts';
@@ -95,11 +93,7 @@ export class Engine {
     this.#d = deps;
     this.#lastCertificate = deps.lastCertificate;
     this.#work = new BlockWork(deps);
-    this.#inbox = new Inbox(
-      deps,
-      (event) => this.#feed(event),
-      (peer) => this.#indexOf(peer),
-    );
+    this.#inbox = new Inbox(deps, this.#feed.bind(this), this.#indexOf.bind(this));
     this.#held = new HeldBuild(deps.mempool, () => this.#work.txsMax);
     this.#set = deps.app.info().validators;
     for (const { id } of this.#set) if (id !== deps.self) this.#down.add(id);
@@ -266,7 +260,7 @@ export class Engine {
       case 'broadcast':
         return this.#afterDurable.run(effect.afterSeq, () => this.#send(null, effect.message));
       case 'send': {
-        const to = this.#validators()[effect.to]?.id;
+        const to = this.#set[effect.to]?.id;
         if (to !== undefined) this.#afterDurable.run(effect.afterSeq, () => this.#send(to, effect.message));
         return;
       }
@@ -278,13 +272,17 @@ export class Engine {
       case 'cancel-timer':
         return this.#timers.cancel(`${effect.height}/${effect.round}/${effect.kind}`);
       case 'build-block':
-        return this.#held.hold(() => this.#build(effect.height, effect.round, effect.allowEmpty));
+        return this.#held.hold(() => {
+          const { height, round, allowEmpty } = effect;
+          const built = this.#work.build(height, this.#lastCertificate, allowEmpty);
+          this.#feed({ type: 'block-built', height, round, built });
+        });
       case 'validate-block': {
-        const proposer = this.#validators()[effect.proposer]?.id;
+        const proposer = this.#set[effect.proposer]?.id;
         return this.#validate(effect.height, effect.blockId, proposer === undefined ? [] : [proposer]);
       }
       case 'request-block': {
-        const holders = effect.holders.flatMap((index) => this.#validators()[index]?.id ?? []);
+        const holders = effect.holders.flatMap((index) => this.#set[index]?.id ?? []);
         return this.#validate(effect.height, effect.blockId, holders);
       }
       case 'decide':
@@ -292,10 +290,7 @@ export class Engine {
       case 'evidence':
         return this.#d.onEvidence(effect.equivocation);
       case 'request-sync':
-        return this.#d.onSyncWanted(
-          effect.height,
-          effect.from === null ? null : (this.#validators()[effect.from]?.id ?? null),
-        );
+        return this.#d.onSyncWanted(effect.height, effect.from === null ? null : (this.#set[effect.from]?.id ?? null));
       case 'halt':
         return this.#halt(effect.reason);
     }
@@ -309,10 +304,7 @@ export class Engine {
   }
 
   #persist(effect: Extract<Effect, { type: 'persist' }>): void {
-    const { height: stored } = this.#d.app.info();
-    // A block that came from a peer in the meantime needs no body in the log.
-    const needed = effect.records.filter((record) => record.kind !== 'block' || record.height > stored);
-    const records = needed.map((record) => encodeWalRecord({ record, body: this.#bodyOf(record) }, BLOCK_BYTES_CAP));
+    const records = this.#work.logged(effect.records);
     const height = Math.max(...effect.records.map(heightOfRecord));
     this.#d.wal.append(records, effect.position, height).then(
       () => {
@@ -323,35 +315,14 @@ export class Engine {
     );
   }
 
-  #bodyOf(record: WalRecord): Uint8Array | null {
-    if (record.kind !== 'block') return null;
-    const block = this.#work.get(record.blockId)?.block ?? this.#d.exchange.get(record.blockId);
-    if (block === undefined)
-      throw new Error(`the body of block ${record.blockId} must be logged, but this node does not have it`);
-    return encodeBlock(block);
-  }
-
   #send(to: ValidatorId | null, message: ConsensusMessage): void {
     if (this.#stopped) return;
     const { network, exchange, self } = this.#d;
     // The body is sent before the proposal that names it, so that peers need not request it.
-    if (message.kind === 'proposal' && this.#validators()[message.validator]?.id === self)
-      exchange.announce(message.blockId);
-    const encoded = encodeConsensusMessage(message);
-    const frame = new Uint8Array(1 + encoded.length);
-    frame[0] = messageKind;
-    frame.set(encoded, 1);
+    if (message.kind === 'proposal' && this.#set[message.validator]?.id === self) exchange.announce(message.blockId);
+    const frame = concatBytes(Uint8Array.of(messageKind), encodeConsensusMessage(message));
     if (to === null) network.broadcast('consensus', frame);
     else network.send(to, 'consensus', frame);
-  }
-
-  #build(height: Height, round: Round, allowEmpty: boolean): void {
-    const executed = this.#work.build(height, this.#lastCertificate, allowEmpty);
-    if (executed === null) return this.#feed({ type: 'block-built', height, round, built: null });
-    const { blockId, block } = executed;
-    this.#d.exchange.put(blockId, block);
-    const { timeMs, appHash } = block.header;
-    this.#feed({ type: 'block-built', height, round, built: { blockId, timeMs, appHash } });
   }
 
   #validate(height: Height, blockId: Hash, holders: readonly ValidatorId[]): void {
@@ -402,7 +373,7 @@ export class Engine {
         height,
         validators: info.validators.length,
         self: index < 0 ? null : index,
-        validatorsHash: this.#validatorsHash(),
+        validatorsHash: app.headerOf(info.height)?.nextValidatorsHash ?? this.#d.chain,
         params: info.params,
         lastBlockTimeMs: info.timeMs,
         observe: this.#d.observes(height),
@@ -412,16 +383,8 @@ export class Engine {
     });
   }
 
-  #validatorsHash(): Hash {
-    return this.#d.app.headerOf(this.#d.app.info().height)?.nextValidatorsHash ?? this.#d.chain;
-  }
-
-  #validators(): readonly Validator[] {
-    return this.#set;
-  }
-
   #indexOf(peer: ValidatorId): number | null {
-    const index = this.#validators().findIndex(({ id }) => id === peer);
+    const index = this.#set.findIndex(({ id }) => id === peer);
     return index < 0 ? null : index;
   }
 
@@ -429,6 +392,6 @@ export class Engine {
   get proposer(): ValidatorId | null {
     const current = this.#d.state.current;
     if (current === null) return null;
-    return this.#validators()[proposerOf(current.config.height, current.round, current.config.validators)]?.id ?? null;
+    return this.#set[proposerOf(current.config.height, current.round, current.config.validators)]?.id ?? null;
   }
 }

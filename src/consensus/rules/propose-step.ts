@@ -1,10 +1,10 @@
 import type { Hash } from '../../types/brand.ts';
+import type { ChainParams } from '../../types/chain.ts';
 import { askValidation } from '../blocks.ts';
 import { roundData } from '../height-state.ts';
 import type { BlockVerdict } from '../event.ts';
 import { proposerOf } from '../proposer.ts';
 import type { HeightState, ReceivedProposal } from '../state.ts';
-import { isTimely } from '../timely.ts';
 import { trace, type Turn } from '../turn.ts';
 import { hasQuorumFor, hasVote } from '../vote-set.ts';
 import { castVote } from '../votes.ts';
@@ -79,4 +79,22 @@ function hasPolka(h: HeightState, round: number, blockId: Hash): boolean {
   if (h.polkas.get(round)?.blockId === blockId) return true;
   const data = h.rounds.get(round);
   return data !== undefined && hasQuorumFor(data.prevotes, blockId);
+}
+
+/**
+ * Proposer-based timestamps: whether a fresh proposal received at `receivedMs` may have the time `blockTimeMs`. Checked only when prevoting a fresh
+ * proposal, never during sync or for a block that has a polka. Exactly last + 1 ms is always timely, so wrong clocks can slow the chain but never
+ * stop it.
+ */
+export function isTimely(
+  params: ChainParams,
+  round: number,
+  blockTimeMs: number,
+  receivedMs: number,
+  lastBlockTimeMs: number,
+): boolean {
+  if (blockTimeMs === lastBlockTimeMs + 1) return true;
+  const ageMs = receivedMs - blockTimeMs;
+  const delayMs = Math.min(params.messageDelayMs * 1.1 ** round, params.timeoutMaxMs);
+  return ageMs >= -params.precisionMs && ageMs <= params.precisionMs + delayMs;
 }

@@ -1,16 +1,23 @@
 import type { LeafIndex } from '../../types/brand.ts';
+import type { Payload } from '../../types/transaction.ts';
+import type { Lane, PairHint } from '../../ports/application.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { DecodedTransaction } from '../transaction.ts';
 import { checkNaturalKey, checkTerms, signerOf, type TxSigner } from './admit-tx.ts';
+import { clusterRecord } from './committee.ts';
+import type { DocumentReader } from './documents.ts';
 import { dueList } from './due.ts';
 import { AHEAD_MAX } from './epoch.ts';
-import type { Execution } from './execution.ts';
+import type { Chain, Execution } from './execution.ts';
 import { handleTx } from './execute-tx.ts';
 import { checkRules } from './later-rules.ts';
 import { checkAttestation } from './mutation.ts';
+import { waitingWitnesses } from './pairing.ts';
 
 /** A trial has no leaf, because nothing of it is kept. */
 const TRIAL_LEAF = 0 as LeafIndex;
+/** After this time a transaction that never expires leaves the mempool too: its node sends it again until it is in a block. */
+const SPOOLED_POOL_MS = 30_000;
 
 /**
  * Checks whether the mempool should accept a transaction: executes it and discards the result. Throws the refusal for
@@ -39,4 +46,50 @@ export function checkTransaction(x: Execution, tx: DecodedTransaction, nowMs: nu
       handleTx(x, tx, TRIAL_LEAF);
   }
   return signer;
+}
+
+/** Where and how long an accepted transaction waits in the mempool. */
+export function placeOf(
+  payload: Payload,
+  nowMs: number,
+): { readonly user: string; readonly lane: Lane; readonly notAfterMs: number; readonly isOneOfMany: boolean } {
+  return {
+    user: payload.kind === 'mutation' ? payload.attestation.attributes.user : '',
+    lane: laneOf(payload),
+    notAfterMs: 'notAfterMs' in payload ? payload.notAfterMs : nowMs + SPOOLED_POOL_MS,
+    isOneOfMany: payload.kind === 'body-held' || payload.kind === 'observation',
+  };
+}
+
+/** The reserved lane lets the committee act even under load. */
+function laneOf(payload: Payload): Lane {
+  switch (payload.kind) {
+    case 'mutation':
+    case 'observation':
+    case 'spooled-record':
+    case 'notarisation':
+      return 'normal';
+    case 'proposal':
+      return payload.config.length > 0 ? 'reserved' : 'normal';
+    default:
+      return 'reserved';
+  }
+}
+
+/** Which change an attestation of `org` belongs to, and how many witnesses the log still needs for it. Null if it has no partner. */
+export function pairHintOf(
+  chain: Chain,
+  docs: DocumentReader,
+  payload: Payload,
+  org: string,
+  timeMs: number,
+): PairHint | null {
+  if (payload.kind !== 'mutation') return null;
+  const { attestation } = payload;
+  const hooks = clusterRecord(docs, attestation.attributes.cluster)?.hooks ?? [];
+  if (hooks.length < 2) return null;
+  const key = chain.facts.pairHash(attestation);
+  const waiting = waitingWitnesses(docs, key, timeMs).map(({ hook }) => hook);
+  const missing = hooks.filter(({ name, orgs }) => orgs.some((one) => one === org) || !waiting.includes(name));
+  return { key, witnesses: missing.length };
 }

@@ -3,7 +3,7 @@ import type { ChangeState, ChangeUse, Proposal, ProposalState } from '../../type
 import { ChainError } from '../../errors/chain-error.ts';
 import type { ErrorCode } from '../../errors/registry.ts';
 import { isUnclaimedAutomatic } from '../../governance/author.ts';
-import { bodyHolders, bodyHoldersNeeded } from '../../governance/body-holders.ts';
+import { bodyHolders, bodyHoldersNeeded } from '../../governance/tally.ts';
 import { electorsOf } from '../../governance/electors.ts';
 import {
   checkChangeTransition,

@@ -350,7 +350,7 @@ export const consensusFaults: readonly Fault[] = [
   },
   {
     fault: 'A clock that is wrong stops the chain, because last + 1 ms is judged too.',
-    file: 'src/consensus/timely.ts',
+    file: 'src/consensus/rules/propose-step.ts',
     find: 'if (blockTimeMs === lastBlockTimeMs + 1) return true;',
     replace: '',
     tests: [quorum],

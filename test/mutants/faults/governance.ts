@@ -136,7 +136,7 @@ export const governanceFaults: readonly Fault[] = [
   },
   {
     fault: "The requester's own node counts as holding the body.",
-    file: 'src/governance/body-holders.ts',
+    file: 'src/governance/tally.ts',
     find: 'proposal.bodyHeldBy.filter((org) => org !== proposal.requester.org)',
     replace: 'proposal.bodyHeldBy',
     tests: [tally],

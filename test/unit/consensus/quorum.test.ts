@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { proposerOf } from '../../../src/consensus/index.ts';
 import { faultyMax, isQuorum, quorumOf } from '../../../src/math/quorum.ts';
-import { isTimely } from '../../../src/consensus/timely.ts';
+import { isTimely } from '../../../src/consensus/rules/propose-step.ts';
 import { timeoutMs } from '../../../src/consensus/timeouts.ts';
 import type { ChainParams } from '../../../src/types/chain.ts';
 

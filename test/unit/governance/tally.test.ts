@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isBallotExcluded, isUnclaimed } from '../../../src/governance/author.ts';
-import { bodyHolders, bodyHoldersNeeded } from '../../../src/governance/body-holders.ts';
 import { configurationApprovals } from '../../../src/governance/requirement.ts';
-import { tally, type TallyInput } from '../../../src/governance/tally.ts';
+import { bodyHolders, bodyHoldersNeeded, tally, type TallyInput } from '../../../src/governance/tally.ts';
 import type { Hash, LeafIndex, OrgId } from '../../../src/types/brand.ts';
 import type { Requirement, Vote } from '../../../src/types/proposal.ts';
 import type { BallotChoice } from '../../../src/types/ballot.ts';
