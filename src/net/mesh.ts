@@ -193,7 +193,10 @@ class TlsMesh implements Mesh {
     unfinished.onDeadline = () =>
       framed.close('NET_HANDSHAKE_TIMEOUT', `not within ${this.#d.limits.handshakeTimeoutMs} ms`);
     const identity = identityOf(socket);
-    const provenId = identity.ok ? this.#peers.values().find(({ tlsKey }) => tlsKey === identity.key)?.id : undefined;
+    // A validator that joins may have the key of one that is still leaving.
+    const provenId = identity.ok
+      ? [...this.#peers.values()].findLast(({ tlsKey }) => tlsKey === identity.key)?.id
+      : undefined;
     if (!identity.ok) framed.close('NET_TLS', identity.detail);
     else if (identity.key === this.#d.self.key) framed.close('NET_SELF', 'has the key of this node');
     else if (provenId === undefined) framed.close('NET_NOT_A_PEER', `key ${identity.key}`);

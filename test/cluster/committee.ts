@@ -40,12 +40,16 @@ type Draft<K extends Payload['kind']> = Omit<
 export class Committee {
   readonly reader: ChainReader;
   readonly #chain: Hash;
+  /** By the index of an endpoint of the reader. */
+  readonly #runs: (endpoint: number) => boolean;
   readonly #members: ReadonlyMap<string, { readonly org: OrgId; readonly signer: Signer }>;
   /** Number of changes of each proposal when it was last seen, so that one request is mostly enough. */
   readonly #changeCounts = new Map<number, number>();
 
   /** Asks all nodes, or only those with these indexes. */
-  constructor({ state, layout }: Playground, nodes?: readonly number[]) {
+  constructor({ state, layout, isRunning }: Playground, nodes?: readonly number[]) {
+    const asked = [...state.nodes.keys()].filter((i) => nodes === undefined || nodes.includes(i));
+    this.#runs = (endpoint) => isRunning(asked[endpoint] ?? -1);
     this.#chain = state.genesisHash as Hash;
     this.#members = new Map(
       state.nodes.map(({ org, person }) => {
@@ -55,9 +59,7 @@ export class Committee {
     );
     this.reader = new ChainReader({
       genesisHash: this.#chain,
-      endpoints: state.nodes
-        .filter((_, i) => nodes === undefined || nodes.includes(i))
-        .map(({ ports }) => `https://127.0.0.1:${ports.api}`),
+      endpoints: asked.map((i) => `https://127.0.0.1:${state.nodes[i]?.ports.api}`),
       transport: httpsTransport({ caBundle: readFileSync(layout.apiCaFile, 'utf8'), timeoutMs: 3_000 }),
       lastSeen: memoryLastSeen(),
       nowMs: () => Date.now(),
@@ -91,7 +93,7 @@ export class Committee {
     return this.submit<'ballot'>(person, { kind: 'ballot', proposal: id, sequence, choice, reason: '', termsHash });
   }
 
-  /** Votes of these people, when enough nodes have the proposal's bodies; then waits until it is in `state` on every node that answers hooks. */
+  /** Votes of these people, when enough nodes have the proposal's bodies; then waits until it is in `state` on every running node. */
   async approve(id: number, people: readonly string[], state: Proposal['state'] = 'APPROVED'): Promise<SeenProposal> {
     const open = await this.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
     // Together, so that they are decided in one block.
@@ -187,21 +189,19 @@ export class Committee {
   }
 
   /**
-   * Returns when every node that answers and has not halted has executed what any of them has now. One that is behind would still refuse what was
+   * Returns when every node that runs and has not halted has executed what any of them has now. One that is behind would still refuse what was
    * approved, and show less than was acknowledged.
    */
   async decidedEverywhere(): Promise<void> {
-    const read = async (): Promise<readonly number[]> =>
-      (await this.reader.statuses()).flatMap(({ status }) =>
-        status?.['halted'] === null ? [Number(status['height'])] : [],
-      );
-    let heights = await read();
-    const height = Math.max(...heights);
     const deadline = performance.now() + WAIT_MS;
-    while (heights.some((reached) => reached < height)) {
+    for (let height: number | undefined; ; await sleep(POLL_INTERVAL_MS)) {
+      const heights = (await this.reader.statuses())
+        .filter(({ status }, i) => this.#runs(i) && typeof status?.['halted'] !== 'string')
+        .map(({ status }) => Number(status?.['height'] ?? -1));
+      const lowest = Math.min(...heights);
+      if (lowest >= 0) height ??= Math.max(...heights);
+      if (height !== undefined && lowest >= height) return;
       if (performance.now() > deadline) throw new Error(`not every node reaches height ${height}: ${heights.join()}`);
-      await sleep(POLL_INTERVAL_MS);
-      heights = await read();
     }
   }
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { attachCluster, startCluster, type Cluster } from '../control-plane/cluster.ts';
 import { withLock } from '../control-plane/lock.ts';
-import { sendSignal, terminate, waitUntilGone } from '../control-plane/process.ts';
+import { isAlive, sendSignal, terminate, waitUntilGone } from '../control-plane/process.ts';
 import { GO_ENVIRONMENT } from '../control-plane/running.ts';
 import { writeEnv } from './env.ts';
 import { makeGenesis, makeKeys, runGenesisCommands, runKeyCommands, writePassphrase, writePlan } from './founding.ts';
@@ -97,6 +97,8 @@ export interface Playground {
   readonly stopNode: (index: number) => Promise<void>;
   readonly pause: (index: number) => void;
   readonly resume: (index: number) => void;
+  /** False if it has ended, or `pause` has stopped it. */
+  readonly isRunning: (index: number) => boolean;
   /** Starts a node that is not running. */
   readonly startNode: (index: number, options?: StartOptions) => Promise<void>;
   readonly waitUntilReady: (index: number, timeoutMs?: number) => Promise<void>;
@@ -451,6 +453,7 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
       throw new Error(`node ${index} does not exist: use 0 to ${readState(layout).nodes.length - 1}`);
     return node;
   };
+  const paused = new Set<number>();
   const processOf = (index: number) => {
     const { process } = nodeAt(index);
     if (process === undefined) throw new Error(`node ${index} was never started`);
@@ -516,8 +519,18 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
     },
     kill: (index) => end(index, 'SIGKILL'),
     stopNode: (index) => end(index, 'SIGTERM'),
-    pause: (index) => void sendSignal(processOf(index), 'SIGSTOP'),
-    resume: (index) => void sendSignal(processOf(index), 'SIGCONT'),
+    pause: (index) => {
+      paused.add(processOf(index).pid);
+      sendSignal(processOf(index), 'SIGSTOP');
+    },
+    resume: (index) => {
+      paused.delete(processOf(index).pid);
+      sendSignal(processOf(index), 'SIGCONT');
+    },
+    isRunning: (index) => {
+      const { process } = readState(layout).nodes[index] ?? {};
+      return process !== undefined && isAlive(process) && !paused.has(process.pid);
+    },
     startNode,
     waitUntilReady,
     installHooks: async () => {
