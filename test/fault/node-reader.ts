@@ -1,4 +1,4 @@
-import { recordOf, type VerifiedRecord } from '../../src/client/answer.ts';
+import type { VerifiedRecord } from '../../src/client/answer.ts';
 import type { RecordList } from '../../src/client/log-reader.ts';
 import { ChainReader } from '../../src/client/reader.ts';
 import { httpsTransport, type Transport } from '../../src/client/transport.ts';
@@ -89,12 +89,13 @@ export class NodeReader {
     );
   }
 
-  /** All records, oldest first. */
-  async records(): Promise<readonly LogRecord[]> {
+  /** All records, or those of a filter; oldest first. */
+  async records(filter: Readonly<Record<string, string>> = {}): Promise<readonly LogRecord[]> {
     const found: LogRecord[] = [];
     let before: number | null = null;
     do {
       const page = await this.#reader.records({
+        ...filter,
         limit: String(PAGE),
         ...(before === null ? {} : { before: String(before) }),
       });
@@ -102,11 +103,6 @@ export class NodeReader {
       before = page.next;
     } while (before !== null);
     return found.reverse();
-  }
-
-  /** The records at these indexes, in this order. @throws Error for the leaf of a block. */
-  async recordsAt(indexes: readonly number[]): Promise<readonly LogRecord[]> {
-    return (await this.#reader.leaves(indexes)).map((leaf) => logRecordOf(recordOf(leaf)));
   }
 
   /** Records of the record hooks, oldest first. */

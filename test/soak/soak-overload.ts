@@ -4,14 +4,17 @@
  * change is lost.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { quantile } from '../bench/figure.ts';
-import { Committee, type Change } from '../fault/committee.ts';
+import { Committee, type Change, type FaultNode } from '../fault/committee.ts';
 import type { HookAnswer } from '../fault/hook-client.ts';
 import { FloodingPeer } from '../fault/flooding-peer.ts';
+import type { LogRecord } from '../fault/node-reader.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import { tally } from './tally.ts';
 
 const MINUTES = Number(process.env['SOAK_OVERLOAD_MINUTES'] ?? 10);
+const RULES = Number(process.env['SOAK_OVERLOAD_RULES'] ?? APP_VERSION_NEWEST);
 /**
  * Much more than possible, relative to the speed of four writers of one user alone: the number of clients in each group, and of transactions that an
  * organisation sends each second, up to these limits. One user may have at most 256 changes in progress.
@@ -39,10 +42,9 @@ const REFUSALS = [
   'OUTCOME_TOO_LATE',
   'WEBHOOK_DEADLINE',
 ];
-const LEAVES_AT_ONCE = 100;
 
 export async function soak(): Promise<Readonly<Record<string, number | string>>> {
-  const committee = await Committee.found();
+  const committee = await Committee.found(4, { plan: { appVersion: RULES } });
   try {
     await committee.start();
     await committee.mustChange('first');
@@ -87,9 +89,13 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
       return `${times.length} of ${seen.length} allowed, p50 ${at(0.5)} ms, p99 ${at(0.99)} ms`;
     };
     const ofUser = (user: string): readonly Seen[] => crowd.filter(({ change }) => change.name.startsWith(user));
-    const mostBlocks = mostBlocksBetween(beside);
+    await committee.agreed(600_000);
+    const admitted = await admittedOf(committee.node('delta'), ['alice', 'greedy', 'busy']);
+    const ofModest = new Set(beside.flatMap(({ change }) => (change.isAllowed ? [change.name] : [])));
+    const mostBlocks = mostBlocksBetween(admitted.filter(({ name }) => ofModest.has(name)));
     const figures = {
       minutes: MINUTES,
+      rules: RULES,
       pushed: flood.pushed,
       nodeMegabytes: highest.join(' '),
       nodeMegabytesSecondAndLastQuarter: memory.quarters.map((each) => each.join('-')).join(' '),
@@ -120,8 +126,8 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     for (const [user, clients] of crowds)
       isHeld(ms(ofUser(user)).length / clients <= share, `a client of ${user} got more than one of a modest user`);
     isHeld(ms(beside).length > 0, 'no change of a modest user was allowed');
-    await expectInLog(
-      committee,
+    expectInLog(
+      admitted,
       allowed.map(({ change }) => change),
     );
     await alpha.start();
@@ -182,24 +188,23 @@ function longestGapMs(seen: readonly Seen[]): number {
   return Math.round(Math.max(...marks.map((mark, i) => mark - (marks[i - 1] ?? mark))));
 }
 
-/** Heights between two allowed changes. This shows whose turn it was, however slow the machine is. */
-function mostBlocksBetween(seen: readonly Seen[]): number {
-  const heights = seen
-    .flatMap(({ change }) => (change.isAllowed ? [Math.max(...change.answers.map(({ height }) => height ?? 0))] : []))
-    .sort((a, b) => a - b);
-  return Math.max(0, ...heights.slice(1).map((height, i) => height - (heights[i] ?? height)));
+/** The most blocks between two of these records, oldest first. This shows whose turn it was, however slow the machine is. */
+function mostBlocksBetween(records: readonly LogRecord[]): number {
+  return records.reduce((most, { height }, i) => Math.max(most, height - (records[i - 1]?.height ?? height)), 0);
 }
 
-/** The decision of every allowed answer is at the stated index, on every node, with proof. */
-async function expectInLog(committee: Committee, changes: readonly Change[]): Promise<void> {
-  const named = new Map<number, string>();
-  for (const { name, answers } of changes) for (const { leaf } of answers) if (leaf !== null) named.set(leaf, name);
-  const indexes = [...named.keys()].sort((a, b) => a - b);
-  for (const { org, reader } of committee.nodes.filter(({ isRunning }) => isRunning)) {
-    for (let at = 0; at < indexes.length; at += LEAVES_AT_ONCE) {
-      for (const { index, name, decision } of await reader.recordsAt(indexes.slice(at, at + LEAVES_AT_ONCE)))
-        if (decision !== 'ADMITTED' || name !== named.get(index))
-          throw new Error(`${org} has ${decision} ${name} at ${index}, where ${named.get(index)} was allowed`);
-    }
+/** The admitted changes of these users, with proof. An answer by receipts names no place in the log. */
+async function admittedOf({ reader }: FaultNode, users: readonly string[]): Promise<readonly LogRecord[]> {
+  const records = await Promise.all(users.map((actor) => reader.records({ actor })));
+  return records.flat().filter(({ decision }) => decision === 'ADMITTED');
+}
+
+/** Every allowed change is admitted, and at the index that an answer has named. */
+function expectInLog(admitted: readonly LogRecord[], changes: readonly Change[]): void {
+  const indexes = new Map(admitted.map(({ name, index }) => [name, index]));
+  for (const { name, answers } of changes) {
+    const index = indexes.get(name);
+    if (index === undefined || answers.some(({ leaf }) => leaf !== null && leaf !== index))
+      throw new Error(`${name} was allowed with ${JSON.stringify(answers)}, and is admitted at ${index}`);
   }
 }
