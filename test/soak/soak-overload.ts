@@ -195,7 +195,9 @@ function mostBlocksBetween(records: readonly LogRecord[]): number {
 
 /** The admitted changes of these users, with proof. An answer by receipts names no place in the log. */
 async function admittedOf({ reader }: FaultNode, users: readonly string[]): Promise<readonly LogRecord[]> {
-  const records = await Promise.all(users.map((actor) => reader.records({ actor })));
+  const records: (readonly LogRecord[])[] = [];
+  // One after the other: a reader refuses an answer that is older than another one which it has verified meanwhile.
+  for (const actor of users) records.push(await reader.records({ actor }));
   return records.flat().filter(({ decision }) => decision === 'ADMITTED');
 }
 
