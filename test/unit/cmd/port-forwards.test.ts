@@ -2,8 +2,12 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { PortForwards } from '../../../cmd/kubectl-chain/cluster/port-forwards.ts';
+import { identify } from '../../control-plane/process.ts';
+
+/** Much less than the processes would run by themselves. */
+const ENDED_MS = 20_000;
 
 /** Replaces kubectl: prints the same output and keeps running. The tests of `trial` use the real one. */
 function fakeKubectl(says: string): { readonly env: Record<string, string>; readonly pids: () => readonly number[] } {
@@ -16,11 +20,7 @@ function fakeKubectl(says: string): { readonly env: Record<string, string>; read
   return { env: { HOME: folder, KUBECTL_CHAIN_KUBECTL: file }, pids: () => lines().map((line) => parseInt(line, 10)) };
 }
 
-/** A process that has ended, but whose exit code nobody has read, has no command line any more. */
-const isRunning = (pid: number): boolean => {
-  const file = `/proc/${pid}/cmdline`;
-  return existsSync(file) && readFileSync(file, 'utf8') !== '';
-};
+const isRunning = (pid: number): boolean => identify(pid) !== undefined;
 
 /** Like a kubectl that is a script which starts another one. */
 const stays = `sh -c 'echo "$$" >> "$HOME/started"; echo "Forwarding from 127.0.0.1:4711 -> 7001"; exec sleep 60'; exit`;
@@ -34,7 +34,7 @@ test('one kubectl connects to a Service for all requests, and ends with the comm
   ]);
   expect(pids().map(isRunning)).toEqual([true, true]);
   ways.close();
-  await vi.waitFor(() => expect(pids().map(isRunning)).toEqual([false, false]));
+  await expect.poll(() => pids().map(isRunning), { timeout: ENDED_MS }).toEqual([false, false]);
 });
 
 test('kubectl also ends if the plugin is killed', async () => {
@@ -44,7 +44,7 @@ test('kubectl also ends if the plugin is killed', async () => {
     await new PortForwards(process.env, [], 5000).portTo('dev.shop.svc', 7001); process.kill(process.pid, 'SIGKILL');`;
   const plugin = spawn(process.execPath, ['--input-type=module', '--eval', script], { env, stdio: 'inherit' });
   await new Promise((resolve) => plugin.once('exit', resolve));
-  await vi.waitFor(() => expect(pids().map(isRunning)).toEqual([false, false]));
+  await expect.poll(() => pids().map(isRunning), { timeout: ENDED_MS }).toEqual([false, false]);
 });
 
 test('the error of kubectl is shown, and the next request tries again', async () => {
