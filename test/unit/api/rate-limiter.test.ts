@@ -1,5 +1,4 @@
 import type { AddressInfo } from 'node:net';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RateLimiter, rateLimitsDefault, type RateLimits } from '../../../src/api/rate-limiter.ts';
 import { pauses } from '../../../src/api/pauses.ts';
@@ -68,7 +67,13 @@ async function slowNode(limits: Partial<RateLimits> = {}) {
     commonName: 'node',
     days: 1,
   });
+  /** Leaves that were read: a busy machine can only lower their number in one turn of the event loop. */
+  const work = { all: 0, inTurn: 0, mostInTurn: 0 };
   const leaf = (index: number) => {
+    if (work.inTurn === 0) setImmediate(() => (work.inTurn = 0));
+    work.all += 1;
+    work.inTurn += 1;
+    work.mostInTurn = Math.max(work.mostInTurn, work.inTurn);
     for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
     return { index, leaf: new Uint8Array(10), proof: [] };
   };
@@ -103,7 +108,7 @@ async function slowNode(limits: Partial<RateLimits> = {}) {
     await app.close();
   });
   const endpoint = `https://127.0.0.1:${(app.server.address() as AddressInfo).port}`;
-  return { refused, transport, endpoint };
+  return { refused, transport, endpoint, work };
 }
 
 const indexes = Array.from({ length: 400 }, (_, i) => i).join(',');
@@ -115,18 +120,10 @@ describe('P8: a flood of reads', () => {
   ])(
     '400 %s are processed in slices: the event loop, and consensus in it, continue in between',
     async (_what, path) => {
-      const { transport, endpoint } = await slowNode();
-      await transport.get(endpoint, '/v1/status');
-      const delay = monitorEventLoopDelay({ resolution: 1 });
-      delay.enable();
-      const startedMs = performance.now();
-      const answer = await transport.get(endpoint, path);
-      const tookMs = performance.now() - startedMs;
-      delay.disable();
-      expect(answer.status).toBe(200);
-      expect(tookMs).toBeGreaterThan(400);
-      // A small part of the total time: a busy machine makes both longer.
-      expect(delay.max / 1e6).toBeLessThan(tookMs / 2);
+      const { transport, endpoint, work } = await slowNode();
+      expect((await transport.get(endpoint, path)).status).toBe(200);
+      expect(work.all).toBeGreaterThanOrEqual(400);
+      expect(work.mostInTurn).toBeLessThan(20);
     },
   );
 

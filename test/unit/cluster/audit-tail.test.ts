@@ -46,6 +46,7 @@ test('no line is lost when the log is rotated between two looks, nor while the n
   appendFileSync(file, 'b\n');
   rotate('c');
   await seen('a', 'b', 'c');
+  await expect.poll(() => position, { timeout: 30_000 }).toEqual({ inode: statSync(file).ino, offset: 2 });
   tail?.stop();
   rmSync(join(folder, 'audit-2026-01-02.log'));
   appendFileSync(file, 'd\n');

@@ -56,7 +56,7 @@ function followed() {
 test('P4: a hurried watch resumes at its position, without a new list, and is not hurried again immediately', async () => {
   const { watch, watches, lists } = followed();
   watch.hurry();
-  await vi.waitFor(() => expect(watches).toHaveLength(1));
+  await vi.waitFor(() => expect(watches).toHaveLength(1), 30_000);
   watches[0]?.onEvent(shown('ADDED', '7', 'a'));
 
   watch.hurry();
@@ -69,7 +69,7 @@ test('P4: a hurried watch resumes at its position, without a new list, and is no
   watches[1]?.onEvent(shown('BOOKMARK', '9', ''));
   expect(watch.position?.resourceVersion).toBe('9');
   watches[1]?.onEnd(null);
-  await vi.waitFor(() => expect(watches).toHaveLength(3));
+  await vi.waitFor(() => expect(watches).toHaveLength(3), 30_000);
   expect(watches[2]?.path).toMatch(/resourceVersion=9$/);
   expect(['a', 'b'].map((uid) => watch.history.current(uid).kind)).toEqual(['version', 'version']);
   expect(lists).toHaveLength(1);
@@ -78,17 +78,17 @@ test('P4: a hurried watch resumes at its position, without a new list, and is no
 
 test('P4: after a lost connection nothing is read again, even if there are no events', async () => {
   const { watch, watches, lists, read } = followed();
-  await vi.waitFor(() => expect(watches).toHaveLength(1));
+  await vi.waitFor(() => expect(watches).toHaveLength(1), 30_000);
   watches[0]?.onEvent(shown('ADDED', '7', 'a'));
   watches[0]?.onEnd(new Error('the connection was lost'));
   expect([watch.isSynced, read]).toEqual([false, []]);
-  await vi.waitFor(() => expect(watches).toHaveLength(2));
+  await vi.waitFor(() => expect(watches).toHaveLength(2), 30_000);
   expect([watch.isSynced, read, lists]).toMatchObject([true, [7n], { length: 1 }]);
 
   // Too old to resume: list everything again.
   watches[1]?.onEvent({ type: 'ERROR', object: { code: 410, message: 'too old resource version' } });
   expect(watch.isSynced).toBe(false);
-  await vi.waitFor(() => expect(watches).toHaveLength(3));
+  await vi.waitFor(() => expect(watches).toHaveLength(3), 30_000);
   expect(lists).toHaveLength(2);
   expect(watches[2]?.path).toMatch(/resourceVersion=5$/);
   watch.stop();

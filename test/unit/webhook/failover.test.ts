@@ -193,9 +193,23 @@ test('a node too busy for any probe keeps its connections as long as it answers 
   agent.destroy();
 });
 
+/** A process that has just started may miss its first probe, and the failover would then keep to the second node. */
+async function startOnFirst(
+  first: Parameters<typeof start>[0][number],
+  second: Awaited<ReturnType<typeof startNode>>,
+  options: Parameters<typeof start>[1],
+): ReturnType<typeof start> {
+  second.status = 503;
+  const failover = await start([first, second.backend], options);
+  await until(() => failover.status().current === 0 && failover.status().backends[0]?.ready === true);
+  second.status = 200;
+  await until(() => failover.status().backends[1]?.ready === true);
+  return failover;
+}
+
 test('a stopped process, which still accepts TCP, is replaced by the next node, and its open connection is closed', async () => {
   const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
-  const failover = await start([first.backend, second.backend], { answerTimeoutMs: 3_000 });
+  const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 3_000 });
   const agent = new Agent({ keepAlive: true });
   expect(await ask(failover, agent)).toBe('first');
   first.child.kill('SIGSTOP');
@@ -216,7 +230,7 @@ test('a stopped process, which still accepts TCP, is replaced by the next node, 
 
 test('P6: requests to a node that becomes silent wait as long as an answer is possible; idle connections are closed, and no new ones are sent there', async () => {
   const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
-  const failover = await start([first.backend, second.backend], { answerTimeoutMs: 50_000, drainMs: 100_000 });
+  const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 50_000, drainMs: 100_000 });
   const [idle, busy] = [new Agent({ keepAlive: true }), new Agent({ keepAlive: true })];
   for (const agent of [idle, busy, idle, busy]) expect(await ask(failover, agent)).toBe('first');
   first.child.kill('SIGSTOP');
@@ -232,7 +246,7 @@ test('P6: requests to a node that becomes silent wait as long as an answer is po
 
 test('P6: a connection without a handshake from a node that became silent goes to the next one', async () => {
   const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
-  const failover = await start([first.backend, second.backend], { answerTimeoutMs: 50_000, drainMs: 100_000 });
+  const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 50_000, drainMs: 100_000 });
   first.child.kill('SIGSTOP');
   expect(failover.status().current).toBe(0);
   expect(await Promise.all([ask(failover), ask(failover)])).toEqual(['second', 'second']);

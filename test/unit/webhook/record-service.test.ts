@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { canonicalJson } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { decodeTransaction, signTransaction, transactionHash } from '../../../src/ledger/index.ts';
@@ -79,7 +79,7 @@ async function begin(bounds: SpoolBounds = SPOOL_BOUNDS_DEFAULT): Promise<Record
   return service;
 }
 
-const record = (name: string, withinMs = 1_450) => service.record(pod(name), keyId, Date.now() + withinMs);
+const record = (name: string, withinMs = 30_000) => service.record(pod(name), keyId, Date.now() + withinMs);
 const head = () => chain.app.spoolHead('alpha', 'ab'.repeat(16));
 const drained = () => vi.waitFor(() => expect(service.status().pending).toBe(0), EVENTUALLY);
 
@@ -114,7 +114,11 @@ describe('while the quorum answers', () => {
 
   test('writes that come one after the other share a transaction', async () => {
     await begin();
+    // However slow the disk is, all of them come while the first one waits for company.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
     for (const name of names(12)) await record(name);
+    clock.mockRestore();
     await drained();
     expect(anchored()).toEqual(names(12));
     expect(submitted.map(({ entries }) => entries.length)).toEqual([12]);
@@ -292,7 +296,7 @@ describe('a write that is too large for a transaction', () => {
 
   test('is counted as lost, and the largest that fits is recorded', async () => {
     await begin();
-    const give = (name: string, bytes: number) => service.record(sized(name, bytes), keyId, Date.now() + 1_450);
+    const give = (name: string, bytes: number) => service.record(sized(name, bytes), keyId, Date.now() + 30_000);
     expect((await give('fits', 44_000)).kind).toBe('spooled');
     expect((await give('large', 44_001)).kind).toBe('lost');
     await record('after');

@@ -1,4 +1,3 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { expect, onTestFinished, test } from 'vitest';
 import { ReviewThread, type ReviewThreadLimits } from '../../../webhook/review-thread.ts';
 import { readReview, type ReadOutcome } from '../../../webhook/index.ts';
@@ -71,16 +70,13 @@ test('the event loop continues while the thread reads something that would block
   const reader = thread();
   await reader.read(bytes(review(1)), soon());
   const copy = new Uint8Array(large);
-  const startedMs = performance.now();
+  // Processor time of this thread, which other processes do not change.
+  const usedUs = (): number => process.threadCpuUsage().user + process.threadCpuUsage().system;
+  const before = usedUs();
   readReview(copy, { exclusions: exclusionsFor({}), attest: context });
-  const inlineMs = performance.now() - startedMs;
-  const delay = monitorEventLoopDelay({ resolution: 1 });
-  delay.enable();
-  const outcome = await reader.read(large, soon());
-  delay.disable();
-  expect(outcome.ok).toBe(true);
-  // Relative to the time that it takes here, not a number of milliseconds: a busy machine delays both.
-  expect(delay.max / 1e6).toBeLessThan(Math.max(100, inlineMs / 3));
+  const between = usedUs();
+  expect((await reader.read(large, soon())).ok).toBe(true);
+  expect(usedUs() - between).toBeLessThan((between - before) / 3);
 });
 
 test('each review has its outcome in time: one that takes too long, those behind it, and the next one', async () => {

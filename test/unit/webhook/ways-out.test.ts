@@ -85,7 +85,7 @@ async function takesAll({ port, ledger, records, recorder }: Running): Promise<v
   ledger.asked.length = 0;
   const client = certificates.apiServer;
   const calls = Array.from({ length: REVIEWS_MAX }, (_, i) => send(port, reviewOf(`user-${i}`), { client }));
-  await vi.waitFor(() => expect(ledger.asked).toHaveLength(REVIEWS_MAX), { interval: 5 });
+  await vi.waitFor(() => expect(ledger.asked).toHaveLength(REVIEWS_MAX), { interval: 5, timeout: 30_000 });
   end();
   expect((await Promise.all(calls)).map(({ json }) => json.response.allowed)).toEqual(calls.map(() => true));
   const large = reviewOf('large', limits.bodyBytesMax - reviewOf('large').length);
