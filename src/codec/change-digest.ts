@@ -20,6 +20,7 @@ function changeDigest(
   binding: Exclude<BindingMode, 'result'>,
 ): Hash {
   const bindsUid = attributes.operation === 'UPDATE' || attributes.operation === 'DELETE';
+  // In canonical order, which is written faster.
   const content = canonicalText({
     alg: 'sha256',
     binding,

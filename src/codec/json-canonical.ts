@@ -26,7 +26,7 @@ export function canonicalJson(value: unknown): Uint8Array {
   return out.bytes();
 }
 
-/** True if JSON.stringify, which is several times faster, writes the canonical text: as for almost every value that was parsed from such a text. */
+/** True if JSON.stringify, which is faster, writes the canonical text: as for almost every value that was parsed from such a text. */
 function isInOrder(value: unknown, depthLeft: number): boolean {
   if (typeof value === 'string') return value.isWellFormed();
   if (typeof value !== 'object') return typeof value === 'boolean' || Number.isFinite(value);

@@ -13,7 +13,7 @@ const encoder = new TextEncoder();
 // ignoreBOM keeps a byte order mark in the text, so that it is refused or kept like any other character, never dropped silently.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** V8 keeps an array of this size in its heap. The encoder always allocates outside of it, which takes ten times as long. */
+/** V8 keeps an array of this size in its heap. The encoder always allocates outside of it, which is slower. */
 const HEAP_BYTES_MAX = 64;
 
 /** UTF-8 of a text. CODEC_SURROGATE for a lone surrogate, which a plain encoder would silently replace. */

@@ -20,7 +20,6 @@ import { createConfigMap, createNamespace } from './objects.ts';
 const NS = 'rotation';
 const TIMEOUT_MS = 240_000;
 const WRITERS = 3;
-const PAUSE_MS = 100;
 const NODES = [0, 1, 2, 3];
 const CLUSTER = 'main';
 
@@ -61,7 +60,7 @@ async function whileWriting(prefix: string, body: (writing: Writing) => Promise<
       counts[writer] = (counts[writer] ?? 0) + 1;
       if (status === 201) created.push(name);
       else failed.push(`${name}: ${status} ${message}`);
-      await sleep(PAUSE_MS);
+      await sleep(20);
     }
   };
   const more = async (count: number): Promise<void> => {

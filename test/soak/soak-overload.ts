@@ -30,6 +30,7 @@ const FLAT_FROM_MINUTES = 3;
 /** Among this many blocks there must be a change of a modest user, however long the machine takes for them. */
 const STRETCH_BLOCKS = 20;
 const MODEST_CLIENTS = 4;
+const USERS = ['alice', 'greedy', 'busy'];
 const ALONE_MS = 15_000;
 /** Possible answers for a change that is not allowed: all mean "later" or "unknown", none "recorded". */
 const REFUSALS = [
@@ -90,7 +91,8 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     };
     const ofUser = (user: string): readonly Seen[] => crowd.filter(({ change }) => change.name.startsWith(user));
     await committee.agreed(600_000);
-    const admitted = await admittedOf(committee.node('delta'), ['alice', 'greedy', 'busy']);
+    const delta = committee.node('delta');
+    const admitted = await admittedOf(delta, USERS);
     const ofModest = new Set(beside.flatMap(({ change }) => (change.isAllowed ? [change.name] : [])));
     const mostBlocks = mostBlocksBetween(admitted.filter(({ name }) => ofModest.has(name)));
     const figures = {
@@ -126,10 +128,11 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     for (const [user, clients] of crowds)
       isHeld(ms(ofUser(user)).length / clients <= share, `a client of ${user} got more than one of a modest user`);
     isHeld(ms(beside).length > 0, 'no change of a modest user was allowed');
-    expectInLog(
-      admitted,
-      allowed.map(({ change }) => change),
-    );
+    for (const node of others)
+      expectInLog(
+        node === delta ? admitted : await admittedOf(node, USERS),
+        allowed.map(({ change }) => change),
+      );
     await alpha.start();
     await alpha.ready(600_000);
     const { height } = await committee.agreed(600_000);

@@ -155,3 +155,8 @@ describe('UTF-8', () => {
     expect(expectCode('CODEC_UTF8', () => utf8Decode(Uint8Array.from(input)))).toEqual({ offset });
   });
 });
+
+test.each([1_024, 1_025, 200_000])('hexadecimal of %i bytes, which is written in pieces, is complete', (length) => {
+  const bytes = Uint8Array.from({ length }, (_, i) => i % 251);
+  expect(toHex(bytes)).toBe(Buffer.from(bytes).toString('hex'));
+});
