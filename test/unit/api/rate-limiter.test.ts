@@ -129,14 +129,17 @@ describe('P8: a flood of reads', () => {
 
   it('is refused with a code and a waiting time, is counted, and the client waits', async () => {
     const { transport, endpoint, refused } = await slowNode({ costAtOnce: 2.5, costPerSecond: 1 });
-    const answers = await Promise.all(Array.from({ length: 4 }, () => transport.get(endpoint, '/v1/status')));
+    const never = await slowNode({ costAtOnce: 0.5, costPerSecond: 0 });
+    // Both clients wait for seconds, so they wait at the same time.
+    const [answers, answer] = await Promise.all([
+      Promise.all(Array.from({ length: 4 }, () => transport.get(endpoint, '/v1/status'))),
+      never.transport.get(never.endpoint, '/v1/status'),
+    ]);
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 200]);
     expect(refused.length).toBeGreaterThan(0);
     expect(new Set(refused)).toEqual(new Set(['too-fast']));
     // Probes are answered whatever the load.
     expect((await transport.get(endpoint, '/livez')).status).toBe(200);
-    const never = await slowNode({ costAtOnce: 0.5, costPerSecond: 0 });
-    const answer = await never.transport.get(never.endpoint, '/v1/status');
     expect(answer.status).toBe(429);
     expect(JSON.parse(new TextDecoder().decode(answer.body))).toMatchObject({ code: 'API_TOO_FAST' });
     expect(never.refused).toHaveLength(4);

@@ -1,7 +1,7 @@
-import { createServer as createTlsServer } from 'node:tls';
+import { createServer as createTlsServer, Server as TlsServer } from 'node:tls';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTcp } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { makeServerCertificates } from '../../../src/cluster/certificates.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import {
@@ -120,24 +120,48 @@ test('a peer that leaves the validator set is disconnected, and one whose key is
 });
 
 test('a dropped peer receives the reason, stays away for the backoff, and then reconnects', async () => {
-  const [alpha, beta] = await Promise.all([startNode('alpha'), startNode('beta')]);
+  // Longer than the test may take, so only the clock of the test ends the backoff.
+  const dropBackoffMinMs = 600_000;
+  let nowMs = 0;
+  const [alpha, beta] = await Promise.all([
+    startNode('alpha', { limits: { dropBackoffMinMs }, nowMs: () => nowMs }),
+    startNode('beta'),
+  ]);
   await introduce(alpha, beta);
   await until(() => isFullMesh(alpha, beta));
   alpha.mesh.drop('beta' as ValidatorId, 'lied about a block');
   expect(alpha.mesh.connected()).toEqual([]);
+  nowMs = dropBackoffMinMs - 1;
   await until(() => beta.downs.length === 1);
   expect(closedCount(beta, 'NET_DROPPED')).toBe(1);
+  await until(() => closedCount(alpha, 'NET_BACKOFF') > 0);
+  expect(alpha.mesh.connected()).toEqual([]);
+  nowMs = dropBackoffMinMs;
   await until(() => isFullMesh(alpha, beta));
-  expect(closedCount(alpha, 'NET_BACKOFF')).toBeGreaterThan(0);
 });
 
 test('a connection that sends nothing after connecting, or nothing after TLS, is closed and counted', async () => {
-  const alpha = await nodeThatKnowsBeta({ handshakeTimeoutMs: 80, holdMs: 20 });
+  // Long, because the TLS server of Node has a limit of twice this time, which fake timers do not stop.
+  const handshakeTimeoutMs = 60_000;
+  const alpha = await startNode('alpha', { limits: { handshakeTimeoutMs } });
+  const emitted = vi.spyOn(TlsServer.prototype, 'emit');
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => {
+    vi.useRealTimers();
+    emitted.mockRestore();
+  });
+  alpha.mesh.setPeers([await entryOf('beta', await nowhere())]);
+  // The first dial of the node has failed, so its time limit is not counted below.
+  await until(() => Object.keys(alpha.mesh.stats().closed).length > 0);
   const [host, port] = alpha.mesh.address.split(':');
   const silent = connectTcp({ host: host ?? '', port: Number(port) });
   silent.on('error', () => undefined);
   const silentClosed = new Promise((resolve) => silent.once('close', resolve));
   const speaksTls = await rawPeer(alpha.mesh.address, await certificateOf('beta'));
+  // In TLS 1.3 the server finishes its handshake after the client.
+  await until(() => emitted.mock.calls.some(([event]: readonly unknown[]) => event === 'secureConnection'));
+  await until(() => alpha.mesh.stats().unfinished === 2);
+  vi.advanceTimersByTime(handshakeTimeoutMs);
   expect(await speaksTls.reason()).toBe('NET_HANDSHAKE_TIMEOUT');
   await silentClosed;
   expect(closedCount(alpha, 'NET_HANDSHAKE_TIMEOUT')).toBe(2);

@@ -59,6 +59,7 @@ export interface TestNodeOptions {
   readonly keyOf?: string;
   readonly limits?: Partial<NetLimits>;
   readonly handlers?: Partial<PeerHandlers>;
+  readonly nowMs?: () => number;
 }
 
 /** A started mesh without peers, stopped when the test ends. */
@@ -76,6 +77,7 @@ export async function startNode(name: string, options: TestNodeOptions = {}): Pr
     listenPort: options.port ?? 0,
     chain: options.chain ?? CHAIN,
     limits: { ...TEST_LIMITS, ...options.limits },
+    ...(options.nowMs && { nowMs: options.nowMs }),
     metrics: (event) => events.push(event),
     handlers: {
       onMessage: (from, channel, bytes) => received.push({ from, channel, bytes }),
@@ -101,9 +103,12 @@ export async function introduce(...nodes: readonly TestNode[]): Promise<void> {
   for (const node of nodes) node.mesh.setPeers(entries);
 }
 
+/** Also runs in a test with fake timers. */
+const realSetTimeout = setTimeout;
+
 /** Waits for a condition; the only time limit is that of the test. */
 export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
+  while (!condition()) await new Promise((resolve) => realSetTimeout(resolve, 2));
 }
 
 export function isFullMesh(...nodes: readonly TestNode[]): boolean {

@@ -108,6 +108,15 @@ export class Node {
     this.server = new SnapshotServer({ app: this.app, store: this.store, nowMs: () => this.nowMs });
   }
 
+  /** The same ledger and store, with a server that nobody has asked yet. Only for reading. */
+  view(chain: DecidedChain): Node {
+    const view = new Node(chain, this.dir);
+    view.store = this.store;
+    view.app = this.app;
+    view.server = new SnapshotServer({ app: this.app, store: this.store, nowMs: () => view.nowMs });
+    return view;
+  }
+
   async follow(blocks: readonly DecidedBlock[]): Promise<void> {
     let durable: Promise<void> = Promise.resolve();
     for (const { block, certificate } of blocks) {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join as joined } from 'node:path';
 import type { Logger } from 'pino';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { signBytes } from '../../../src/consensus/index.ts';
 import {
@@ -30,6 +30,7 @@ import type { PeerNetwork } from '../../../src/ports/network.ts';
 import type { Hash, Height } from '../../../src/types/brand.ts';
 import { changeOf, genesisOf, TestChain } from '../ledger/test-chain.ts';
 import { admit, join, rotation, settled } from '../ledger/set-changes.ts';
+import { stopClock } from '../webhook/stopped-clock.ts';
 import { DecidedChain, type DecidedBlock, FakePeers, fetchHistory, fetchState, Node } from './snapshot-fixture.ts';
 
 const { sha256 } = nativeBackend;
@@ -53,13 +54,31 @@ beforeAll(async () => {
   decided = new DecidedChain(chain);
   decided.note();
   decided.grow(LATER - decided.decided.length);
-  const dir = mkdtempSync(joined(tmpdir(), 'chain-shown-'));
-  const node = new Node(decided, dir);
-  await node.open();
-  await node.follow(decided.decided.slice(0, HEIGHT));
-  shown = node.server.serveHead(empty);
-  await node.store.close();
-  rmSync(dir, { recursive: true });
+  shown = (await nodeAt(HEIGHT)).server.serveHead(empty);
+});
+
+// After each block of the history, a node rests for as long as the block took.
+beforeEach(() => void stopClock());
+
+const shared = new Map<number, Node>();
+
+/** A node that the test only reads from. All tests share its store, because executing the blocks takes most of their time. */
+async function nodeAt(height: number): Promise<Node> {
+  let node = shared.get(height);
+  if (node === undefined) {
+    node = new Node(decided, mkdtempSync(joined(tmpdir(), 'chain-shared-')));
+    await node.open();
+    shared.set(height, node);
+    await node.follow(decided.decided.slice(0, height));
+  }
+  return node.view(decided);
+}
+
+afterAll(async () => {
+  for (const { store, dir } of shared.values()) {
+    await store.close();
+    rmSync(dir, { recursive: true });
+  }
 });
 
 const headOf = (node: Node): SnapshotHead => decodeSnapshotHead(node.server.serveHead(empty));
@@ -147,7 +166,7 @@ describe('a chunk', () => {
   };
 
   it('is accepted bucket by bucket, each with the hash that leads to the certified root', async () => {
-    const node = await Node.of(decided, HEIGHT);
+    const node = await nodeAt(HEIGHT);
     const head = headOf(node);
     const asked = filledOf(head).slice(0, 3);
     const sent = bucketsOf(node, HEIGHT, asked);
@@ -193,7 +212,7 @@ const answersOf =
   (node: Node): Answer =>
   (method, request) =>
     node.answer(method, request);
-const honest = async (through = HEIGHT): Promise<Answer> => answersOf(await Node.of(decided, through));
+const honest = async (through = HEIGHT): Promise<Answer> => answersOf(await nodeAt(through));
 /** Shows the real state, and sends other data. */
 const liar = async (): Promise<Answer> => {
   const tell = await honest();
@@ -245,7 +264,7 @@ describe('a node that is far behind', () => {
     expect(node.store.gap).toMatchObject({ through: 0, from: HEIGHT });
     // The next block needs the state, the edge of the log and the last certificate.
     await node.follow(decided.decided.slice(HEIGHT));
-    expect(node.app.info()).toEqual((await Node.of(decided, LATER)).app.info());
+    expect(node.app.info()).toEqual((await nodeAt(LATER)).app.info());
     expect(await problemsOf(node)).toEqual([]);
   });
 
@@ -361,7 +380,7 @@ describe('the history that a snapshot leaves out', () => {
     expect(await fetchHistory(node, network)).toEqual({ diverged: [] });
     expect(node.store.gap).toBeNull();
     expect(await problemsOf(node)).toEqual([]);
-    const other = await Node.of(decided, LATER);
+    const other = await nodeAt(LATER);
     expect(contentsOf(node)).toEqual(contentsOf(other));
     expect([...Array(other.app.info().state.logSize).keys()].map((leaf) => node.store.heightOfLeaf(leaf))).toEqual(
       [...Array(other.app.info().state.logSize).keys()].map((leaf) => other.store.heightOfLeaf(leaf)),
@@ -421,7 +440,7 @@ describe('the history that a snapshot leaves out', () => {
     expect(await problemsOf(node)).toEqual([]);
     expect(await fetchHistory(node, new FakePeers().add('a', await honest()))).toEqual({ diverged: [] });
     expect(await problemsOf(node)).toEqual([]);
-    expect(contentsOf(node)).toEqual(contentsOf(await Node.of(decided, HEIGHT)));
+    expect(contentsOf(node)).toEqual(contentsOf(await nodeAt(HEIGHT)));
   });
 
   it('waits for the adoption of a newer state, which would otherwise lose its place in the store', async () => {
@@ -482,7 +501,7 @@ describe('the history that a snapshot leaves out', () => {
     const network = new FakePeers().add('forger', answersOf(await Node.of(foreign))).add('a', await honest());
     expect(await fetchHistory(node, network)).toEqual({ diverged: [] });
     expect(network.dropped).toEqual(['forger']);
-    expect(contentsOf(node)).toEqual(contentsOf(await Node.of(decided, HEIGHT)));
+    expect(contentsOf(node)).toEqual(contentsOf(await nodeAt(HEIGHT)));
   });
 });
 

@@ -5,11 +5,14 @@ import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from '
 import { deploymentUpdate } from '../change/reviews.ts';
 import { makeCertificates, send, start, type Certificates, type Running } from './fixture.ts';
 import { rawHttp1 } from './raw.ts';
+import { stopClock } from './stopped-clock.ts';
 
 const REVIEW = JSON.stringify(deploymentUpdate((object) => void (object['spec'].replicas = 4)));
 const HEAD = 'POST /admit?timeout=10s HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\n';
 /** For events that certainly happen, on a very busy machine. */
-const waiting = { timeout: 30_000 };
+const waiting = { timeout: 30_000, interval: 5 };
+/** On a stopped clock. It is short because the server looks for idle connections four times in this much real time. */
+const IDLE_MS = 40;
 let certificates: Certificates;
 let running: Running;
 
@@ -96,10 +99,11 @@ describe('many connections', () => {
   });
 
   it('two thousand that send nothing only affect the caller itself: the API server can connect meanwhile', async () => {
+    const clock = stopClock();
     const { port } = await startWith({
       strangersMax: 300,
       strangersPerAddressMax: 300,
-      strangerIdleMs: 2_000,
+      strangerIdleMs: IDLE_MS,
     });
     const open = new Set<unknown>();
     let ended = 0;
@@ -129,25 +133,30 @@ describe('many connections', () => {
     expect(counted('too-many')).toBeGreaterThan(1_000);
     expect(counted('tls')).toBe(0);
     // The remaining ones end, because they send nothing.
+    clock.advance(IDLE_MS + 1);
     await until(() => ended === 2_000 && open.size === 0);
     expect(counted('idle')).toBeGreaterThan(0);
     await honest();
   });
 
   it('a probe that is repeated keeps its connection; a caller without certificate loses it with its first review', async () => {
-    const { port } = await startWith({ strangerIdleMs: 1_500 });
+    const clock = stopClock();
+    const { port } = await startWith({ strangerIdleMs: IDLE_MS });
     const probe = rawHttp1(port, undefined);
     // In total, twice as long as a silent connection may stay.
     for (let asked = 1; asked <= 10; asked += 1) {
       probe.write('GET /livez HTTP/1.1\r\nhost: x\r\n\r\n');
       await vi.waitFor(() => expect(probe.received.match(/200 OK/g)).toHaveLength(asked), waiting);
-      await new Promise((resolve) => setTimeout(resolve, 300));
+      clock.advance(IDLE_MS / 5);
+      // Timers fire in order, so the server looks for idle connections before this one ends.
+      await new Promise((resolve) => setTimeout(resolve, IDLE_MS / 2));
     }
     expect(probe.isClosed).toBe(false);
     const forger = rawHttp1(port, undefined);
     forger.write(`${HEAD}content-length: ${REVIEW.length}\r\n\r\n`);
     await forger.closed;
     expect(forger.received).toMatch(/^HTTP\/1\.1 403 [\s\S]*WEBHOOK_CALLER/);
+    clock.advance(IDLE_MS);
     await vi.waitFor(() => expect(probe.isClosed).toBe(true), waiting);
   }, 90_000);
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { canonicalJson } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { decodeTransaction, signTransaction, transactionHash } from '../../../src/ledger/index.ts';
@@ -15,7 +15,6 @@ import { alone, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../led
 import { pod } from '../ledger/spools.ts';
 
 const keyId = hashOf('cluster key');
-const EVENTUALLY = { timeout: 20_000, interval: 5 };
 let dir: string;
 let chain: TestChain;
 let spool: Spool;
@@ -30,6 +29,8 @@ let outcomes: RecordOutcome['kind'][];
 const running: RecordService[] = [];
 
 beforeEach(() => {
+  // The service waits a quarter of a second for each batch. Time only passes where a test waits for something.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   dir = mkdtempSync(join(tmpdir(), 'records-'));
   chain = alone().ready();
   answers = 'commits';
@@ -39,6 +40,9 @@ beforeEach(() => {
   outcomes = [];
 });
 afterEach(async () => {
+  // A submission that hangs must end before the service can stop.
+  vi.runOnlyPendingTimers();
+  vi.useRealTimers();
   for (const each of running.splice(0)) await each.stop();
   rmSync(dir, { recursive: true, force: true });
 });
@@ -79,9 +83,26 @@ async function begin(bounds: SpoolBounds = SPOOL_BOUNDS_DEFAULT): Promise<Record
   return service;
 }
 
+/** Lets time pass until the check holds, in steps that are shorter than the pause between two batches. */
+const eventually = (check: () => void): Promise<void> =>
+  vi.waitFor(
+    () => {
+      vi.advanceTimersByTime(50);
+      check();
+    },
+    { timeout: 20_000, interval: 2 },
+  );
+
+/** A write whose time ends before the disk answers. */
+function recordTooLate(name: string): Promise<RecordOutcome> {
+  const outcome = record(name, 30);
+  vi.advanceTimersByTime(30);
+  return outcome;
+}
+
 const record = (name: string, withinMs = 30_000) => service.record(pod(name), keyId, Date.now() + withinMs);
 const head = () => chain.app.spoolHead('alpha', 'ab'.repeat(16));
-const drained = () => vi.waitFor(() => expect(service.status().pending).toBe(0), EVENTUALLY);
+const drained = () => eventually(() => expect(service.status().pending).toBe(0));
 
 /** All entries of the node's spools in the log, in the order of the log. */
 function anchored(): string[] {
@@ -115,10 +136,7 @@ describe('while the quorum answers', () => {
   test('writes that come one after the other share a transaction', async () => {
     await begin();
     // However slow the disk is, all of them come while the first one waits for company.
-    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-    onTestFinished(() => clock.mockRestore());
     for (const name of names(12)) await record(name);
-    clock.mockRestore();
     await drained();
     expect(anchored()).toEqual(names(12));
     expect(submitted.map(({ entries }) => entries.length)).toEqual([12]);
@@ -138,7 +156,7 @@ describe('while the quorum answers', () => {
     await begin();
     answers = 'hangs-and-commits';
     expect((await record('a')).kind).toBe('spooled');
-    await vi.waitFor(() => expect(submitted).toHaveLength(1), EVENTUALLY);
+    await eventually(() => expect(submitted).toHaveLength(1));
     answers = 'commits';
     await record('b');
     await drained();
@@ -151,7 +169,7 @@ describe('while it does not', () => {
     await begin();
     answers = 'hangs';
     for (const name of names(20)) expect((await record(name)).kind).toBe('spooled');
-    await vi.waitFor(() => expect(submitted.length).toBeGreaterThan(1), EVENTUALLY);
+    await eventually(() => expect(submitted.length).toBeGreaterThan(1));
     expect(anchored()).toEqual([]);
     answers = 'commits';
     await drained();
@@ -172,7 +190,7 @@ describe('while it does not', () => {
     await begin();
     answers = 'refuses';
     expect((await record('a')).kind).toBe('spooled');
-    await vi.waitFor(() => expect(submitted).toHaveLength(1), EVENTUALLY);
+    await eventually(() => expect(submitted).toHaveLength(1));
     expect(service.status()).toMatchObject({ pending: 1, oldestMs: expect.any(Number) as number });
     answers = 'commits';
     await drained();
@@ -208,7 +226,7 @@ describe('a restart', () => {
     rmSync(join(dir, 'spool'), { recursive: true });
     // The same spool, from before its first entry.
     await begin();
-    await vi.waitFor(() => expect(spool.next).toBe(3), EVENTUALLY);
+    await eventually(() => expect(spool.next).toBe(3));
     await record('after');
     await drained();
     expect(anchored()).toEqual([...names(3), 'after']);
@@ -242,7 +260,7 @@ describe('a spool that is full', () => {
     expect(service.status()).toMatchObject({ lost: 7, gapSinceMs: expect.any(Number) as number });
     expect(outcomes.filter((outcome) => outcome === 'lost')).toHaveLength(7);
     hasQuorum = true;
-    await vi.waitFor(() => expect(service.status().gapSinceMs).toBeNull(), EVENTUALLY);
+    await eventually(() => expect(service.status().gapSinceMs).toBeNull());
     await record('after');
     await drained();
     expect(anchored()).toEqual([...names(10), 'gap open 0', 'gap closed 7', 'after']);
@@ -325,9 +343,9 @@ describe('a slow disk', () => {
       await held;
       return place;
     };
-    expect(await record('slow', 30)).toEqual({ kind: 'lost', reason: 'the disk is slow' });
+    expect(await recordTooLate('slow')).toEqual({ kind: 'lost', reason: 'the disk is slow' });
     release?.();
-    await vi.waitFor(() => expect(anchored()).toEqual(['slow']), EVENTUALLY);
+    await eventually(() => expect(anchored()).toEqual(['slow']));
   });
 
   test('P8: that refuses in the end loses the write and earlier ones: the log says how many', async () => {
@@ -338,10 +356,10 @@ describe('a slow disk', () => {
     for (const name of names(7)) expect((await record(name)).kind).toBe('lost');
     let refuse = (_error: Error): void => undefined;
     spool.append = () => new Promise((_, reject) => (refuse = reject));
-    expect(await record('slow', 30)).toEqual({ kind: 'lost', reason: 'the disk is slow' });
+    expect(await recordTooLate('slow')).toEqual({ kind: 'lost', reason: 'the disk is slow' });
     refuse(full);
     spool.append = append;
-    await vi.waitFor(() => expect(service.status()).toMatchObject({ lost: 8 }), EVENTUALLY);
+    await eventually(() => expect(service.status()).toMatchObject({ lost: 8 }));
     await record('after');
     await drained();
     expect(anchored()).toEqual(['gap open 0', 'gap closed 8', 'after']);

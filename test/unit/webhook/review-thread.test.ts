@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ReviewThread, type ReviewThreadLimits } from '../../../webhook/review-thread.ts';
 import { readReview, type ReadOutcome } from '../../../webhook/index.ts';
 import { exclusionsFor } from '../../../src/change/index.ts';
@@ -28,6 +28,9 @@ const review = (keys: number): Plain => {
   return configMapUpdate(data('before'), data('after'));
 };
 const bytes = (built: unknown): Uint8Array<ArrayBuffer> => new Uint8Array(bytesOf(built));
+let hugeBytes: Uint8Array | undefined;
+/** Takes seconds to read. A copy each time, because the thread takes the bytes away. */
+const huge = (): Uint8Array<ArrayBuffer> => new Uint8Array((hugeBytes ??= bytesOf(review(150_000))));
 const soon = (): number => Date.now() + 60_000;
 const codeOf = (error: unknown): string => (isChainError(error) ? error.code : String(error));
 const codeIn = (outcome: ReadOutcome): string => (outcome.ok ? 'OK' : codeOf(outcome.error));
@@ -81,9 +84,18 @@ test('the event loop continues while the thread reads something that would block
 
 test('each review has its outcome in time: one that takes too long, those behind it, and the next one', async () => {
   const reader = thread({ jobTimeoutMs: 300 });
-  const endless = reader.read(bytes(review(150_000)), soon());
+  // The limit applies to the small reviews too, so time only passes where the test says so.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  // With a thread that is ready, the time of the next review starts at once.
+  expect((await reader.read(bytes(review(1)), soon())).ok).toBe(true);
+  const endless = reader.read(huge(), soon());
   const waiting = reader.read(bytes(review(1)), soon());
   const late = reader.read(bytes(review(2)), Date.now());
+  vi.advanceTimersByTime(299);
+  expect(reader.load).toBe(2);
+  vi.advanceTimersByTime(1);
+  expect(reader.load).toBe(1);
   expect(codeIn(await late)).toBe('WEBHOOK_REVIEW_COSTLY');
   expect(await endless).toMatchObject({ ok: false, uid: review(1)['request'].uid });
   expect(codeIn(await endless)).toBe('WEBHOOK_REVIEW_COSTLY');
@@ -93,7 +105,7 @@ test('each review has its outcome in time: one that takes too long, those behind
 
 test('a review that nobody waits for is dropped, and not read to its end', async () => {
   const reader = thread();
-  const large = bytes(review(150_000));
+  const large = huge();
   const first = reader.read(new Uint8Array(large), Date.now() + 1_500);
   const behind = reader.read(large, Date.now());
   expect(codeIn(await behind)).toBe('WEBHOOK_REVIEW_COSTLY');
@@ -105,7 +117,7 @@ test('a review that nobody waits for is dropped, and not read to its end', async
 
 test('a thread without memory affects nothing else', async () => {
   const reader = thread({ heapMegabytesMax: 24 });
-  expect(codeIn(await reader.read(bytes(review(150_000)), soon()))).toBe('WEBHOOK_REVIEW_COSTLY');
+  expect(codeIn(await reader.read(huge(), soon()))).toBe('WEBHOOK_REVIEW_COSTLY');
   expect((await reader.read(bytes(review(1)), soon())).ok).toBe(true);
 });
 

@@ -8,6 +8,7 @@ import { createWebhook } from '../../../webhook/index.ts';
 import { configMapUpdate, deploymentUpdate } from '../change/reviews.ts';
 import { issue } from '../../control-plane/pki.ts';
 import { ADMITTED, makeCertificates, send, start, type Certificates, type Running } from './fixture.ts';
+import { stopClock } from './stopped-clock.ts';
 
 const REVIEW = JSON.stringify(deploymentUpdate((object) => void (object['spec'].replicas = 4)));
 const PATH_SECRET = 'b7Q2m0c9Zp4xT1yVn8Ls3w';
@@ -283,11 +284,14 @@ describe('the wire', () => {
   });
 
   it('P6: a request on an open connection while the webhook closes is answered, and the next one goes elsewhere', async () => {
-    const { port, webhook } = await startWith();
+    const clock = stopClock();
+    const { port, webhook } = await startWith({ limits: { drainTimeoutMs: 60_000 } });
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const ask = () => send(port, REVIEW, { client: certificates.apiServer, agent });
     expect((await ask()).headers['connection']).toBe('keep-alive');
     const closed = webhook.close();
+    // Just within the second for which the webhook waits. The real pause lets a webhook that does not wait close the connection.
+    clock.advance(999);
     await sleep(100);
     const late = await ask().catch((error: unknown) => error);
     expect(late).toMatchObject({ json: { response: { allowed: true } }, headers: { connection: 'close' } });
