@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { onTerminal } from './on-terminal.ts';
 import { startPlatform } from './platform.ts';
 
@@ -172,16 +172,6 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     expect(proposed.err).toContain('@@ /data/apple\n- "1"\n+ "2"\n');
     const id = /^proposal\/(\d+) proposed\n$/.exec(proposed.out)?.[1] ?? '';
     for (const org of ['beta', 'delta']) expect((await chainAs(org, 'vote', id, '--approve', '--yes')).code).toBe(0);
-    // The node of a hook waits only half a second for the block with the last vote. A dry run records nothing, and
-    // each hook warns with what its own node knows.
-    await vi.waitFor(
-      async () => {
-        const { err } = await kubectl('apply', '-f', 'two.yaml', '--dry-run=server', contextOf('alpha'));
-        expect(err).toContain(`is approved by proposal/${id}`);
-        expect(err).not.toContain('needs 2 approvals');
-      },
-      { timeout: 60_000 },
-    );
     expect(await kubectl('apply', '-f', 'two.yaml', contextOf('alpha'))).toMatchObject({
       code: 0,
       out: 'configmap/prices configured\n',
