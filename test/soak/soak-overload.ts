@@ -30,7 +30,6 @@ const FLAT_FROM_MINUTES = 3;
 /** Among this many blocks there must be a change of a modest user, however long the machine takes for them. */
 const STRETCH_BLOCKS = 20;
 const MODEST_CLIENTS = 4;
-const USERS = ['alice', 'greedy', 'busy'];
 const ALONE_MS = 15_000;
 /** Possible answers for a change that is not allowed: all mean "later" or "unknown", none "recorded". */
 const REFUSALS = [
@@ -92,7 +91,7 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     const ofUser = (user: string): readonly Seen[] => crowd.filter(({ change }) => change.name.startsWith(user));
     await committee.agreed(600_000);
     const delta = committee.node('delta');
-    const admitted = await admittedOf(delta, USERS);
+    const admitted = await admittedOf(delta);
     const ofModest = new Set(beside.flatMap(({ change }) => (change.isAllowed ? [change.name] : [])));
     const mostBlocks = mostBlocksBetween(admitted.filter(({ name }) => ofModest.has(name)));
     const figures = {
@@ -130,7 +129,7 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
     isHeld(ms(beside).length > 0, 'no change of a modest user was allowed');
     for (const node of others)
       expectInLog(
-        node === delta ? admitted : await admittedOf(node, USERS),
+        node === delta ? admitted : await admittedOf(node),
         allowed.map(({ change }) => change),
       );
     await alpha.start();
@@ -196,12 +195,9 @@ function mostBlocksBetween(records: readonly LogRecord[]): number {
   return records.reduce((most, { height }, i) => Math.max(most, height - (records[i - 1]?.height ?? height)), 0);
 }
 
-/** The admitted changes of these users, with proof. An answer by receipts names no place in the log. */
-async function admittedOf({ reader }: FaultNode, users: readonly string[]): Promise<readonly LogRecord[]> {
-  const records: (readonly LogRecord[])[] = [];
-  // One after the other: a reader refuses an answer that is older than another one which it has verified meanwhile.
-  for (const actor of users) records.push(await reader.records({ actor }));
-  return records.flat().filter(({ decision }) => decision === 'ADMITTED');
+/** The admitted changes, with proof. An answer by receipts names no place in the log. */
+async function admittedOf({ reader }: FaultNode): Promise<readonly LogRecord[]> {
+  return (await reader.records({ decision: 'ADMITTED' })).filter(({ decision }) => decision === 'ADMITTED');
 }
 
 /** Every allowed change is admitted, and at the index that an answer has named. */
