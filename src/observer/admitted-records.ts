@@ -4,12 +4,12 @@ import type { ObjectName } from '../cluster/tracked-object.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { auditKey, previousLeaf } from '../ledger/audit-index.ts';
 import { objectKey } from '../ledger/execute/keys.ts';
-import { decodeLeaf, decodeTransaction } from '../ledger/index.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Store } from '../store/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../types/change.ts';
 import { stateDocument } from '../replica/state-document.ts';
+import { blockTimeMs, payloadOf, recordAt } from './stored-leaf.ts';
 
 const { sha256 } = nativeBackend;
 /** Maximum number of leaves that are searched for one object: if many people write it at once, there are hundreds of newer leaves. */
@@ -39,7 +39,7 @@ export class AdmittedRecords {
 
   /** Newest first; ends with null if there are too many to search. */
   async *of(name: ObjectName): AsyncGenerator<AdmittedRecord | null, void> {
-    const { cluster, reader } = this.#d;
+    const { cluster, reader, store } = this.#d;
     const key = objectKey(sha256, { cluster, ...name } as ChangeAttributes);
     let leaf = stateDocument<{ readonly leaf: number }>(reader, key)?.leaf ?? null;
     const wanted = auditKey.object({ cluster, ...name });
@@ -49,11 +49,12 @@ export class AdmittedRecords {
         return;
       }
       if (i % leavesAtOnce === 0) await new Promise(setImmediate);
-      const read = this.#transactionAt(leaf);
+      const read = recordAt(store, leaf);
       if (read === undefined) return;
-      const { payload, height, result, prev } = read;
+      const { height, result, prev } = read;
+      const payload = payloadOf(read);
       if (payload.kind === 'mutation' && result.decision === 'ADMITTED') {
-        const others = result.witnesses.flatMap((witness) => this.#transactionAt(witness)?.payload ?? []);
+        const others = result.witnesses.flatMap((witness) => recordAt(store, witness) ?? []).map(payloadOf);
         const nodes = others.flatMap((other) => (other.kind === 'mutation' ? [other.node] : []));
         this.#heights.set(payload.attestation, height);
         const mayBeLate = payload.height !== undefined;
@@ -92,16 +93,6 @@ export class AdmittedRecords {
   #isExpired(attestation: ChangeAttestation): boolean {
     const { reader, store } = this.#d;
     const size = store.state(this.#heights.get(attestation) ?? 0)?.logSize ?? 0;
-    const bytes = store.readLeaf(size - 1);
-    const leaf = bytes === undefined ? undefined : decodeLeaf(bytes);
-    return leaf?.kind === 'block' && leaf.leaf.block.timeMs + reader.params().bodyRetentionMs < Date.now();
-  }
-
-  #transactionAt(index: number) {
-    const bytes = this.#d.store.readLeaf(index as LeafIndex);
-    const decoded = bytes === undefined ? undefined : decodeLeaf(bytes);
-    if (decoded?.kind !== 'transaction') return undefined;
-    const { height, result, prev } = decoded.leaf;
-    return { payload: decodeTransaction(decoded.tx, sha256).payload, height, result, prev };
+    return (blockTimeMs(store, size) ?? Infinity) + reader.params().bodyRetentionMs < Date.now();
   }
 }

@@ -9,7 +9,7 @@ import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Store } from '../store/index.ts';
 import type { LeafIndex } from '../types/brand.ts';
 import { answeredRecord } from './answered-record.ts';
-import { attestationAt } from './attestation-at.ts';
+import { attestationAt } from './stored-leaf.ts';
 import type { NodeConfig } from '../config/config.ts';
 
 const auditName = 'guard/audit';

@@ -20,7 +20,7 @@ import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../types/br
 import type { Finding, SeenHook } from '../types/finding.ts';
 import type { LookName, ObserverStatus, ObservedResult } from '../types/observing.ts';
 import type { Approvals } from './approvals.ts';
-import { attestationAt } from './attestation-at.ts';
+import { attestationAt } from './stored-leaf.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { Guard, type FindingDelay } from './guarding.ts';
 import { PendingDecisions } from './pending-decisions.ts';

@@ -6,7 +6,7 @@ import type { Store } from '../store/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../types/brand.ts';
 import type { ChangeAttestation } from '../types/change.ts';
 import type { ChangeUse } from '../types/proposal.ts';
-import { attestationAt } from './attestation-at.ts';
+import { attestationAt } from './stored-leaf.ts';
 
 interface Deps {
   readonly cluster: ClusterId;
