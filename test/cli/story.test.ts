@@ -1,29 +1,14 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startPlayground, type Playground } from '../playground/playground.ts';
 import { onTerminal } from './on-terminal.ts';
 import { startPlatform } from './platform.ts';
 
-const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-cli-'));
 const startTimeoutMs = 240_000;
-
-interface Env {
-  readonly kubeconfig: string;
-  readonly adminContext: string;
-  readonly kubectl: string;
-  readonly plugin: string;
-  readonly chainHome: string;
-  readonly members: readonly {
-    readonly name: string;
-    readonly org: string;
-    readonly keyFile: string;
-    readonly passphraseFile?: string;
-  }[];
-  readonly users: readonly { readonly org: string; readonly kubeconfigContext: string }[];
-}
 
 interface Ran {
   readonly code: number;
@@ -31,23 +16,14 @@ interface Ran {
   readonly err: string;
 }
 
-let env: Env;
+let playground: Playground;
 
 function exec(file: string, args: readonly string[], more: Readonly<Record<string, string>> = {}): Promise<Ran> {
-  const environment =
-    env === undefined
-      ? process.env
-      : {
-          ...process.env,
-          PATH: `${dirname(env.plugin)}:${process.env['PATH']}`,
-          KUBECONFIG: env.kubeconfig,
-          KUBECTL_CHAIN_HOME: env.chainHome,
-        };
   return new Promise((resolve) => {
     const child = execFile(
       file,
       args,
-      { cwd: folder, env: { ...environment, ...more }, maxBuffer: 64 * 1024 * 1024 },
+      { cwd: folder, env: { ...process.env, ...playground.env, ...more }, maxBuffer: 64 * 1024 * 1024 },
       (error, out, err) => {
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), out, err });
       },
@@ -56,33 +32,32 @@ function exec(file: string, args: readonly string[], more: Readonly<Record<strin
   });
 }
 
-const playground = (command: string): Promise<Ran> =>
-  exec(process.execPath, [
-    join(root, 'test/playground/main.ts'),
-    command,
-    '--dir',
-    join(folder, 'playground'),
-    ...(command === 'up' ? ['--control-plane', 'api'] : []),
-  ]);
-const kubectl = (...args: string[]): Promise<Ran> => exec(env.kubectl, args);
-/** As a member of the organisation, with its key. `kubectl` starts the plugin. */
-function chainAs(org: string, ...args: string[]): Promise<Ran> {
-  const member = env.members.find((candidate) => candidate.org === org);
-  if (member === undefined) throw new Error(`no member of ${org}`);
-  const passphrase = member.passphraseFile === undefined ? [] : [`--passphrase-file=${member.passphraseFile}`];
-  return kubectl('chain', ...args, `--key=${member.keyFile}`, ...passphrase);
+const kubectl = (...args: string[]): Promise<Ran> => exec(playground.cluster.kubectl, args);
+const plugin = (args: readonly string[], env: Readonly<Record<string, string>>): Promise<Ran> =>
+  exec(playground.layout.plugin, args, env);
+
+function personOf(org: string): string {
+  const node = playground.state.nodes.find((candidate) => candidate.org === org);
+  if (node === undefined) throw new Error(`no member of ${org}`);
+  return node.person;
 }
-const contextOf = (org: string): string =>
-  `--context=${env.users.find((user) => user.org === org)?.kubeconfigContext ?? ''}`;
+/** As a member of the organisation, with its key. `kubectl` starts the plugin. */
+const chainAs = (org: string, ...args: string[]): Promise<Ran> =>
+  kubectl('chain', ...args, `--key=${playground.layout.org(org).memberKey(personOf(org))}`);
+/** The plugin in this process, which is much cheaper: for commands that another step runs as a process. */
+async function again(org: string | null, ...args: string[]): Promise<Ran> {
+  const { code, stdout, stderr } = await playground.chain(org === null ? null : personOf(org), args);
+  return { code: code ?? -1, out: stdout, err: stderr };
+}
+const contextOf = (org: string): string => `--context=${personOf(org)}`;
+const asAdmin = (): string => `--context=${playground.cluster.adminContext}`;
 
 beforeAll(async () => {
-  const up = await playground('up');
-  if (up.code !== 0) throw new Error(`the playground did not start: ${up.err}`);
-  env = JSON.parse(readFileSync(join(folder, 'playground', 'env.json'), 'utf8')) as Env;
+  playground = await startPlayground({ dir: join(folder, 'playground'), steady: true });
 }, startTimeoutMs);
 
 afterAll(async () => {
-  await playground('down');
+  await playground?.stop();
   rmSync(folder, { recursive: true, force: true });
 }, startTimeoutMs);
 
@@ -134,7 +109,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
       out: 'proposal/1 proposed\n',
     });
     for (const org of ['alpha', 'beta', 'gamma'])
-      expect(await chainAs(org, 'vote', '1', '--approve', '--yes')).toMatchObject({
+      expect(await again(org, 'vote', '1', '--approve', '--yes')).toMatchObject({
         code: 0,
         out: 'proposal/1 voted\n',
       });
@@ -146,7 +121,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
   });
 
   test('shows the exact diff of a refused change to the voters, and then admits exactly this change', async () => {
-    expect((await kubectl('create', 'namespace', 'shop', `--context=${env.adminContext}`)).code).toBe(0);
+    expect((await kubectl('create', 'namespace', 'shop', asAdmin())).code).toBe(0);
     writeFileSync(join(folder, 'one.yaml'), configMap('1'));
     const refused = await kubectl('apply', '-f', 'one.yaml', contextOf('alpha'));
     expect(refused.code).toBe(1);
@@ -163,7 +138,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
       code: 0,
       out: 'configmap/prices created\n',
     });
-    expect((await kubectl('chain', 'wait', 'proposal/2', '--for=executed', '--timeout=30s')).code).toBe(0);
+    expect((await again(null, 'wait', 'proposal/2', '--for=executed', '--timeout=30s')).code).toBe(0);
   });
 
   test('proposes the requests of apply before a refusal', async () => {
@@ -171,12 +146,14 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     const proposed = await chainAs('alpha', 'propose', 'change', '-f', 'two.yaml', '--yes', contextOf('alpha'));
     expect(proposed.err).toContain('@@ /data/apple\n- "1"\n+ "2"\n');
     const id = /^proposal\/(\d+) proposed\n$/.exec(proposed.out)?.[1] ?? '';
-    for (const org of ['beta', 'delta']) expect((await chainAs(org, 'vote', id, '--approve', '--yes')).code).toBe(0);
+    expect((await again('beta', 'vote', id, '--approve', '--yes')).code).toBe(0);
+    // Nothing waits between the last vote and the apply.
+    expect((await chainAs('delta', 'vote', id, '--approve', '--yes')).code).toBe(0);
     expect(await kubectl('apply', '-f', 'two.yaml', contextOf('alpha'))).toMatchObject({
       code: 0,
       out: 'configmap/prices configured\n',
     });
-    expect((await kubectl('chain', 'wait', `proposal/${id}`, '--for=executed', '--timeout=30s')).code).toBe(0);
+    expect((await again(null, 'wait', `proposal/${id}`, '--for=executed', '--timeout=30s')).code).toBe(0);
   });
 
   test('proves that the history of the object is complete, and that the cluster still has it', async () => {
@@ -212,16 +189,18 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
       code: 0,
       out: 'file/contract.txt notarised\n',
     });
-    const index = await kubectl('chain', 'audit', 'cm/prices', '-n=shop', '--limit=1', '-o=jsonpath={.items[0].index}');
+    const index = await again(null, 'audit', 'cm/prices', '-n=shop', '--limit=1', '-o=jsonpath={.items[0].index}');
     const changed = await chainAs('beta', 'export', index.out, '--out=change', '-o=jsonpath={.genesis}');
     expect(changed).toMatchObject({ code: 0, out: expect.stringMatching(/^[0-9a-f]{64}$/) });
-    expect(await chainAs('beta', 'export', '--file=contract.txt', '--out=file')).toMatchObject({ code: 0 });
-    const get = ['get', 'cm', 'prices', '-n=shop', '-o=yaml', `--context=${env.adminContext}`];
+    expect(
+      await again('beta', 'export', `--file=${join(folder, 'contract.txt')}`, `--out=${join(folder, 'file')}`),
+    ).toMatchObject({ code: 0 });
+    const get = ['get', 'cm', 'prices', '-n=shop', '-o=yaml', asAdmin()];
     writeFileSync(join(folder, 'prices.yaml'), (await kubectl(...get)).out);
     const outcome = async (...args: readonly string[]): Promise<string> => {
       const all = ['verify', ...args, '--offline', `--genesis=${changed.out}`, '-o=jsonpath={.outcome}'];
       const nowhere = { KUBECONFIG: join(folder, 'none'), KUBECTL_CHAIN_HOME: join(folder, 'none') };
-      const { code, out, err } = await exec(env.plugin, all, nowhere);
+      const { code, out, err } = await plugin(all, nowhere);
       return `${code} ${out}${err}`;
     };
     expect(await outcome('--bundle=change', '--file=prices.yaml')).toBe('0 MATCH');
@@ -230,7 +209,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
   });
 
   test('names a key that may not vote, and an endpoint that does not exist', async () => {
-    expect((await chainAs('alpha', 'vote', '99', '--approve', '--yes')).err).toContain('[CLI_NOT_FOUND]');
+    expect((await again('alpha', 'vote', '99', '--approve', '--yes')).err).toContain('[CLI_NOT_FOUND]');
     const gone = await kubectl('chain', 'audit', '--endpoint=https://127.0.0.1:1');
     expect(gone.code).toBe(3);
     expect(gone.err).toContain('[CLIENT_UNREACHABLE]');
@@ -243,34 +222,33 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     let own: Readonly<Record<string, string>>;
     /** KUBECONFIG of somebody with these credentials for the platform. */
     const platform = (credentials: object): Promise<string> =>
-      startPlatform(env.kubeconfig, { folder, user: 'alice', token: 'of-alice', credentials });
+      startPlatform(playground.cluster.kubeconfig, { folder, user: 'alice', token: 'of-alice', credentials });
 
     beforeAll(() => {
       writeFileSync(join(folder, 'three.yaml'), configMap('3'));
       writeFileSync(join(folder, 'kuberc'), kuberc(join(folder, 'login')));
       own = {
         KUBERC: join(folder, 'kuberc'),
-        KUBECTL_CHAIN_HOME: env.chainHome,
+        KUBECTL_CHAIN_HOME: playground.layout.chainHome,
         NO_COLOR: '1',
         PAGER: 'cat',
-        KUBECTL_CHAIN_PASSPHRASE_FILE: env.members[0]?.passphraseFile ?? '',
       };
     });
 
     test('sees what an apply would do, with a token from a file', async () => {
       writeFileSync(join(folder, 'token'), 'of-alice');
       const KUBECONFIG = await platform({ tokenFile: 'token' });
-      const { code, err } = await exec(env.plugin, proposal, { ...own, KUBECONFIG });
+      const { code, err } = await plugin(proposal, { ...own, KUBECONFIG });
       expect(err).toMatch(change);
       expect(code).toBe(0);
     });
 
     test('lets a credential plugin ask the user at the terminal, once', async () => {
       writeFileSync(join(folder, 'login'), login, { mode: 0o755 });
-      const plugin = { apiVersion: 'client.authentication.k8s.io/v1', command: './login', interactiveMode: 'Always' };
-      const KUBECONFIG = await platform({ exec: plugin });
+      const asking = { apiVersion: 'client.authentication.k8s.io/v1', command: './login', interactiveMode: 'Always' };
+      const KUBECONFIG = await platform({ exec: asking });
       const replies = { 'Code: ': 'of-alice' };
-      const { code, shown } = await onTerminal([env.plugin, ...proposal], {
+      const { code, shown } = await onTerminal([playground.layout.plugin, ...proposal], {
         cwd: folder,
         env: { ...own, KUBECONFIG },
         replies,
@@ -281,23 +259,23 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     });
 
     test('removes the gate', async () => {
-      const gate = ['get', 'validatingwebhookconfiguration', 'kubectl-chain', `--context=${env.adminContext}`];
-      const uninstall = ['uninstall', `--context=${env.adminContext}`];
-      expect(await exec(env.plugin, [...uninstall, '--dry-run'], own)).toMatchObject({
+      const gate = ['get', 'validatingwebhookconfiguration', 'kubectl-chain', asAdmin()];
+      const uninstall = ['uninstall', asAdmin()];
+      expect(await plugin([...uninstall, '--dry-run'], own)).toMatchObject({
         code: 0,
         out: expect.stringMatching(/^validatingwebhookconfiguration\S*\/kubectl-chain$/m),
       });
       expect((await kubectl(...gate)).code).toBe(0);
-      expect(await exec(env.plugin, [...uninstall, '--yes'], own)).toMatchObject({ code: 0 });
+      expect(await plugin([...uninstall, '--yes'], own)).toMatchObject({ code: 0 });
       expect((await kubectl(...gate)).err).toContain('NotFound');
     });
   });
 
   test('freezes a stolen key in one command, and the nodes count nothing that it signs', async () => {
     const { out: id } = await chainAs('alpha', 'drill', '--yes', '-o=jsonpath={.proposal}');
-    expect(await chainAs('delta', 'vote', id, '--approve', '--yes')).toMatchObject({ code: 0 });
+    expect(await again('delta', 'vote', id, '--approve', '--yes')).toMatchObject({ code: 0 });
     expect(await chainAs('delta', 'keys', 'freeze', '--yes')).toMatchObject({ code: 0 });
-    const late = await chainAs('delta', 'vote', id, '--reject', '--yes');
+    const late = await again('delta', 'vote', id, '--reject', '--yes');
     expect(late).toMatchObject({ code: 1, err: expect.stringContaining('[GOVERNANCE_KEY_FROZEN]') as string });
     const shown = await kubectl('chain', 'proposals', id, '-o=jsonpath={.votes[*].choice} {.votes[*].frozen}');
     expect(shown.out).toBe('approve true');

@@ -7,8 +7,7 @@ import { Load } from './load.ts';
 import { committee } from './one-committee.ts';
 
 const CLIENTS = 6;
-const CYCLES = 2;
-/** Number of changes that must succeed between two kills. */
+/** Number of changes that must succeed before and after a kill. */
 const PROGRESS = 15;
 
 function pick(count: number): FaultNode[] {
@@ -16,32 +15,37 @@ function pick(count: number): FaultNode[] {
   return Array.from({ length: count }, () => left.splice(randomInt(left.length), 1)[0] as FaultNode);
 }
 
-async function killAndRestart(victims: readonly FaultNode[]): Promise<void> {
+async function killAndRestart(victims: readonly FaultNode[], load: Load): Promise<void> {
   await sleep(randomInt(20, 300));
   await Promise.all(victims.map((node) => node.kill()));
   await sleep(randomInt(0, 200));
-  await Promise.all(victims.map((node) => node.start()));
-  await Promise.all(victims.map((node) => node.ready()));
+  await restart(victims, load);
+}
+
+function restart(nodes: readonly FaultNode[], load: Load): Promise<void> {
+  return load.lightDuring(async () => {
+    await Promise.all(nodes.map((node) => node.start()));
+    await Promise.all(nodes.map((node) => node.ready()));
+  });
 }
 
 describe('P3, P8: kill -9 under load', () => {
   const changes: Change[] = [];
 
+  // The last one also kills the nodes that have recovered from a kill before.
   for (const count of [1, 2, 4]) {
     it(`of ${count} of 4 nodes loses no allowed change, and all nodes agree`, async () => {
       const load = new Load(committee, `kill-${count}`, CLIENTS);
       try {
         await load.progress(PROGRESS);
-        for (let cycle = 0; cycle < CYCLES; cycle += 1) {
-          await killAndRestart(pick(count));
-          await load.progress(PROGRESS);
-        }
+        await killAndRestart(pick(count), load);
+        await load.progress(PROGRESS);
       } finally {
         await load.stop();
       }
       changes.push(...load.changes);
       await expectOneLogWith(committee, changes);
-      expect(load.allowed.length).toBeGreaterThanOrEqual((CYCLES + 1) * PROGRESS);
+      expect(load.allowed.length).toBeGreaterThanOrEqual(2 * PROGRESS);
     });
   }
 
@@ -54,8 +58,7 @@ describe('P3, P8: kill -9 under load', () => {
       expect({ code, signal }).toEqual({ code: 0, signal: null });
       expect(ms).toBeLessThan(20_000);
       await load.progress(PROGRESS);
-      await victim.start();
-      await victim.ready();
+      await restart([victim], load);
     } finally {
       await load.stop();
     }

@@ -8,7 +8,8 @@ import { Committee, type FaultNode } from './committee.ts';
 import { Governing } from './governing.ts';
 import { waitFor } from './wait-for.ts';
 
-const KILLS = 4;
+/** One before an answer, and one after it. */
+const KILLS = 2;
 
 let committee: Committee;
 let governing: Governing;

@@ -4,7 +4,8 @@ import { expectOneLogWith } from './checks.ts';
 import { Committee, type Change, type FaultNode } from './committee.ts';
 import { Load } from './load.ts';
 
-const BLOCKS_AWAY = 300;
+/** More than the 200 blocks of one range (src/replica/blocks/sync.ts). */
+const BLOCKS_AWAY = 210;
 /** One tick of the core, plus the write. */
 const CERTIFICATE_WRITTEN_MS = 2_500;
 

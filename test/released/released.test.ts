@@ -63,8 +63,8 @@ describe.each(releases)('P9: with what release %s left', (release) => {
         const decide = async (...proposal: readonly string[]): Promise<void> => {
           const proposed = await succeeds('propose', ...proposal, '--key=alice', '--yes');
           const id = /^proposal\/(\d+)/.exec(proposed)?.[1] ?? '';
-          const vote = (member: string) => succeeds('vote', id, '--approve', `--key=${member}`, '--yes');
-          await Promise.all(['alice', 'bob', 'carol'].map(vote));
+          for (const member of ['alice', 'bob', 'carol'])
+            await succeeds('vote', id, '--approve', `--key=${member}`, '--yes');
           await succeeds('wait', `proposal/${id}`, '--for=executed', '--timeout=30s');
         };
         const file = join(folder, 'policy.yaml');

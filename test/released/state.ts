@@ -5,9 +5,8 @@ import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress } from 'node:zlib';
 import { createAuthority, issue } from '../control-plane/pki.ts';
 import { NodeRun } from '../fault/node-run.ts';
-import { NODE } from '../playground/paths.ts';
-import { shippedPlugin } from '../playground/programs.ts';
-import { runCommand, type CommandResult } from '../playground/run-command.ts';
+import type { CommandResult } from '../playground/run-command.ts';
+import { runPlugin } from '../playground/run-plugin.ts';
 
 /** Data folders of the committee of a release, and a client that has pinned its chain. */
 export class StoredState {
@@ -47,15 +46,15 @@ export class StoredState {
     return this.#nodes.map((node, i) => `${basename(dirname(this.configs[i] ?? ''))}: ${node.logTail}`).join('\n');
   }
 
-  /** `kubectl chain` with the files of a member's client of that release. */
-  async chain(...words: readonly string[]): Promise<CommandResult> {
+  /** `kubectl chain`, in this process, with the files of a member's client of that release. */
+  chain(...words: readonly string[]): Promise<CommandResult> {
     const env = {
       HOME: this.folder,
       KUBECONFIG: '/dev/null',
       KUBECTL_CHAIN_HOME: join(this.folder, 'chain'),
       KUBECTL_CHAIN_PASSPHRASE_FILE: join(this.folder, 'passphrase'),
     };
-    return runCommand(NODE, [await shippedPlugin(), ...words, `--ca-bundle=${this.#authorityFile}`], {
+    return runPlugin([...words, `--ca-bundle=${this.#authorityFile}`], {
       env,
       timeoutMs: 120_000,
     });
