@@ -99,7 +99,7 @@ describe('P1 exact approval, even with a dishonest organisation', () => {
 
     // With the original program everything works as before.
     await playground.stopNode(ALPHA);
-    for (const node of [ALPHA, BETA]) await playground.startNode(node);
+    await Promise.all([ALPHA, BETA].map((node) => playground.startNode(node)));
     await playground.waitUntilHooked();
     const id = proposalOf(await createConfigMap(playground, 'alice', NS, 'honest'));
     await committee.approve(id, ['bob', 'carol']);

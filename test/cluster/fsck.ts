@@ -28,14 +28,3 @@ export async function fsck(playground: Playground, node: number, dataDir?: strin
   if (report.ok !== (code === 0)) throw new Error(`fsck says ok: ${report.ok} and exits with ${code}`);
   return report;
 }
-
-/** Stops all nodes one after the other, checks each folder, and starts the nodes again. Throws unless all reports have the same height. */
-export async function fsckAll(playground: Playground): Promise<FsckReport[]> {
-  const indexes = playground.state.nodes.map((_, i) => i);
-  await Promise.all(indexes.map((i) => playground.stopNode(i)));
-  const reports: FsckReport[] = [];
-  for (const i of indexes) reports.push(await fsck(playground, i));
-  for (const i of indexes) await playground.startNode(i, { isReady: false });
-  await Promise.all(indexes.map((i) => playground.waitUntilReady(i)));
-  return reports;
-}

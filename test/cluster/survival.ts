@@ -2,27 +2,31 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse, stringify } from 'yaml';
 import { describe, expect, test } from 'vitest';
+import type { ChainReader } from '../../src/client/reader.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { upgradeMark } from '../../src/ledger/index.ts';
 import { getApi } from '../playground/node-process.ts';
-import { fsckAll } from './fsck.ts';
+import { fsck } from './fsck.ts';
 import { world } from './governed-shop.ts';
 import { createdOn, readerOf } from './log-of.ts';
-import { createConfigMap, deleteConfigMap, getConfigMap, proposalOf } from './objects.ts';
+import { createConfigMap, createNamespace, deleteConfigMap, getConfigMap, proposalOf } from './objects.ts';
 
-const NS = 'dev';
 const TIMEOUT_MS = 180_000;
 const WRITERS = 4;
 const ALL = [0, 1, 2, 3];
 
-/** Creates ConfigMaps without a pause; `stop` resolves with the names that the API server reported as created. */
-function startWriting(prefix: string): { stop: () => Promise<string[]>; done: () => number } {
+/**
+ * Creates ConfigMaps without a pause; `stop` resolves with the names that the API server reported as created. The namespace is new, so that its log is
+ * short.
+ */
+async function startWriting(namespace: string): Promise<{ stop: () => Promise<string[]>; done: () => number }> {
+  await createNamespace(world.playground, namespace);
   const created: string[] = [];
   let stopped = false;
   const write = async (writer: number) => {
     for (let i = 0; !stopped; i += 1) {
-      const name = `${prefix}-${writer}-${i}`;
-      const { status } = await createConfigMap(world.playground, 'alice', NS, name);
+      const name = `change-${writer}-${i}`;
+      const { status } = await createConfigMap(world.playground, 'alice', namespace, name);
       if (status === 201) created.push(name);
       // Immediate refusals must not cause a busy loop.
       else await sleep(250);
@@ -47,10 +51,13 @@ async function until(what: string, holds: () => boolean | Promise<boolean>, time
   }
 }
 
-async function restart(nodes: readonly number[]): Promise<void> {
+const killAll = () => Promise.all(ALL.map((node) => world.playground.kill(node)));
+const stopAll = () => Promise.all(ALL.map((node) => world.playground.stopNode(node)));
+
+async function restart(): Promise<void> {
   const { playground } = world;
-  for (const node of nodes) await playground.startNode(node, { isReady: false });
-  await Promise.all(nodes.map((node) => playground.waitUntilReady(node)));
+  for (const node of ALL) await playground.startNode(node, { isReady: false });
+  await Promise.all(ALL.map((node) => playground.waitUntilReady(node)));
   await playground.waitUntilHooked();
 }
 
@@ -77,66 +84,62 @@ async function untilAgreed(): Promise<void> {
   });
 }
 
-async function expectOnEveryLog(names: readonly string[]): Promise<void> {
+async function expectOnEveryLog(namespace: string, names: readonly string[]): Promise<void> {
   for (const node of ALL) {
-    const recorded = await createdOn(world.playground, node, NS);
+    const recorded = await createdOn(world.playground, node, namespace);
     expect(names.filter((name) => !recorded.has(name))).toEqual([]);
   }
 }
 
+async function leavesOf(reader: ChainReader, indexes: readonly number[]): Promise<string[]> {
+  return (await reader.leaves(indexes)).map(({ bytes }) => Buffer.from(bytes).toString('base64'));
+}
+
 describe('P3 history is final', () => {
   test(
-    'kill -9 of all nodes at once during changes loses nothing that was reported as done',
+    'kill -9 of all nodes at once during changes loses nothing that was reported as done, and changes no earlier record',
     { timeout: TIMEOUT_MS },
     async () => {
       const { playground } = world;
-      const writing = startWriting('kill');
+      const namespace = 'killed';
+      const writing = await startWriting(namespace);
       await until('changes are made', () => writing.done() >= 20);
-      await Promise.all(ALL.map((victim) => playground.kill(victim)));
+      const reader = readerOf(playground, 0);
+      const logSize = (await reader.head())?.state.logSize ?? 0;
+      // The newest records are in most danger.
+      const indexes = Array.from({ length: logSize }, (_, i) => i).slice(-200);
+      const leavesBefore = await leavesOf(reader, indexes);
+      expect(leavesBefore.length).toBeGreaterThan(20);
+      await killAll();
       const atKill = writing.done();
       // Nothing is acknowledged until they are back.
       await sleep(1_000);
-      await restart(ALL);
+      await restart();
       await until('changes are made again', () => writing.done() >= atKill + 20);
       const created = await writing.stop();
 
       await untilAgreed();
-      await expectOnEveryLog(created);
-      const stored = await Promise.all(created.map((name) => getConfigMap(playground, NS, name)));
+      await expectOnEveryLog(namespace, created);
+      const stored = await Promise.all(created.map((name) => getConfigMap(playground, namespace, name)));
       expect(stored.filter(({ status }) => status !== 200)).toEqual([]);
-    },
-  );
-
-  test(
-    'after that, every earlier record is unchanged, byte for byte, and the log continues the one that a reader saw',
-    { timeout: TIMEOUT_MS },
-    async () => {
-      const { playground } = world;
-      const before = await world.committee.head();
-      const indexes = Array.from({ length: Math.min(before.state.logSize, 200) }, (_, i) => i);
-      const reader = readerOf(playground, 0);
-      const leavesBefore = (await reader.leaves(indexes)).map(({ bytes }) => Buffer.from(bytes).toString('base64'));
-
-      await Promise.all(ALL.map((node) => playground.kill(node)));
-      await restart(ALL);
 
       // The same reader refuses a log that does not begin with the one that it has seen.
       await until('a node answers the reader', async () => (await reader.head().catch(() => undefined)) !== undefined);
+      reader.close();
       for (const node of ALL) {
         const fresh = readerOf(playground, node);
-        const leaves = (await fresh.leaves(indexes)).map(({ bytes }) => Buffer.from(bytes).toString('base64'));
-        expect(leaves).toEqual(leavesBefore);
+        expect(await leavesOf(fresh, indexes)).toEqual(leavesBefore);
         fresh.close();
       }
-      reader.close();
-      expect((await world.committee.head()).state.logSize).toBeGreaterThanOrEqual(before.state.logSize);
+      expect((await world.committee.head()).state.logSize).toBeGreaterThanOrEqual(logSize);
     },
   );
 
   test('fsck finds no problem in any store, and all have the same log and state', { timeout: TIMEOUT_MS }, async () => {
     await untilAgreed();
-    const reports = await fsckAll(world.playground);
-    await world.playground.waitUntilHooked();
+    // They stay stopped, because the next test starts them with another configuration.
+    await stopAll();
+    const reports = await Promise.all(ALL.map((node) => fsck(world.playground, node)));
     for (const report of reports) expect(report.problems).toEqual([]);
     const roots = reports.map(({ height, logSize, logRoot, stateRoot }) => ({ height, logSize, logRoot, stateRoot }));
     expect(new Set(roots.map((root) => JSON.stringify(root))).size).toBe(1);
@@ -151,15 +154,16 @@ describe('P1 exact approval', () => {
     async () => {
       const { playground, committee } = world;
       const create = () => createConfigMap(playground, 'alice', 'prod-shop', 'killed-between');
-      const id = proposalOf(await create());
-      await committee.approve(id, ['bob', 'carol']);
 
       // Without observers, the kill is certainly between the admission and the observation.
-      await withoutObservers(async () => {
+      const id = await withoutObservers(async () => {
+        const proposal = proposalOf(await create());
+        await committee.approve(proposal, ['bob', 'carol']);
         expect((await create()).status).toBe(201);
         await committee.decidedEverywhere();
-        expect((await committee.proposal(id)).changes.map(({ state }) => state)).toEqual(['RESERVED']);
-        await Promise.all(ALL.map((node) => playground.kill(node)));
+        expect((await committee.proposal(proposal)).changes.map(({ state }) => state)).toEqual(['RESERVED']);
+        await killAll();
+        return proposal;
       });
       await committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED', 60_000);
 
@@ -180,38 +184,41 @@ describe('P2 and P3 with receipts, after the committee has voted for version 6 o
     async () => {
       const { playground, committee } = world;
       await committee.decide([{ type: 'tombstone', body: upgradeMark(nativeBackend.sha256, 6), replaces: null }]);
-      const writing = startWriting('receipted');
+      const namespace = 'receipted';
+      const writing = await startWriting(namespace);
       await until('changes are made', () => writing.done() >= 20);
-      await Promise.all(ALL.map((node) => playground.kill(node)));
-      await restart(ALL);
+      await killAll();
+      await restart();
       const created = await writing.stop();
       await untilAgreed();
-      await expectOnEveryLog(created);
+      await expectOnEveryLog(namespace, created);
       const allowedEarly = /"code":201.*\.gate\.kubectl-chain\.dev\/transaction"/;
       expect(readFileSync(playground.cluster.auditLog, 'utf8')).toMatch(allowedEarly);
 
-      expect(await playground.kubectl('alice', ['create', 'configmap', 'seen', '-n', NS])).toMatchObject({ code: 0 });
-      const { stdout } = await playground.chain(null, ['audit', 'configmap/seen', '-n', NS]);
+      expect(await playground.kubectl('alice', ['create', 'configmap', 'seen', '-n', namespace])).toMatchObject({
+        code: 0,
+      });
+      const { stdout } = await playground.chain(null, ['audit', 'configmap/seen', '-n', namespace]);
       expect(stdout).toMatch(/CREATE.*seen.*ADMITTED/);
     },
   );
 });
 
 /** Restarts all nodes without their observer's identity. `body` ends them in its own way; then they start again with it. */
-async function withoutObservers(body: () => Promise<void>): Promise<void> {
+async function withoutObservers<T>(body: () => Promise<T>): Promise<T> {
   const { playground } = world;
   const files = playground.state.nodes.map(({ org }) => playground.layout.org(org).config);
   const originals = files.map((file) => readFileSync(file, 'utf8'));
-  await Promise.all(ALL.map((node) => playground.stopNode(node)));
+  await stopAll();
   for (const [i, file] of files.entries()) {
     const config = parse(originals[i] ?? '') as { cluster: object };
     writeFileSync(file, stringify({ ...config, cluster: { name: 'main' } }));
   }
   try {
-    await restart(ALL);
-    await body();
+    await restart();
+    return await body();
   } finally {
     for (const [i, file] of files.entries()) writeFileSync(file, originals[i] ?? '');
-    await restart(ALL);
+    await restart();
   }
 }
