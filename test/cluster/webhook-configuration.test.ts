@@ -7,6 +7,7 @@ import { startCluster, type Cluster } from '../control-plane/cluster.ts';
 import { runKubectl, type KubectlResult } from '../control-plane/kubectl.ts';
 import { addFakeNode } from '../control-plane/kwok.ts';
 import { createAuthority, issue } from '../control-plane/pki.ts';
+import type { Response } from '../control-plane/request.ts';
 import { ADMITTED, Recorder, ScriptedLedger, ScriptedRecords } from '../unit/webhook/fixture.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { createWebhook, type Webhook } from '../../webhook/index.ts';
@@ -57,6 +58,27 @@ const recordedTitles = (): string[] =>
       `${a.user.replace('system:serviceaccount:kube-system:', '')} ${a.operation} ${a.resource}${a.subresource && `/${a.subresource}`}`,
   );
 const alice = (...args: string[]): Promise<KubectlResult> => runKubectl(cluster, args, { context: 'alice' });
+
+const CORE = '/api/v1/namespaces/default';
+const APPS = '/apis/apps/v1/namespaces/default';
+const settling = { timeout: SETTLED_TIMEOUT_MS, interval: 200 };
+
+interface Manifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name?: string; readonly generateName?: string; readonly namespace?: string };
+}
+
+/** By alice, without a process. Only for kinds whose plural ends in a plain s. */
+function create<T extends Manifest>(body: T): Promise<Response> {
+  const { apiVersion, kind, metadata } = body;
+  const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
+  const namespace = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`;
+  return cluster.request(`${group}${namespace}/${kind.toLowerCase()}s`, { method: 'POST', body }, 'alice');
+}
+
+const read = (path: string) => async (): Promise<unknown> => (await cluster.request(path)).json();
+const statusOf = (path: string) => async (): Promise<number> => (await cluster.request(path)).status;
 
 /** The real configuration on a real API server with all controllers, and a webhook whose ledger has prepared answers. */
 beforeAll(async () => {
@@ -131,26 +153,20 @@ describe('a change by a person goes through the gate, and the work of the contro
   test('a Deployment becomes ready, is updated and deleted with everything it owns, while the chain answers only alice', async () => {
     admitOnly('alice ');
     expect(await alice('create', 'deployment', 'web', '--image=web:1', '--replicas=2')).toMatchObject({ code: 0 });
-    const ready = (path: string) => async () =>
-      (await alice('get', 'deployment', 'web', '-o', `jsonpath={${path}}`)).stdout;
-    await expect.poll(ready('.status.readyReplicas'), { timeout: SETTLED_TIMEOUT_MS, interval: 500 }).toBe('2');
+    const web = read(`${APPS}/deployments/web`);
+    await expect.poll(web, settling).toMatchObject({ status: { readyReplicas: 2 } });
     expect(await alice('set', 'image', 'deployment/web', '*=web:2')).toMatchObject({ code: 0 });
     // Waits until its controller writes nothing more: if such a write comes before a deletion, the API server calls the hooks for the deletion again.
-    const settled = async (): Promise<string> => {
-      const path =
-        '{.status.observedGeneration} {.status.replicas} {.status.availableReplicas} {.status.conditions[?(@.type=="Progressing")].reason}';
-      return (await alice('get', 'deployment', 'web', '-o', `jsonpath=${path}`)).stdout;
-    };
-    await expect.poll(settled, { timeout: SETTLED_TIMEOUT_MS, interval: 500 }).toBe('2 2 2 NewReplicaSetAvailable');
+    const progressed = expect.objectContaining({ type: 'Progressing', reason: 'NewReplicaSetAvailable' }) as unknown;
+    const conditions = expect.arrayContaining([progressed]) as unknown;
+    await expect
+      .poll(web, settling)
+      .toMatchObject({ status: { observedGeneration: 2, replicas: 2, availableReplicas: 2, conditions } });
     expect(await alice('delete', 'deployment', 'web', '--cascade=foreground', '--wait=false')).toMatchObject({
       code: 0,
     });
-    await expect
-      .poll(async () => (await alice('get', 'deployment,replicaset,pod', '-o', 'name')).stdout, {
-        timeout: SETTLED_TIMEOUT_MS,
-        interval: 500,
-      })
-      .toBe('');
+    for (const path of [`${APPS}/deployments`, `${APPS}/replicasets`, `${CORE}/pods`])
+      await expect.poll(read(path), settling).toMatchObject({ items: [] });
     expect(titles()).toEqual([
       'alice CREATE deployments web',
       'alice UPDATE deployments web',
@@ -180,11 +196,7 @@ describe('a change by a person goes through the gate, and the work of the contro
   test('Jobs, StatefulSets, DaemonSets and Services work, and a namespace is emptied', async () => {
     admitOnly('alice ');
     expect(await alice('create', 'namespace', 'dev')).toMatchObject({ code: 0 });
-    await expect
-      .poll(async () => (await alice('get', 'serviceaccount', 'default', '-n', 'dev')).code, {
-        timeout: SETTLED_TIMEOUT_MS,
-      })
-      .toBe(0);
+    await expect.poll(statusOf('/api/v1/namespaces/dev/serviceaccounts/default'), settling).toBe(200);
     expect(await alice('create', 'job', 'sum', '-n', 'dev', '--image=sum')).toMatchObject({ code: 0 });
     const pod = { metadata: { labels: { app: 'x' } }, spec: { containers: [{ name: 'x', image: 'x' }] } };
     const selector = { matchLabels: { app: 'x' } };
@@ -205,32 +217,16 @@ describe('a change by a person goes through the gate, and the work of the contro
         metadata: { name: 'x', namespace: 'dev' },
         spec: { selector: { app: 'x' }, ports: [{ port: 80 }] },
       },
-    ]) {
-      const result = await runKubectl(cluster, ['create', '-f', '-'], {
-        context: 'alice',
-        stdin: JSON.stringify(object),
-      });
-      expect(result).toMatchObject({ code: 0 });
-    }
-    const get = (what: string, path: string) => async () =>
-      (await alice('get', ...what.split(' '), '-n', 'dev', '-o', `jsonpath={${path}}`)).stdout;
-    await expect
-      .poll(get('daemonset agent', '.status.numberReady'), { timeout: SETTLED_TIMEOUT_MS, interval: 500 })
-      .toBe('1');
-    await expect
-      .poll(get('statefulset db', '.status.readyReplicas'), { timeout: SETTLED_TIMEOUT_MS, interval: 500 })
-      .toBe('1');
-    await expect.poll(get('job sum', '.status.succeeded'), { timeout: SETTLED_TIMEOUT_MS, interval: 500 }).not.toBe('');
-    await expect
-      .poll(get('endpointslices', '.items[0].endpoints[0].addresses[0]'), {
-        timeout: SETTLED_TIMEOUT_MS,
-        interval: 500,
-      })
-      .not.toBe('');
+    ])
+      expect(await create(object)).toMatchObject({ status: 201 });
+    const get = (group: string, what: string) =>
+      expect.poll(read(`/apis/${group}/v1/namespaces/dev/${what}`), settling);
+    await get('apps', 'daemonsets/agent').toHaveProperty('status.numberReady', 1);
+    await get('apps', 'statefulsets/db').toHaveProperty('status.readyReplicas', 1);
+    await get('batch', 'jobs/sum').toHaveProperty('status.succeeded');
+    await get('discovery.k8s.io', 'endpointslices').toHaveProperty('items[0].endpoints[0].addresses[0]');
     expect(await alice('delete', 'namespace', 'dev', '--wait=false')).toMatchObject({ code: 0 });
-    await expect
-      .poll(async () => (await alice('get', 'namespace', 'dev')).code, { timeout: SETTLED_TIMEOUT_MS, interval: 500 })
-      .toBe(1);
+    await expect.poll(statusOf('/api/v1/namespaces/dev'), settling).toBe(404);
     expect(titles().filter((title) => !title.startsWith('alice '))).toEqual([]);
   }, 300_000);
 
@@ -245,10 +241,7 @@ describe('a change by a person goes through the gate, and the work of the contro
     admitOnly();
     await cluster.kill('kube-apiserver');
     await cluster.start('kube-apiserver');
-    for (const path of made) {
-      const status = async (): Promise<number> => (await cluster.request(path)).status;
-      await expect.poll(status, { timeout: SETTLED_TIMEOUT_MS, interval: 250 }).toBe(200);
-    }
+    for (const path of made) await expect.poll(statusOf(path), settling).toBe(200);
     expect(titles()).toEqual([]);
   }, 120_000);
 
@@ -334,7 +327,7 @@ describe('a name alone never bypasses the gate', () => {
     ['system:node:node-1', ['label', 'node', 'node-1', 'a=b']],
     ['kwok', ['create', 'configmap', 'x']],
   ])('%s %s', async (user, args) => {
-    await alice('create', 'configmap', 'victim');
+    await create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'victim', namespace: 'default' } });
     ledger.asked.length = 0;
     admitOnly();
     // The administrator's groups allow it; only the gate refuses.
@@ -345,12 +338,11 @@ describe('a name alone never bypasses the gate', () => {
 });
 
 describe('two attempts at the same change have the same digest on a real API server', () => {
-  const digestsOf = async (object: unknown, ...steps: string[]): Promise<readonly string[]> => {
+  const digestsOf = async (object: Manifest, ...steps: string[]): Promise<readonly string[]> => {
     ledger.asked.length = 0;
     // Refused, so that the next attempt is a CREATE again, as long as the votes are missing.
     ledger.outcome = REFUSED;
-    for (const _ of steps)
-      await runKubectl(cluster, ['create', '-f', '-'], { context: 'alice', stdin: JSON.stringify(object) });
+    for (const _ of steps) await create(object);
     return asked().map(({ digest }) => digest.diff);
   };
   const meta = { name: 'same', namespace: 'default' };
