@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../playground/run-command.ts';
 import { proposalIn } from './committee.ts';
-import { createNamespace } from './objects.ts';
+import { createConfigMap, createNamespace } from './objects.ts';
 import { twoApprovals } from './policies.ts';
 import { world } from './shared-playground.ts';
 
@@ -64,8 +64,9 @@ const deployment = (name: string, image: string): string =>
     },
   });
 
+/** To check what it sends, kubectl would read the description of the API each time. */
 const apply = (args: readonly string[], stdin?: string): Promise<CommandResult> =>
-  world.playground.kubectl('alice', ['apply', ...args], {
+  world.playground.kubectl('alice', ['apply', '--validate=false', ...args], {
     timeoutMs: TIMEOUT_MS,
     ...(stdin === undefined ? {} : { stdin }),
   });
@@ -178,13 +179,20 @@ describe('a proposal for many objects', () => {
     test('no node can show it any more; the proof that it existed remains', { timeout: TIMEOUT_MS }, async () => {
       const { playground, committee } = world;
       const name = 'personal';
-      const created = await playground.kubectl('alice', [
-      'create', 'configmap', name, '-n', 'dev', '--from-literal=data=a-name-and-an-address',
-    ]); // prettier-ignore
-      expect(created.code, created.stderr).toBe(0);
-      const audit = await playground.kubectl('alice', [
-      'chain', 'audit', `configmaps/${name}`, '-n', 'dev', '-o', 'jsonpath={.items[0].index}',
-    ]); // prettier-ignore
+      const created = await createConfigMap(playground, 'alice', 'dev', name, {
+        data: { data: 'a-name-and-an-address' },
+      });
+      expect(created.status, created.message).toBe(201);
+      await committee.decidedEverywhere();
+      const audit = await playground.chain(null, [
+        'audit',
+        '--context=alice',
+        `configmaps/${name}`,
+        '-n',
+        'dev',
+        '-o',
+        'jsonpath={.items[0].index}',
+      ]);
       const index = audit.stdout.trim();
       const shown = await chain('bob', ['show', index]);
       expect(shown.stdout, `${audit.stderr}${shown.stderr}`).toContain('a-name-and-an-address');

@@ -21,6 +21,7 @@ import type { Playground } from '../playground/playground.ts';
 
 const LIFE_MS = 60_000;
 const POLL_INTERVAL_MS = 100;
+const POLL_INTERVAL_MAX_MS = 500;
 const WAIT_MS = 90_000;
 
 /** A proposal with the state of each of its changes. */
@@ -141,11 +142,12 @@ export class Committee {
   }
 
   async until(id: number, holds: (proposal: SeenProposal) => boolean, timeoutMs = WAIT_MS): Promise<SeenProposal> {
-    const deadline = performance.now() + timeoutMs;
+    const startedMs = performance.now();
     for (;;) {
       const proposal = await this.proposal(id);
       if (holds(proposal)) return proposal;
-      if (performance.now() > deadline) {
+      const waitedMs = performance.now() - startedMs;
+      if (waitedMs > timeoutMs) {
         const { state, changes, votes, bodyHeldBy, endCode } = proposal;
         const seen = JSON.stringify({
           state,
@@ -156,7 +158,8 @@ export class Committee {
         });
         throw new Error(`proposal/${id} stays ${seen}`);
       }
-      await sleep(POLL_INTERVAL_MS);
+      // Each answer is proven and verified, so a long wait asks less often.
+      await sleep(Math.min(POLL_INTERVAL_MAX_MS, Math.max(POLL_INTERVAL_MS, waitedMs / 4)));
     }
   }
 

@@ -1,13 +1,12 @@
 import type { Playground } from '../playground/playground.ts';
 import type { CommandResult } from '../playground/run-command.ts';
+import { asAdmin, createNamespace } from './objects.ts';
 
 const HOME = 'gitops';
 const NAME = 'deployer';
-const TOKEN_LIFE = '2h';
+const TOKEN_LIFE_S = 7_200;
 
 export interface Synced {
-  /** Server-side dry run of everything in the source. */
-  readonly dryRun: CommandResult;
   readonly applied: CommandResult;
   /** Results for objects that are no longer in the source, by their key. */
   readonly pruned: ReadonlyMap<string, CommandResult>;
@@ -33,24 +32,17 @@ export class Deployer {
 
   /** Its ServiceAccount has all permissions of RBAC. @throws Error if it cannot be created. */
   static async install(playground: Playground): Promise<Deployer> {
-    const admin = async (...args: readonly string[]): Promise<string> => {
-      const { code, stdout, stderr } = await playground.kubectl('admin', args);
-      if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
-      return stdout.trim();
-    };
-    await admin('create', 'namespace', HOME);
-    await admin('create', 'serviceaccount', NAME, `--namespace=${HOME}`);
-    await admin(
-      'create',
-      'clusterrolebinding',
-      NAME,
-      '--clusterrole=cluster-admin',
-      `--serviceaccount=${HOME}:${NAME}`,
-    );
-    return new Deployer(
-      playground,
-      await admin('create', 'token', NAME, `--namespace=${HOME}`, `--duration=${TOKEN_LIFE}`),
-    );
+    const accounts = `/api/v1/namespaces/${HOME}/serviceaccounts`;
+    await createNamespace(playground, HOME, 'admin');
+    await asAdmin(playground, 'POST', accounts, { metadata: { name: NAME } });
+    await asAdmin(playground, 'POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
+      metadata: { name: NAME },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: [{ kind: 'ServiceAccount', namespace: HOME, name: NAME }],
+    });
+    const spec = { expirationSeconds: TOKEN_LIFE_S };
+    const { status } = await asAdmin(playground, 'POST', `${accounts}/${NAME}/token`, { spec });
+    return new Deployer(playground, (status as { token: string }).token);
   }
 
   /** The same ServiceAccount with another source: one of many applications. */
@@ -82,11 +74,18 @@ export class Deployer {
   /** Its flags; `kubectl chain propose change` needs the same ones. */
   static readonly applyFlags: readonly string[] = ['--server-side', '--force-conflicts', `--field-manager=${NAME}`];
 
+  /** To check what it sends, kubectl would read the description of the API each time. */
+  #apply(...more: readonly string[]): Promise<CommandResult> {
+    return this.kubectl(['apply', ...Deployer.applyFlags, ...more, '--validate=false', '--filename=-'], this.rendered);
+  }
+
+  /** Server-side dry run of everything in the source. */
+  dryRun(): Promise<CommandResult> {
+    return this.#apply('--dry-run=server');
+  }
+
   async sync(): Promise<Synced> {
-    const apply = (...more: readonly string[]): Promise<CommandResult> =>
-      this.kubectl(['apply', ...Deployer.applyFlags, ...more, '--filename=-'], this.rendered);
-    const dryRun = await apply('--dry-run=server');
-    const applied = await apply();
+    const applied = await this.#apply();
     const pruned = new Map<string, CommandResult>();
     for (const key of [...this.#inventory].filter((known) => !this.source.has(known))) {
       const [type = '', namespace = '', name = ''] = key.split('/');
@@ -96,6 +95,6 @@ export class Deployer {
       if (removed.code === 0) this.#inventory.delete(key);
     }
     if (applied.code === 0) for (const key of this.source.keys()) this.#inventory.add(key);
-    return { dryRun, applied, pruned };
+    return { applied, pruned };
   }
 }

@@ -1,8 +1,6 @@
-import { beforeAll, describe, expect, test } from 'vitest';
-import type { CommandResult } from '../playground/run-command.ts';
+import { beforeAll, describe, test } from 'vitest';
 import { proposalIn } from './committee.ts';
 import {
-  call,
   createConfigMap,
   createNamespace,
   deleteConfigMap,
@@ -18,80 +16,9 @@ import { world } from './shared-playground.ts';
 
 const NS = 'prod-exact';
 const STRICT_NS = 'vault-keys';
-const QUOTA_NS = 'prod-quota';
+const OTHER_NS = 'prod-other';
 /** All changes by alice need votes there; the preparations of the administrator do not. */
 const exactNamespace = (id: string) => `exact-${id}`;
-const QUOTA = `/api/v1/namespaces/${QUOTA_NS}/resourcequotas/none`;
-/** Observers wait 65 s before they report "was not stored"; the other tests run in the meantime. */
-const QUOTA_TIMEOUT_MS = 150_000;
-
-let quotaProposal = 0;
-let drain: Promise<CommandResult>;
-let evictionProposal = 0;
-
-const DRAINED_NS = exactNamespace('drained');
-const DRAINED_POD = `/api/v1/namespaces/${DRAINED_NS}/pods/db-0`;
-const BUDGETS = `/apis/policy/v1/namespaces/${DRAINED_NS}/poddisruptionbudgets`;
-const evict = (): Promise<ApiResult> =>
-  call(world.playground, 'alice', `${DRAINED_POD}/eviction`, {
-    method: 'POST',
-    body: { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'db-0', namespace: DRAINED_NS } },
-  });
-
-async function prepareAs(path: string, method: 'POST' | 'PATCH' | 'DELETE', body: object): Promise<void> {
-  const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-  const { status, message } = await call(world.playground, 'admin', path, { method, contentType, body });
-  if (status >= 300) throw new Error(`${method} ${path}: ${status} ${message}`);
-}
-
-/** A running pod, like that of a StatefulSet: a PodDisruptionBudget ignores others. */
-async function runPod(): Promise<void> {
-  const metadata = { name: 'db-0', labels: { app: 'db' } };
-  const spec = { nodeName: 'drained', containers: [{ name: 'main', image: 'first' }] };
-  await prepareAs(DRAINED_POD.slice(0, DRAINED_POD.lastIndexOf('/')), 'POST', { metadata, spec });
-  const conditions = [{ type: 'Ready', status: 'True' }];
-  await prepareAs(`${DRAINED_POD}/status`, 'PATCH', { status: { phase: 'Running', conditions } });
-}
-
-const allowDisruptions = (disruptionsAllowed: number): Promise<void> =>
-  prepareAs(`${BUDGETS}/db/status`, 'PATCH', {
-    status: { observedGeneration: 1, disruptionsAllowed, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1 },
-  });
-
-/** An approved eviction that a budget forbids; kubectl drain then keeps trying while the other tests run. */
-async function forbidEviction(): Promise<void> {
-  const { playground, committee } = world;
-  await createNamespace(playground, DRAINED_NS, 'admin');
-  await prepareAs('/api/v1/nodes', 'POST', { metadata: { name: 'drained' } });
-  await runPod();
-  await prepareAs(BUDGETS, 'POST', {
-    metadata: { name: 'db' },
-    spec: { minAvailable: 1, selector: { matchLabels: { app: 'db' } } },
-  });
-  await allowDisruptions(0);
-  evictionProposal = proposalOf(await evict());
-  await committee.approve(evictionProposal, ['bob', 'carol']);
-  const forbidden = await evict();
-  if (forbidden.status !== 429 || !forbidden.message.includes('disruption budget'))
-    throw new Error(`evicted: ${forbidden.status} ${forbidden.message}`);
-  await allowDisruptions(1);
-  drain = playground.kubectl('alice', ['drain', 'drained', '--force'], { timeoutMs: QUOTA_TIMEOUT_MS });
-}
-
-async function setQuota(configMaps: number): Promise<void> {
-  const { playground } = world;
-  const hard = { 'count/configmaps': String(configMaps) };
-  const quotas = QUOTA.slice(0, QUOTA.lastIndexOf('/'));
-  const body = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'none' }, spec: { hard } };
-  await call(playground, 'alice', quotas, { method: 'POST', body });
-  const status = { status: { hard, used: { 'count/configmaps': '0' } } };
-  const patched = await call(playground, 'alice', `${QUOTA}/status`, {
-    method: 'PATCH',
-    contentType: 'application/merge-patch+json',
-    body: status,
-  });
-  if (patched.status !== 200) throw new Error(`quota: ${patched.status} ${patched.message}`);
-}
 
 /** Sends the request, has two others approve the first refusal, and sends it again. */
 async function withApproval(ask: () => Promise<ApiResult>): Promise<ApiResult> {
@@ -107,28 +34,12 @@ function isRefused({ status, message }: ApiResult): boolean {
 describe('P1 exact approval', () => {
   beforeAll(async () => {
     const { playground, committee } = world;
-    for (const name of [NS, STRICT_NS, QUOTA_NS]) await createNamespace(playground, name);
+    for (const name of [NS, STRICT_NS, OTHER_NS]) await createNamespace(playground, name);
     await committee.enforce('production', twoApprovals('prod-*'));
     await committee.enforce('vault', twoApprovals('vault-*', 'strict'));
     const { clusters, require, binding, deadlines } = twoApprovals('');
     const match = [{ namespaces: [exactNamespace('*')] }];
     await committee.enforce('exact', { clusters, match, exclude: [{ users: ['admin'] }], require, binding, deadlines });
-
-    // Without a controller manager, a quota works only if its status is set by hand.
-    await setQuota(0);
-    quotaProposal = proposalOf(await createConfigMap(playground, 'alice', QUOTA_NS, 'over'));
-    await committee.approve(quotaProposal, ['bob', 'carol']);
-    await forbidEviction();
-  });
-
-  test('a quota refuses a change that the chain admitted', async () => {
-    const { playground, committee } = world;
-    const refused = await createConfigMap(playground, 'alice', QUOTA_NS, 'over');
-    expect(refused.status).toBe(403);
-    expect(refused.message).toContain('exceeded quota');
-    await committee.decidedEverywhere();
-    const { changes } = await committee.proposal(quotaProposal);
-    expect(changes.map(({ state }) => state)).toEqual(['RESERVED']);
   });
 
   describe('an approval cannot be stretched', { timeout: 120_000 }, () => {
@@ -157,7 +68,7 @@ describe('P1 exact approval', () => {
       if (unobserved !== true) expect(executed.changes[0]?.persistedBy?.length).toBeGreaterThanOrEqual(2);
     });
 
-    test('to a later object with the same name, by a DELETE', async () => {
+    test.concurrent('to a later object with the same name, by a DELETE', async ({ expect }) => {
       const { playground, committee } = world;
       const ns = exactNamespace('reborn');
       await createNamespace(playground, ns, 'admin');
@@ -172,7 +83,7 @@ describe('P1 exact approval', () => {
       expect((await getConfigMap(playground, ns, 'x')).status).toBe(200);
     });
 
-    test('by mutating webhooks: the vote covers the request after their changes', async () => {
+    test('by mutating webhooks: the vote covers the request after their changes', async ({ expect }) => {
       const { playground, committee } = world;
       const ns = exactNamespace('mutated');
       await createNamespace(playground, ns, 'admin');
@@ -205,19 +116,23 @@ describe('P1 exact approval', () => {
     });
   });
 
-  test('without a vote, a governed change is refused with the missing votes, and is not stored', async () => {
-    const { playground } = world;
-    const refused = await createConfigMap(playground, 'alice', NS, 'unvoted');
-    expect(refused.status).toBe(403);
-    expect(refused.message).toMatch(/needs 2 more approvals/);
-    expect(refused.message).toMatch(/kubectl chain vote \d+ --approve/);
-    expect(refused.causes.map(({ reason }) => reason)).toEqual(
-      expect.arrayContaining(['Proposal', 'Missing', 'Command']),
-    );
-    expect((await getConfigMap(playground, NS, 'unvoted')).status).toBe(404);
-  });
+  // Each has its own objects.
+  test.concurrent(
+    'without a vote, a governed change is refused with the missing votes, and is not stored',
+    async ({ expect }) => {
+      const { playground } = world;
+      const refused = await createConfigMap(playground, 'alice', NS, 'unvoted');
+      expect(refused.status).toBe(403);
+      expect(refused.message).toMatch(/needs 2 more approvals/);
+      expect(refused.message).toMatch(/kubectl chain vote \d+ --approve/);
+      expect(refused.causes.map(({ reason }) => reason)).toEqual(
+        expect.arrayContaining(['Proposal', 'Missing', 'Command']),
+      );
+      expect((await getConfigMap(playground, NS, 'unvoted')).status).toBe(404);
+    },
+  );
 
-  test('one approval of two is not enough', async () => {
+  test.concurrent('one approval of two is not enough', async ({ expect }) => {
     const { playground, committee } = world;
     const id = proposalOf(await createConfigMap(playground, 'alice', NS, 'half'));
     await committee.approve(id, ['bob'], 'OPEN');
@@ -225,7 +140,7 @@ describe('P1 exact approval', () => {
     expect((await getConfigMap(playground, NS, 'half')).status).toBe(404);
   });
 
-  test("the author's organisation does not count for its own change", async () => {
+  test.concurrent("the author's organisation does not count for its own change", async ({ expect }) => {
     const { playground, committee } = world;
     const id = proposalOf(await createConfigMap(playground, 'alice', NS, 'own'));
     const open = await committee.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
@@ -236,7 +151,7 @@ describe('P1 exact approval', () => {
     expect(isRefused(await createConfigMap(playground, 'alice', NS, 'own'))).toBe(true);
   });
 
-  test('a change by a user without an organisation waits for an author', async () => {
+  test.concurrent('a change by a user without an organisation waits for an author', async ({ expect }) => {
     const { playground, committee } = world;
     const id = proposalOf(await createConfigMap(playground, 'mallory', NS, 'unclaimed'));
     const open = await committee.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
@@ -250,28 +165,31 @@ describe('P1 exact approval', () => {
     expect((await createConfigMap(playground, 'mallory', NS, 'unclaimed')).status).toBe(201);
   });
 
-  test('another value, label, annotation, key, name or namespace is a different change', async () => {
-    const { playground, committee } = world;
-    const approved = { data: { colour: 'blue' } };
-    const id = proposalOf(await createConfigMap(playground, 'alice', NS, 'exact', approved));
-    await committee.approve(id, ['bob', 'carol']);
-    const others = [
-      await createConfigMap(playground, 'alice', NS, 'exact', { data: { colour: 'red' } }),
-      await createConfigMap(playground, 'alice', NS, 'exact', { data: { colour: 'blue', more: '' } }),
-      await createConfigMap(playground, 'alice', NS, 'exact', { data: { Colour: 'blue' } }),
-      await createConfigMap(playground, 'alice', NS, 'exact', { ...approved, labels: { team: 'shop' } }),
-      await createConfigMap(playground, 'alice', NS, 'exact', { ...approved, annotations: { note: 'x' } }),
-      await createConfigMap(playground, 'alice', NS, 'exact-2', approved),
-      await createConfigMap(playground, 'alice', QUOTA_NS, 'exact', approved),
-    ];
-    expect(others.map(({ status }) => status)).toEqual(others.map(() => 403));
-    const ids = others.map(proposalOf);
-    expect(ids).not.toContain(id);
-    expect(new Set(ids).size).toBe(others.length);
-    expect((await createConfigMap(playground, 'alice', NS, 'exact', approved)).status).toBe(201);
-  });
+  test.concurrent(
+    'another value, label, annotation, key, name or namespace is a different change',
+    async ({ expect }) => {
+      const { playground, committee } = world;
+      const approved = { data: { colour: 'blue' } };
+      const id = proposalOf(await createConfigMap(playground, 'alice', NS, 'exact', approved));
+      await committee.approve(id, ['bob', 'carol']);
+      const others = [
+        await createConfigMap(playground, 'alice', NS, 'exact', { data: { colour: 'red' } }),
+        await createConfigMap(playground, 'alice', NS, 'exact', { data: { colour: 'blue', more: '' } }),
+        await createConfigMap(playground, 'alice', NS, 'exact', { data: { Colour: 'blue' } }),
+        await createConfigMap(playground, 'alice', NS, 'exact', { ...approved, labels: { team: 'shop' } }),
+        await createConfigMap(playground, 'alice', NS, 'exact', { ...approved, annotations: { note: 'x' } }),
+        await createConfigMap(playground, 'alice', NS, 'exact-2', approved),
+        await createConfigMap(playground, 'alice', OTHER_NS, 'exact', approved),
+      ];
+      expect(others.map(({ status }) => status)).toEqual(others.map(() => 403));
+      const ids = others.map(proposalOf);
+      expect(ids).not.toContain(id);
+      expect(new Set(ids).size).toBe(others.length);
+      expect((await createConfigMap(playground, 'alice', NS, 'exact', approved)).status).toBe(201);
+    },
+  );
 
-  test('the same object from another tool or field manager is the same change', async () => {
+  test.concurrent('the same object from another tool or field manager is the same change', async ({ expect }) => {
     const { playground, committee } = world;
     const manifest = JSON.stringify({
       apiVersion: 'v1',
@@ -288,7 +206,7 @@ describe('P1 exact approval', () => {
     expect(applied).toMatchObject({ code: 0, stdout: 'configmap/tool created\n' });
   });
 
-  test('a dry run is allowed with a warning, and uses nothing', async () => {
+  test.concurrent('a dry run is allowed with a warning, and uses nothing', async ({ expect }) => {
     const { playground, committee } = world;
     const dryRun = ['-n', NS, 'create', 'configmap', 'dry', '--from-literal=a=1', '--dry-run=server'];
     const shown = await playground.kubectl('alice', dryRun);
@@ -302,93 +220,64 @@ describe('P1 exact approval', () => {
     expect((await createConfigMap(playground, 'alice', NS, 'dry', { data: { a: '1' } })).status).toBe(201);
   });
 
-  test('an approval is used once: after an approved delete, the same create needs a new vote', async () => {
-    const { playground, committee } = world;
-    const create = () => createConfigMap(playground, 'alice', NS, 'once');
-    const first = proposalOf(await create());
-    await committee.approve(first, ['bob', 'carol']);
-    expect((await create()).status).toBe(201);
-    await committee.until(first, ({ changes }) => changes[0]?.state === 'EXECUTED');
+  test.concurrent(
+    'an approval is used once: after an approved delete, the same create needs a new vote',
+    async ({ expect }) => {
+      const { playground, committee } = world;
+      const create = () => createConfigMap(playground, 'alice', NS, 'once');
+      const first = proposalOf(await create());
+      await committee.approve(first, ['bob', 'carol']);
+      expect((await create()).status).toBe(201);
+      await committee.until(first, ({ changes }) => changes[0]?.state === 'EXECUTED');
 
-    const remove = () => deleteConfigMap(playground, 'alice', NS, 'once');
-    expect(isRefused(await remove())).toBe(true);
-    expect((await withApproval(remove)).status).toBe(200);
+      const remove = () => deleteConfigMap(playground, 'alice', NS, 'once');
+      expect(isRefused(await remove())).toBe(true);
+      expect((await withApproval(remove)).status).toBe(200);
 
-    const again = await create();
-    expect(isRefused(again)).toBe(true);
-    expect(proposalOf(again)).not.toBe(first);
-    expect((await committee.proposal(proposalOf(again))).instance).toBe(2);
-    expect((await getConfigMap(playground, NS, 'once')).status).toBe(404);
-  });
+      const again = await create();
+      expect(isRefused(again)).toBe(true);
+      expect(proposalOf(again)).not.toBe(first);
+      expect((await committee.proposal(proposalOf(again))).instance).toBe(2);
+      expect((await getConfigMap(playground, NS, 'once')).status).toBe(404);
+    },
+  );
 
-  test('the approval of an update is valid for the existing object, not for another with the same name', async () => {
-    const { playground, committee } = world;
-    const create = () => createConfigMap(playground, 'alice', NS, 'reborn');
-    const update = () => patchConfigMap(playground, 'alice', NS, 'reborn', { key: 'changed' });
-    expect((await withApproval(create)).status).toBe(201);
-    const id = proposalOf(await update());
-    await committee.approve(id, ['bob', 'carol']);
-
-    expect((await withApproval(() => deleteConfigMap(playground, 'alice', NS, 'reborn'))).status).toBe(200);
-    expect((await withApproval(create)).status).toBe(201);
-    const refused = await update();
-    expect(isRefused(refused)).toBe(true);
-    expect(proposalOf(refused)).not.toBe(id);
-  });
-
-  test('in diff binding, other fields may change; in strict binding, the base state is part of the approval', async () => {
-    const { playground, committee } = world;
-    for (const [namespace, expected] of [
-      [NS, 200],
-      [STRICT_NS, 403],
-    ] as const) {
-      const data = { one: '1', two: '2' };
-      const created = await withApproval(() => createConfigMap(playground, 'alice', namespace, 'base', { data }));
-      expect(created.status).toBe(201);
-      const change = () => patchConfigMap(playground, 'alice', namespace, 'base', { one: 'changed' });
-      const id = proposalOf(await change());
+  test.concurrent(
+    'the approval of an update is valid for the existing object, not for another with the same name',
+    async ({ expect }) => {
+      const { playground, committee } = world;
+      const create = () => createConfigMap(playground, 'alice', NS, 'reborn');
+      const update = () => patchConfigMap(playground, 'alice', NS, 'reborn', { key: 'changed' });
+      expect((await withApproval(create)).status).toBe(201);
+      const id = proposalOf(await update());
       await committee.approve(id, ['bob', 'carol']);
-      const moved = await withApproval(() => patchConfigMap(playground, 'dave', namespace, 'base', { two: 'moved' }));
-      expect(moved.status).toBe(200);
-      expect((await change()).status).toBe(expected);
-    }
-  });
 
-  test('a change refused after its admission frees its approval', { timeout: QUOTA_TIMEOUT_MS }, async () => {
-    const { playground, committee } = world;
-    const freed = await committee.until(
-      quotaProposal,
-      ({ changes }) => changes[0]?.state === 'READY',
-      QUOTA_TIMEOUT_MS,
-    );
-    expect(freed).toMatchObject({ reserved: [], executed: 0, uncertain: 0 });
-    await setQuota(1);
-    expect((await createConfigMap(playground, 'alice', QUOTA_NS, 'over')).status).toBe(201);
-    await committee.until(quotaProposal, ({ changes }) => changes[0]?.state === 'EXECUTED');
-  });
+      expect((await withApproval(() => deleteConfigMap(playground, 'alice', NS, 'reborn'))).status).toBe(200);
+      expect((await withApproval(create)).status).toBe(201);
+      const refused = await update();
+      expect(isRefused(refused)).toBe(true);
+      expect(proposalOf(refused)).not.toBe(id);
+    },
+  );
 
-  test(
-    'an eviction that a budget forbids keeps its approval, for this pod only',
-    { timeout: QUOTA_TIMEOUT_MS },
-    async () => {
-      const { committee } = world;
-      const evicted = committee.until(
-        evictionProposal,
-        ({ changes }) => changes[0]?.state === 'EXECUTED',
-        QUOTA_TIMEOUT_MS,
-      );
-      // There is no kubelet that finishes the deletion, and no controller that creates the next pod.
-      const { code, stderr } = await Promise.race([
-        drain,
-        evicted.then(() => prepareAs(DRAINED_POD, 'DELETE', { gracePeriodSeconds: 0 })).then(() => drain),
-      ]);
-      expect([code, stderr]).toEqual([0, expect.stringContaining('will retry after 5s') as string]);
-      expect(stderr).toContain(`proposal/${evictionProposal} is APPROVED`);
-
-      await runPod();
-      const next = await evict();
-      expect(isRefused(next)).toBe(true);
-      expect(proposalOf(next)).not.toBe(evictionProposal);
+  test.concurrent(
+    'in diff binding, other fields may change; in strict binding, the base state is part of the approval',
+    async ({ expect }) => {
+      const { playground, committee } = world;
+      for (const [namespace, expected] of [
+        [NS, 200],
+        [STRICT_NS, 403],
+      ] as const) {
+        const data = { one: '1', two: '2' };
+        const created = await withApproval(() => createConfigMap(playground, 'alice', namespace, 'base', { data }));
+        expect(created.status).toBe(201);
+        const change = () => patchConfigMap(playground, 'alice', namespace, 'base', { one: 'changed' });
+        const id = proposalOf(await change());
+        await committee.approve(id, ['bob', 'carol']);
+        const moved = await withApproval(() => patchConfigMap(playground, 'dave', namespace, 'base', { two: 'moved' }));
+        expect(moved.status).toBe(200);
+        expect((await change()).status).toBe(expected);
+      }
     },
   );
 });

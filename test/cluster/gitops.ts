@@ -5,7 +5,7 @@ import { proposalIn } from './committee.ts';
 import { Deployer, type Synced } from './deployer.ts';
 import { mutationsOn, type LogEntry } from './log-of.ts';
 import { pod, signingRequest, workload } from './mutations/rows/manifests.ts';
-import { createNamespace } from './objects.ts';
+import { createNamespace, getConfigMap } from './objects.ts';
 import { world } from './shared-playground.ts';
 
 const NS = 'gitops-shop';
@@ -72,16 +72,8 @@ async function untilSynced(tool: Deployer): Promise<Synced> {
   }
 }
 
-const dataOf = async (name: string, namespace = NS): Promise<unknown> => {
-  const found = await world.playground.kubectl('admin', [
-    'get',
-    'configmap',
-    name,
-    `--namespace=${namespace}`,
-    '-o=jsonpath={.data}',
-  ]);
-  return found.code === 0 ? (JSON.parse(found.stdout) as unknown) : undefined;
-};
+const dataOf = async (name: string): Promise<unknown> =>
+  (await getConfigMap(world.playground, NS, name)).object['data'];
 
 describe('P1 one service account applies for everybody, repeatedly', { timeout: TIMEOUT_MS }, () => {
   beforeAll(async () => {
@@ -94,8 +86,9 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
   test('its changes wait as one proposal, are claimed and approved, and then succeed without a person', async () => {
     const { committee, playground } = world;
     tool.source.set(`configmaps/${NS}/settings`, configMap('settings', { a: '1', b: '1' }));
+    const warned = await tool.dryRun();
     const first = await tool.sync();
-    expect([first.dryRun.code, first.dryRun.stderr]).toEqual([
+    expect([warned.code, warned.stderr]).toEqual([
       0,
       expect.stringMatching(/needs 2 approvals.*kubectl chain propose change/) as string,
     ]);
@@ -104,10 +97,11 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
     expect(first.applied.stderr).toContain(`the author: kubectl chain claim ${id}`);
 
     for (let i = 0; i < 2; i += 1) {
+      const dryRun = await tool.dryRun();
       const again = await tool.sync();
       expect([again.applied.code, proposalIn(again.applied.stderr)]).toEqual([1, id]);
       // The tool's own log of a dry run shows who has to do what.
-      expect([again.dryRun.code, again.dryRun.stderr]).toEqual([
+      expect([dryRun.code, dryRun.stderr]).toEqual([
         0,
         expect.stringContaining(`proposal/${id} is OPEN; the author: kubectl chain claim ${id};`) as string,
       ]);
@@ -125,19 +119,14 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
     await committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED', WAIT_MS);
 
     // Nothing has changed since: no votes, no warning, no record.
+    const dryRun = await tool.dryRun();
     const later = await tool.sync();
-    expect([later.applied.code, later.applied.stderr, later.dryRun.stderr]).toEqual([0, '', '']);
+    expect([later.applied.code, later.applied.stderr, dryRun.stderr]).toEqual([0, '', '']);
     expect((await tool.kubectl(['diff', ...Deployer.applyFlags, '--filename=-'], tool.rendered)).code).toBe(0);
     const decisions = await decisionsOf('settings');
     expect(summary(decisions)).toEqual(['REFUSED CREATE tool', 'ADMITTED CREATE tool']);
-    const shown = await playground.kubectl('admin', [
-      'get',
-      'configmap',
-      'settings',
-      `--namespace=${NS}`,
-      '-o=jsonpath={.metadata.uid}',
-    ]);
-    expect(decisions[1]?.payload.attestation.attributes.uid).toBe(shown.stdout);
+    const { status, object } = await getConfigMap(playground, NS, 'settings');
+    expect([status, object.metadata?.uid]).toEqual([200, decisions[1]?.payload.attestation.attributes.uid]);
   });
 
   test('kubectl diff shows the difference and the needed votes, and records nothing', async () => {
@@ -191,6 +180,8 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
     expect(idsIn((await untilRefusedBy(release, id)).applied.stderr)).toEqual([id]);
 
     await committee.approve(id, ['bob', 'carol']);
+    // It must not use up the approvals.
+    await release.dryRun();
     const { applied } = await untilSynced(release);
     expect(applied.code, applied.stderr).toBe(0);
     await committee.until(id, ({ executed }) => executed === size, WAIT_MS);
@@ -257,7 +248,7 @@ describe('P1 one service account applies for everybody, repeatedly', { timeout: 
 
     const claimed = await chain('dave', ['claim', ...ids.map(String), '--yes']);
     expect([claimed.code, claimed.stdout]).toEqual([0, ids.map((id) => `proposal/${id} claimed\n`).join('')]);
-    for (const id of ids) await committee.approve(id, ['bob', 'carol']);
+    await Promise.all(ids.map((id) => committee.approve(id, ['bob', 'carol'])));
     const { pruned } = await untilSynced(tool);
     expect([...pruned.values()].map(({ code }) => code)).toEqual([0, 0]);
     for (const id of ids) await committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED', WAIT_MS);

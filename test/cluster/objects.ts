@@ -43,6 +43,33 @@ export async function call({ cluster }: Playground, user: string, path: string, 
   };
 }
 
+/** A request that prepares a test. A PATCH is a strategic merge, as with `kubectl patch`. @throws Error unless it succeeds. */
+export async function asAdmin(
+  playground: Playground,
+  method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+  path: string,
+  body?: object,
+): Promise<KubeObject> {
+  const contentType = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
+  const { status, message, object } = await call(playground, 'admin', path, {
+    method,
+    ...(body && { contentType, body }),
+  });
+  if (status >= 300) throw new Error(`${method} ${path}: ${status} ${message}`);
+  return object;
+}
+
+/** The patch of `kubectl set image` for a workload. */
+export const withImage = (name: string, image: string): object => ({
+  spec: { template: { spec: { containers: [{ name, image }] } } },
+});
+
+/** Of the first container of a Deployment. */
+export async function imageOf(playground: Playground, namespace: string, name: string): Promise<string | undefined> {
+  const { spec } = await asAdmin(playground, 'GET', `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`);
+  return (spec as { template: { spec: { containers: { image: string }[] } } }).template.spec.containers[0]?.image;
+}
+
 const configMaps = (namespace: string) => `/api/v1/namespaces/${namespace}/configmaps`;
 
 export interface ConfigMapContent {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ensureBinaries } from '../control-plane/build.ts';
 import { runCommand, type CommandResult } from '../playground/run-command.ts';
 import { proposalIn } from './committee.ts';
-import { createNamespace } from './objects.ts';
+import { asAdmin, createNamespace, imageOf, withImage } from './objects.ts';
 import { writeHooks, writeRelease } from './shop.ts';
 import { withPlayground } from './with-playground.ts';
 
@@ -68,9 +68,9 @@ class Deployer {
   /** Refused at first, then in force after one vote on each proposal; once more, it needs no vote. */
   async oneRound(run: Run, proposed: readonly number[] = []): Promise<void> {
     const refused = await run();
-    const ids = new Set([...proposed, ...idsIn(refused)]);
-    expect([refused.code, ids.size > 0], refused.stderr).toEqual([1, true]);
-    await this.approve([...ids]);
+    const ids = [...proposed, ...idsIn(refused)];
+    expect([refused.code, ids.length > 0], refused.stderr).toEqual([1, true]);
+    await this.approve(ids);
     await passes(run);
     await passes(run);
   }
@@ -78,22 +78,20 @@ class Deployer {
   async approve(ids: readonly number[]): Promise<void> {
     const { committee } = world;
     const voters = committee.people.filter((one) => one !== this.person).slice(0, 2);
-    for (const id of ids) await committee.approve(id, voters);
+    await Promise.all([...new Set(ids)].map((id) => committee.approve(id, voters)));
   }
 
   /** Somebody changes, scales and removes what the tools have applied. */
   async drift(): Promise<void> {
-    for (const args of [
-      ['set', 'image', 'deployment/web', 'web=web:broken'],
-      ['scale', 'deployment/web', '--replicas=4'],
-      ['delete', 'service/web', '--wait=false'],
-    ])
-      await passes(() => world.playground.kubectl('admin', [...args, `--namespace=${this.namespace}`]));
+    const { playground } = world;
+    const web = `/apis/apps/v1/namespaces/${this.namespace}/deployments/web`;
+    await asAdmin(playground, 'PATCH', `${web}?fieldManager=somebody`, withImage('web', 'web:broken'));
+    await asAdmin(playground, 'PATCH', `${web}/scale?fieldManager=somebody`, { spec: { replicas: 3 } });
+    await asAdmin(playground, 'DELETE', `/api/v1/namespaces/${this.namespace}/services/web`);
   }
 
-  async image(): Promise<string> {
-    const path = '-o=jsonpath={.spec.template.spec.containers[0].image}';
-    return (await this.kubectl('get', 'deployment/web', path)).stdout;
+  image(): Promise<string | undefined> {
+    return imageOf(world.playground, this.namespace, 'web');
   }
 }
 
@@ -107,6 +105,7 @@ async function passes(run: Run): Promise<void> {
   expect([result.code, idsIn(result)], result.stderr).toEqual([0, []]);
 }
 
+// Tests that run at the same time have different people, because the refusals of one person join one proposal.
 describe('P1 one vote for a release, by whatever tool it comes', { timeout: TIMEOUT_MS }, () => {
   test.concurrent.each([
     ['Helm 3, and Helm 4 after it', 'alice', 'helm'],
@@ -135,26 +134,10 @@ describe('P1 one vote for a release, by whatever tool it comes', { timeout: TIME
     await deployer.drift();
     await passes(helm('helm4', 'upgrade', 'shop', first, '--force-conflicts', '--server-side=true'));
 
+    // From here on, both cases are a release of Helm 4.
+    if (tool === 'helm') return;
     const removal = await deployer.propose('delete', manifestsOf(first));
     await deployer.oneRound(helm('helm4', 'uninstall', 'shop', '--ignore-not-found'), [removal]);
-  });
-
-  test('hooks that Helm deletes and creates again at each run', async () => {
-    const deployer = await Deployer.of('bob', 'prod-hooks');
-    const { namespace } = deployer;
-    for (const version of [1, 2]) {
-      const chart = writeHooks(world.playground.dir, namespace, version);
-      const helm: Run = () =>
-        deployer.run('helm', [
-          'upgrade',
-          '--install',
-          'hooks',
-          chart,
-          `--namespace=${namespace}`,
-          '--kube-context=bob',
-        ]);
-      await deployer.oneRound(helm, [await deployer.propose('change', manifestsOf(chart), '--applied-by=helm/hooks')]);
-    }
   });
 
   test.concurrent(
@@ -197,23 +180,54 @@ describe('P1 one vote for a release, by whatever tool it comes', { timeout: TIME
   ): Promise<void> {
     const deployer = await Deployer.of(person, namespace);
     const login = [`-context=${person}`, `-namespace=${namespace}`, '-name=shop'];
-    for (const [i, release] of deployer.releases.entries()) {
-      const sync: Run = () => deployer.run(tool, [...login, ...flags, join(release, 'templates')]);
-      const proposed = [await deployer.propose('change', manifestsOf(release))];
-      if (i > 0) proposed.push(await deployer.propose('delete', 'configmap/former'));
-      await deployer.oneRound(sync, proposed);
-      await deployer.drift();
-      await passes(sync);
-      expect(await deployer.image()).toBe(`web:${i + 1}`);
-    }
+    const [first, second] = deployer.releases;
+    const sync =
+      (release: string): Run =>
+      () =>
+        deployer.run(tool, [...login, ...flags, join(release, 'templates')]);
+    await deployer.oneRound(sync(first), [await deployer.propose('change', manifestsOf(first))]);
+    expect(await deployer.image()).toBe('web:1');
+    await deployer.oneRound(sync(second), [
+      await deployer.propose('change', manifestsOf(second)),
+      await deployer.propose('delete', 'configmap/former'),
+    ]);
+    // The Service was approved with the first version, the Deployment with the second.
+    await deployer.drift();
+    await passes(sync(second));
+    expect(await deployer.image()).toBe('web:2');
   }
 
   test.concurrent('Argo CD', () => gitops('dave', 'argocd', 'prod-argocd'));
 
-  test('Argo CD with ServerSideApply=true', () => gitops('dave', 'argocd', 'prod-argocd-ssa', '-server-side'));
+  // A suite that is not concurrent starts when the tests above have ended.
+  describe('by the same people, afterwards', () => {
+    test.concurrent('hooks that Helm deletes and creates again at each run', async () => {
+      const deployer = await Deployer.of('bob', 'prod-hooks');
+      const { namespace } = deployer;
+      for (const version of [1, 2]) {
+        const chart = writeHooks(world.playground.dir, namespace, version);
+        const helm: Run = () =>
+          deployer.run('helm', [
+            'upgrade',
+            '--install',
+            'hooks',
+            chart,
+            `--namespace=${namespace}`,
+            '--kube-context=bob',
+          ]);
+        await deployer.oneRound(helm, [
+          await deployer.propose('change', manifestsOf(chart), '--applied-by=helm/hooks'),
+        ]);
+      }
+    });
 
-  test('Flux', () => {
-    const inventory = join(world.playground.dir, 'inventory.json');
-    return gitops('alice', 'flux', 'prod-flux', `-inventory=${inventory}`);
+    test.concurrent('Argo CD with ServerSideApply=true', () =>
+      gitops('dave', 'argocd', 'prod-argocd-ssa', '-server-side'),
+    );
+
+    test.concurrent('Flux', () => {
+      const inventory = join(world.playground.dir, 'inventory.json');
+      return gitops('alice', 'flux', 'prod-flux', `-inventory=${inventory}`);
+    });
   });
 });

@@ -58,7 +58,8 @@ describe('a release proposed as a whole', () => {
     await committee.enforce('production', {
       clusters: ['*'],
       match: [{ operations: ['CREATE', 'UPDATE', 'DELETE'] }],
-      exclude: [{ users: ['admin'] }],
+      // The part after this one needs another binding.
+      exclude: [{ users: ['admin'] }, { namespaces: ['lying-*'] }],
       require: { approvals: 2, requiredOrgs: [], veto: [], excludeAuthor: 'org' },
       binding: 'diff',
       deadlines: { voting: '24h', execution: '1h' },

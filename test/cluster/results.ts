@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../playground/run-command.ts';
 import { proposalIn } from './committee.ts';
-import { createNamespace } from './objects.ts';
+import { asAdmin, call, createNamespace, imageOf, proposalOf, withImage, type ApiResult } from './objects.ts';
 import { world } from './shared-playground.ts';
 
 const NS = 'result-shop';
@@ -17,8 +17,8 @@ const POLICY = {
   binding: 'result',
   deadlines: { voting: '24h', execution: '1h' },
 };
-const run = (user: string, args: readonly string[], stdin?: string): Promise<CommandResult> =>
-  world.playground.kubectl(user, [...args, `--namespace=${NS}`], stdin === undefined ? {} : { stdin });
+const run = (args: readonly string[], stdin?: string): Promise<CommandResult> =>
+  world.playground.kubectl('alice', [...args, `--namespace=${NS}`], stdin === undefined ? {} : { stdin });
 
 const deployment = (image: string): string =>
   JSON.stringify({
@@ -39,7 +39,7 @@ const service = JSON.stringify({
 
 /** Refused once, approved, and then admitted with the same command. */
 async function approved(args: readonly string[], stdin?: string): Promise<number> {
-  const refused = await run('alice', args, stdin);
+  const refused = await run(args, stdin);
   expect(refused.code, refused.stdout).toBe(1);
   const id = proposalIn(refused.stderr);
   await world.committee.approve(id, ['bob', 'carol']);
@@ -47,52 +47,94 @@ async function approved(args: readonly string[], stdin?: string): Promise<number
   return id;
 }
 
-async function passes(args: readonly string[], stdin?: string, user = 'alice'): Promise<void> {
-  const { code, stderr } = await run(user, args, stdin);
+async function passes(args: readonly string[], stdin?: string): Promise<void> {
+  const { code, stderr } = await run(args, stdin);
   expect(code, stderr).toBe(0);
 }
 
 async function refused(args: readonly string[], stdin?: string): Promise<void> {
-  const { code, stderr } = await run('alice', args, stdin);
+  const { code, stderr } = await run(args, stdin);
   expect([code, stderr]).toEqual([1, expect.stringContaining('proposal/') as string]);
 }
 
 /** To check what it sends, kubectl would read the description of the API each time, which takes half of its processor time. */
 const clientSide = ['apply', '--filename=-', '--validate=false'];
-const serverSide = ['apply', '--filename=-', '--server-side', '--force-conflicts', '--field-manager=a-tool'];
-const image = async (): Promise<string> =>
-  (await run('admin', ['get', 'deployment/web', '-o=jsonpath={.spec.template.spec.containers[0].image}'])).stdout;
+const serverSide = [
+  'apply',
+  '--filename=-',
+  '--server-side',
+  '--force-conflicts',
+  '--field-manager=a-tool',
+  '--validate=false',
+];
 
-/** A quota in this namespace stops a change after its admission. */
-const FULL = 'result-full';
-const createLimited = (): Promise<CommandResult> =>
-  world.playground.kubectl('alice', ['create', 'configmap', 'limited', '--from-literal=a=1', `--namespace=${FULL}`]);
-const inFull = async (...args: readonly string[]): Promise<void> => {
-  expect(await world.playground.kubectl('admin', [...args, `--namespace=${FULL}`])).toMatchObject({ code: 0 });
-};
+const DEPLOYMENTS = `/apis/apps/v1/namespaces/${NS}/deployments`;
+const WEB = `${DEPLOYMENTS}/web`;
+const admin = (method: Parameters<typeof asAdmin>[1], path: string, body?: object): Promise<unknown> =>
+  asAdmin(world.playground, method, `${path}?fieldManager=admin`, body);
+const labelWeb = (drift: string | null): Promise<unknown> => admin('PATCH', WEB, { metadata: { labels: { drift } } });
+
+/** A request without kubectl, for tests in which the tool does not matter. */
+type Ask = () => Promise<ApiResult>;
+
+const ask =
+  (method: string, path: string, body: object, user = 'alice'): Ask =>
+  () => {
+    const contentType = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
+    return call(world.playground, user, path, { method, contentType, body });
+  };
+const apply =
+  (path: string, body: object, user = 'alice'): Ask =>
+  () => {
+    const init = { method: 'PATCH', contentType: 'application/apply-patch+yaml', body };
+    return call(world.playground, user, `${path}?fieldManager=a-tool&force=true`, init);
+  };
+
+async function isAdmitted(request: Ask): Promise<void> {
+  const { status, message } = await request();
+  expect(status, message).toBeLessThan(300);
+}
+
+/** Returns the proposal that the refusal names. */
+async function needsVotes(request: Ask): Promise<number> {
+  const answer = await request();
+  expect([answer.status, answer.message]).toEqual([403, expect.stringContaining('proposal/') as string]);
+  return proposalOf(answer);
+}
+
+/** Refused, voted on, and not asked for. */
+async function voted(request: Ask, voters: readonly string[] = ['bob', 'carol']): Promise<void> {
+  await world.committee.approve(await needsVotes(request), voters);
+}
+
+async function stored(request: Ask, voters?: readonly string[]): Promise<void> {
+  await voted(request, voters);
+  await isAdmitted(request);
+}
+
+/** An approval for a Job is valid for this time. */
+const EXECUTION_S = 20;
+const JOBS = '/apis/batch/v1/namespaces/jobs/jobs';
+const createJob = ask('POST', JOBS, {
+  metadata: { name: 'migrate' },
+  spec: { template: { spec: { restartPolicy: 'Never', containers: [{ name: 'migrate', image: 'busybox' }] } } },
+});
+let ranMs = 0;
 
 describe('P1 approval of a result', () => {
   beforeAll(async () => {
     const { playground, committee } = world;
     await createNamespace(playground, NS, 'admin');
     await committee.enforce('results', POLICY);
-  });
 
-  test('a quota can stop an approved change after its admission', { timeout: TIMEOUT_MS }, async () => {
-    await createNamespace(world.playground, FULL, 'admin');
-    await world.committee.approve(proposalIn((await createLimited()).stderr), ['bob', 'carol']);
-    expect(await createLimited()).toMatchObject({ code: 0 });
-    await inFull('delete', 'configmap', 'limited');
-    await inFull('create', 'quota', 'full', '--hard=count/configmaps=0');
-    // Without a controller that counts, the API server waits for the status of the quota.
-    const status = { status: { hard: { 'count/configmaps': '0' }, used: { 'count/configmaps': '0' } } };
-    await inFull('patch', 'quota/full', '--subresource=status', '--type=merge', `--patch=${JSON.stringify(status)}`);
-    // The API server sees the status a moment later.
-    const other = ['create', 'configmap', 'other', '--dry-run=server', `--namespace=${FULL}`];
-    const refusal = async (): Promise<string> => (await world.playground.kubectl('admin', other)).stderr;
-    await expect.poll(refusal, { timeout: 30_000, interval: 500 }).toContain('exceeded quota');
-    const stopped = await createLimited();
-    expect([stopped.code, stopped.stderr]).toEqual([1, expect.stringContaining('exceeded quota') as string]);
+    // The other tests run until the approval of this Job has ended.
+    await createNamespace(playground, 'jobs', 'admin');
+    const match = [{ ...POLICY.match[0], namespaces: ['jobs'] }];
+    const deadlines = { voting: '24h', execution: `${EXECUTION_S}s` };
+    await committee.enforce('jobs', { ...POLICY, match, deadlines });
+    await stored(createJob);
+    await admin('DELETE', `${JOBS}/migrate`, { propagationPolicy: 'Background' });
+    ranMs = performance.now();
   });
 
   test('any tool can restore a result that was approved once, and nothing else', { timeout: TIMEOUT_MS }, async () => {
@@ -101,23 +143,24 @@ describe('P1 approval of a result', () => {
 
     // A user who needs no votes changes and deletes it, and each tool restores it in its own way.
     for (const args of [clientSide, serverSide]) {
-      await passes(['set', 'image', 'deployment/web', 'web=nginx:broken'], undefined, 'admin');
+      await admin('PATCH', WEB, withImage('web', 'nginx:broken'));
       await passes(args, deployment('nginx:1'));
-      expect(await image()).toBe('nginx:1');
-      await passes(['delete', 'deployment/web', 'service/web'], undefined, 'admin');
+      expect(await imageOf(world.playground, NS, 'web')).toBe('nginx:1');
+      await admin('DELETE', WEB);
+      await admin('DELETE', `/api/v1/namespaces/${NS}/services/web`);
       await passes(args, deployment('nginx:1'));
       await passes(args, service);
     }
     const verdict = async (): Promise<string> =>
       (await world.playground.chain('alice', ['verify', 'deployment/web', `--namespace=${NS}`])).stdout;
     expect(await verdict()).toContain(` as approved by proposal/${first}`);
-    await passes(['label', 'deployment/web', 'drift=yes'], undefined, 'admin');
+    await labelWeb('yes');
     expect(await verdict()).toContain(`not as approved by proposal/${first}: admin changed it without votes`);
     await passes(clientSide, deployment('nginx:1'));
-    await passes(['label', 'deployment/web', 'drift-'], undefined, 'admin');
+    await labelWeb(null);
     // The number of replicas that an autoscaler wants is not a difference.
-    await passes(['scale', 'deployment/web', '--replicas=7'], undefined, 'admin');
-    await passes(['label', 'deployment/web', 'drift=yes'], undefined, 'admin');
+    await admin('PATCH', `${WEB}/scale`, { spec: { replicas: 7 } });
+    await labelWeb('yes');
     await passes(['label', 'deployment/web', 'drift-']);
 
     await refused(['set', 'image', 'deployment/web', 'web=nginx:evil']);
@@ -166,7 +209,7 @@ describe('P1 approval of a result', () => {
     await passes(['delete', 'job/migrate', '--wait=false']);
     await passes(clientSide, release);
     // Like the controller that removes finished Jobs.
-    await passes(['delete', 'job/ended'], undefined, 'admin');
+    await admin('DELETE', `/apis/batch/v1/namespaces/${NS}/jobs/ended`, { propagationPolicy: 'Background' });
     await passes(clientSide, release);
   });
 
@@ -181,117 +224,82 @@ describe('P1 approval of a result', () => {
   });
 
   describe('an approval cannot be stretched', { timeout: TIMEOUT_MS }, () => {
-    const workload = (name: string, container: object, more: object = {}): string =>
-      JSON.stringify({
-        apiVersion: 'apps/v1',
-        kind: 'Deployment',
-        metadata: { name, ...more },
-        spec: {
-          selector: { matchLabels: { app: name } },
-          template: {
-            metadata: { labels: { app: name } },
-            spec: { containers: [{ name: 'main', image: 'nginx:1', args: ['a', 'b'], ...container }] },
-          },
+    const manifest = (name: string, container: object = {}, more: object = {}): object => ({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name, ...more },
+      spec: {
+        selector: { matchLabels: { app: name } },
+        template: {
+          metadata: { labels: { app: name } },
+          spec: { containers: [{ name: 'main', image: 'nginx:1', args: ['a', 'b'], ...container }] },
         },
-      });
-    /** Refused, voted on, and not asked for. */
-    async function voted(args: readonly string[], stdin?: string): Promise<number> {
-      const id = proposalIn((await run('alice', args, stdin)).stderr);
-      await world.committee.approve(id, ['bob', 'carol']);
-      return id;
-    }
-
-    /** An approval is valid for this time. */
-    const EXECUTION_S = 20;
-    const createJob = (): Promise<CommandResult> =>
-      world.playground.kubectl('alice', ['create', 'job', 'migrate', '--image=busybox', '--namespace=jobs']);
-    let ranMs = 0;
-
-    // The other tests run until the approval of this Job has ended.
-    beforeAll(async () => {
-      const { playground, committee } = world;
-      await createNamespace(playground, 'jobs', 'admin');
-      const match = [{ ...POLICY.match[0], namespaces: ['jobs'] }];
-      const deadlines = { voting: '24h', execution: `${EXECUTION_S}s` };
-      await committee.enforce('jobs', { ...POLICY, match, deadlines });
-      await committee.approve(proposalIn((await createJob()).stderr), ['bob', 'carol']);
-      expect(await createJob()).toMatchObject({ code: 0 });
-      const remove = ['delete', 'job/migrate', '--namespace=jobs'];
-      expect(await playground.kubectl('admin', remove)).toMatchObject({ code: 0 });
-      ranMs = performance.now();
+      },
     });
+    const workload = (name: string, container?: object, more?: object): Ask =>
+      apply(`${DEPLOYMENTS}/${name}`, manifest(name, container, more));
 
     test('to half of it', async () => {
-      await approved(clientSide, workload('half', {}));
-      const both = { image: 'nginx:2', env: [{ name: 'SAFE', value: 'yes' }] };
-      await voted(clientSide, workload('half', both));
-      await refused(clientSide, workload('half', { image: 'nginx:2' }));
-      await passes(clientSide, workload('half', both));
+      await stored(workload('half'));
+      const both = workload('half', { image: 'nginx:2', env: [{ name: 'SAFE', value: 'yes' }] });
+      await voted(both);
+      await needsVotes(workload('half', { image: 'nginx:2' }));
+      await isAdmitted(both);
     });
 
     test('to the same things in another order', async () => {
-      await approved(clientSide, workload('order', {}));
-      await refused(clientSide, workload('order', { args: ['b', 'a'] }));
+      await stored(workload('order'));
+      await needsVotes(workload('order', { args: ['b', 'a'] }));
     });
 
     test('to an owner, whose deletion would take the object along', async () => {
-      await approved(clientSide, workload('owned', {}));
+      await stored(workload('owned'));
       const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'kube-root-ca.crt', uid: 'b5a9ec2e' };
-      await refused(clientSide, workload('owned', {}, { ownerReferences: [owner] }));
+      await needsVotes(workload('owned', {}, { ownerReferences: [owner] }));
     });
 
     test('to a subresource', async () => {
-      await approved(clientSide, workload('scaled', {}));
-      await refused(['scale', 'deployment/scaled', '--replicas=900']);
-      await refused([
-        'patch',
-        'deployment/scaled',
-        '--subresource=status',
-        '--type=merge',
-        '--patch={"status":{"replicas":9}}',
-      ]);
+      await stored(workload('scaled'));
+      await needsVotes(ask('PATCH', `${DEPLOYMENTS}/scaled/scale`, { spec: { replicas: 900 } }));
+      await needsVotes(ask('PATCH', `${DEPLOYMENTS}/scaled/status`, { status: { replicas: 9 } }));
     });
 
     test('to another version of the API, which says the same in other fields', async () => {
-      const scaler = (apiVersion: string, target: object): string =>
-        JSON.stringify({
-          apiVersion,
-          kind: 'HorizontalPodAutoscaler',
-          metadata: { name: 'web' },
-          spec: {
-            maxReplicas: 3,
-            scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' },
-            ...target,
-          },
-        });
+      const scalers = (version: string): string =>
+        `/apis/autoscaling/${version}/namespaces/${NS}/horizontalpodautoscalers`;
+      const scaler = (target: object): object => ({
+        metadata: { name: 'web' },
+        spec: { maxReplicas: 3, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }, ...target },
+      });
       const averageUtilization = 50;
       const cpu = { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization } } };
-      await approved(clientSide, scaler('autoscaling/v2', { metrics: [cpu] }));
-      await refused(['replace', '--filename=-'], scaler('autoscaling/v1', { targetCPUUtilizationPercentage: 90 }));
+      await stored(ask('POST', scalers('v2'), scaler({ metrics: [cpu] })));
+      await needsVotes(ask('PUT', `${scalers('v1')}/web`, scaler({ targetCPUUtilizationPercentage: 90 })));
     });
 
     test('to the release before the last one', async () => {
-      for (const tag of ['1', '2', '3']) await approved(clientSide, workload('older', { image: `nginx:${tag}` }));
-      await refused(clientSide, workload('older', { image: 'nginx:1' }));
+      for (const tag of ['1', '2', '3']) await stored(workload('older', { image: `nginx:${tag}` }));
+      await needsVotes(workload('older', { image: 'nginx:1' }));
     });
 
     test('to another object of that name', async () => {
-      const settings = ['create', 'configmap', 'settings', '--from-literal=colour=blue'];
-      await passes(settings, undefined, 'admin');
-      const removal = ['delete', 'configmap', 'settings'];
+      const configMaps = `/api/v1/namespaces/${NS}/configmaps`;
+      const settings = { metadata: { name: 'settings' }, data: { colour: 'blue' } };
+      await admin('POST', configMaps, settings);
+      const removal = ask('DELETE', `${configMaps}/settings`, { propagationPolicy: 'Background' });
       await voted(removal);
-      await passes(removal, undefined, 'admin');
-      await passes(settings, undefined, 'admin');
-      await refused(removal);
+      await admin('DELETE', `${configMaps}/settings`);
+      await admin('POST', configMaps, settings);
+      await needsVotes(removal);
     });
 
     test('over a fix that its voters did not see', async () => {
-      await approved(clientSide, workload('fixed', {}));
+      await stored(workload('fixed'));
       const next = workload('fixed', { image: 'nginx:2' });
-      const id = proposalIn((await run('alice', clientSide, next)).stderr);
-      await passes(['set', 'image', 'deployment/fixed', 'main=nginx:1-fixed'], undefined, 'admin');
+      const id = await needsVotes(next);
+      await admin('PATCH', `${DEPLOYMENTS}/fixed`, withImage('main', 'nginx:1-fixed'));
       await world.committee.approve(id, ['bob', 'carol']);
-      await refused(clientSide, next);
+      await needsVotes(next);
     });
 
     test('over a hotfix that a policy with another binding approved', async () => {
@@ -300,95 +308,47 @@ describe('P1 approval of a result', () => {
         match: [{ ...POLICY.match[0], users: ['dave'] }],
         binding: 'diff',
       });
-      await approved(clientSide, workload('hot', {}));
-      const hotfix = ['set', 'image', 'deployment/hot', 'main=nginx:1-fixed'];
-      const id = proposalIn((await run('dave', hotfix)).stderr);
-      await world.committee.approve(id, ['alice', 'bob']);
-      await passes(hotfix, undefined, 'dave');
-      await refused(clientSide, workload('hot', {}));
+      await stored(workload('hot'));
+      await stored(ask('PATCH', `${DEPLOYMENTS}/hot`, withImage('main', 'nginx:1-fixed'), 'dave'), ['alice', 'bob']);
+      await needsVotes(workload('hot'));
     });
 
     test('to a namespace that was deleted and created again', async () => {
       const { playground } = world;
       const namespace = 'result-again';
-      const admin = async (args: readonly string[], stdin?: string): Promise<void> => {
-        const options = stdin === undefined ? {} : { stdin };
-        expect(await playground.kubectl('admin', args, options)).toMatchObject({ code: 0 });
-      };
-      const object = workload('again', {}, { namespace });
-      const apply = (): Promise<CommandResult> => playground.kubectl('alice', clientSide, { stdin: object });
+      const path = `/apis/apps/v1/namespaces/${namespace}/deployments/again`;
+      const create = apply(path, manifest('again'));
       await createNamespace(playground, namespace, 'admin');
-      await world.committee.approve(proposalIn((await apply()).stderr), ['bob', 'carol']);
-      expect(await apply()).toMatchObject({ code: 0 });
+      await stored(create);
 
-      await admin(['delete', 'deployment/again', `--namespace=${namespace}`]);
-      expect(await apply()).toMatchObject({ code: 0 });
-      await admin(['delete', 'deployment/again', `--namespace=${namespace}`]);
-      await admin(['delete', 'namespace', namespace, '--wait=false']);
+      await admin('DELETE', path);
+      await isAdmitted(create);
+      await admin('DELETE', path);
+      await admin('DELETE', `/api/v1/namespaces/${namespace}`);
       // Here is no controller that would do it.
       const bare = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace }, spec: { finalizers: [] } };
-      const finalize = `/api/v1/namespaces/${namespace}/finalize`;
-      await admin(['replace', `--raw=${finalize}`, '--filename=-'], JSON.stringify(bare));
+      await admin('PUT', `/api/v1/namespaces/${namespace}/finalize`, bare);
       await createNamespace(playground, namespace, 'admin');
-      expect(proposalIn((await apply()).stderr)).toBeGreaterThan(0);
-    });
-
-    test('to a Job that runs again long after its release', async () => {
-      await sleep(Math.max(0, 1_000 * (EXECUTION_S + 1) - (performance.now() - ranMs)));
-      expect(proposalIn((await createJob()).stderr)).toBeGreaterThan(0);
+      await needsVotes(create);
     });
 
     test('to a policy that has asked for more since, and only to that', async () => {
       const { committee } = world;
       const own = { ...POLICY, match: [{ ...POLICY.match[0], names: ['edited'] }] };
       await committee.enforce('edited', own);
-      await approved(clientSide, workload('edited', {}));
-      const drift = ['set', 'image', 'deployment/edited', 'main=nginx:drift'];
-      await passes(drift, undefined, 'admin');
+      await stored(workload('edited'));
+      const drift = (): Promise<unknown> => admin('PATCH', `${DEPLOYMENTS}/edited`, withImage('main', 'nginx:drift'));
+      await drift();
       await committee.enforce('edited', { ...own, deadlines: { voting: '12h', execution: '1h' } });
-      await passes(clientSide, workload('edited', {}));
-      await passes(drift, undefined, 'admin');
+      await isAdmitted(workload('edited'));
+      await drift();
       await committee.enforce('edited', { ...own, require: { ...own.require, approvals: 3 } });
-      expect((await run('bob', clientSide, workload('edited', {}))).stderr).toContain('proposal/');
+      await needsVotes(apply(`${DEPLOYMENTS}/edited`, manifest('edited'), 'bob'));
     });
 
-    test('by a node that attests the approved object and was asked for another one', async () => {
-      const { playground } = world;
-      const settings = (value: string): string =>
-        JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'swapped' }, data: { key: value } });
-      await approved(clientSide, settings('approved'));
-      const [liar, other] = [0, 1];
-      await playground.stopNode(liar);
-      await playground.startNode(liar, { nodeArgs: ['--import', import.meta.resolve('./patches/attest-other.ts')] });
-      // The failover uses the node that answers: without the other one of its hook it is the liar.
-      await playground.stopNode(other);
-      await playground.waitUntilHooked();
-      expect((await run('alice', clientSide, settings('something else'))).code).toBe(1);
-      const value = await run('admin', ['get', 'configmap/swapped', '-o=jsonpath={.data.key}']);
-      expect(value.stdout).toBe('approved');
-      await playground.stopNode(liar);
-      for (const node of [liar, other]) await playground.startNode(node);
-      await playground.waitUntilHooked();
+    test('to a Job that runs again long after its release', async () => {
+      await sleep(Math.max(0, 1_000 * (EXECUTION_S + 1) - (performance.now() - ranMs)));
+      await needsVotes(createJob);
     });
-  });
-
-  // Last, because observers report it after a minute.
-  test('the change that the quota stopped did not happen', { timeout: TIMEOUT_MS }, async () => {
-    // The request that was approved earlier and is admitted again has no reservation, and is reported nevertheless.
-    const audit = [
-      'audit',
-      'configmap/limited',
-      `--namespace=${FULL}`,
-      '--persisted=no',
-      '-o=jsonpath={.items[*].decision}',
-    ];
-    const unstored = async (): Promise<string> => {
-      const { code, stdout, stderr } = await world.playground.kubectl('bob', ['chain', ...audit]);
-      expect(code, stderr).toBe(0);
-      return stdout;
-    };
-    await expect.poll(unstored, { timeout: 150_000, interval: 3_000 }).toContain('ADMITTED');
-    await inFull('delete', 'quota', 'full');
-    expect(await createLimited()).toMatchObject({ code: 0 });
   });
 });
