@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Change, Committee, FaultNode, FsckReport } from './committee.ts';
+import type { Change, Committee, FsckReport } from './committee.ts';
 import type { LogRecord } from './node-reader.ts';
 
 /**
@@ -47,16 +47,13 @@ export async function expectDeltaSigns(committee: Committee, name: string): Prom
   }
 }
 
-/** Stops all nodes. Each must exit normally; each of `checked` must have an undamaged store, and the same log and state as the others. */
-export async function expectSoundFolders(
-  committee: Committee,
-  checked: readonly FaultNode[] = committee.nodes,
-): Promise<readonly FsckReport[]> {
+/** Stops all nodes. Each must exit normally, have an undamaged store, and have the same log and state as the others. */
+export async function expectSoundFolders(committee: Committee): Promise<readonly FsckReport[]> {
   const exits = await Promise.all(committee.nodes.map((node) => node.stop()));
   expect(exits.map(({ code }) => code)).toEqual(committee.nodes.map(() => 0));
-  return Promise.all(checked.map((node) => node.fsck())).then((reports) => {
+  return Promise.all(committee.nodes.map((node) => node.fsck())).then((reports) => {
     for (const [i, report] of reports.entries()) {
-      expect(report.problems, `fsck of ${checked[i]?.org}`).toEqual([]);
+      expect(report.problems, `fsck of ${committee.nodes[i]?.org}`).toEqual([]);
       expect(report).toEqual(reports[0]);
     }
     return reports;

@@ -7,7 +7,8 @@ import { Load } from './load.ts';
 import { committee } from './one-committee.ts';
 
 const CLIENTS = 6;
-/** Number of changes that must succeed before and after a kill. */
+const CYCLES = 2;
+/** Number of changes that must succeed between two kills. */
 const PROGRESS = 15;
 
 function pick(count: number): FaultNode[] {
@@ -32,20 +33,21 @@ function restart(nodes: readonly FaultNode[], load: Load): Promise<void> {
 describe('P3, P8: kill -9 under load', () => {
   const changes: Change[] = [];
 
-  // The last one also kills the nodes that have recovered from a kill before.
   for (const count of [1, 2, 4]) {
     it(`of ${count} of 4 nodes loses no allowed change, and all nodes agree`, async () => {
       const load = new Load(committee, `kill-${count}`, CLIENTS);
       try {
         await load.progress(PROGRESS);
-        await killAndRestart(pick(count), load);
-        await load.progress(PROGRESS);
+        for (let cycle = 0; cycle < CYCLES; cycle += 1) {
+          await killAndRestart(pick(count), load);
+          await load.progress(PROGRESS);
+        }
       } finally {
         await load.stop();
       }
       changes.push(...load.changes);
       await expectOneLogWith(committee, changes);
-      expect(load.allowed.length).toBeGreaterThanOrEqual(2 * PROGRESS);
+      expect(load.allowed.length).toBeGreaterThanOrEqual((CYCLES + 1) * PROGRESS);
     });
   }
 

@@ -8,8 +8,7 @@ import { Committee, type FaultNode } from './committee.ts';
 import { Governing } from './governing.ts';
 import { waitFor } from './wait-for.ts';
 
-/** One before an answer, and one after it. */
-const KILLS = 2;
+const KILLS = 4;
 
 let committee: Committee;
 let governing: Governing;

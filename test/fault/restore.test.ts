@@ -211,6 +211,6 @@ describe('P3: a damaged store', () => {
     await delta.answering();
     await load('ended', 5);
     await expectOneLogWith(committee, changes);
-    await expectSoundFolders(committee, [committee.node('alpha'), delta]);
+    await expectSoundFolders(committee);
   });
 });

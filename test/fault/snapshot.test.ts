@@ -79,7 +79,12 @@ const logged = (text: string): boolean => delta.run.logText.includes(text);
 
 describe('P3, P7, P8: a node with an empty folder, far behind, under load', () => {
   it('is killed while it fetches a state from several peers, one of which sends false data', async () => {
-    changes.push(await committee.mustChange('with-delta'));
+    // A node that started a moment after the others observes first; without delta its signature is needed.
+    await until('all four to sign', async () => {
+      changes.push(await committee.change(`with-delta-${changes.length}`));
+      const statuses = await Promise.all(committee.nodes.map(({ reader }) => reader.status()));
+      return statuses.every(({ notReady }) => notReady.length === 0) ? true : undefined;
+    });
     await delta.kill();
     lost = (await committee.agreed()).height;
     rmSync(delta.files.dataDir, { recursive: true });
@@ -137,6 +142,6 @@ describe('P3, P7, P8: a node with an empty folder, far behind, under load', () =
     await Promise.all(committee.nodes.map((node) => node.ready()));
     changes.push(await committee.mustChange('after', ['alpha', 'delta']));
     await expectOneLogWith(committee, changes);
-    await expectSoundFolders(committee, [committee.node('alpha'), delta]);
+    await expectSoundFolders(committee);
   });
 });
