@@ -19,15 +19,18 @@ import { createConfigMap, createNamespace } from './objects.ts';
 
 const NS = 'rotation';
 const TIMEOUT_MS = 240_000;
+const WITHIN_MS = 60_000;
+/** A look is a TLS handshake, or a proof to verify. */
+const LOOK_EVERY_MS = 150;
 const WRITERS = 3;
 const NODES = [0, 1, 2, 3];
 const CLUSTER = 'main';
 
-async function until(what: string, holds: () => boolean | Promise<boolean>, timeoutMs = 60_000): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
+async function until(what: string, holds: () => boolean | Promise<boolean>, intervalMs = LOOK_EVERY_MS): Promise<void> {
+  const deadline = performance.now() + WITHIN_MS;
   while (!(await holds())) {
-    if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await sleep(50);
+    if (performance.now() > deadline) throw new Error(`not within ${WITHIN_MS} ms: ${what}`);
+    await sleep(intervalMs);
   }
 }
 
@@ -65,7 +68,8 @@ async function whileWriting(prefix: string, body: (writing: Writing) => Promise<
   };
   const more = async (count: number): Promise<void> => {
     const targets = counts.map((at) => at + count);
-    await until(`${count} more changes of each writer`, () => counts.every((at, i) => at >= (targets[i] ?? 0)));
+    const isReached = () => counts.every((at, i) => at >= (targets[i] ?? 0));
+    await until(`${count} more changes of each writer`, isReached, 10);
   };
   const writers = counts.map((_, writer) => write(writer));
   const writing = { created, failed, more };
@@ -112,14 +116,17 @@ const nodeDir = (index: number): string => {
 /** Does the step on every node, and tells the node; returns when each has another certificate, if the step creates one. */
 async function step(name: CertificateStep): Promise<void> {
   const changes = name === 'renew' || name === 'switch-authority';
-  for (const index of NODES) {
-    const before = await shown(index);
-    await rotateCertificates(nodeDir(index), 'webhook', name);
-    // Half of them find the new files without a signal.
-    const { process } = world.playground.state.nodes[index] ?? {};
-    if (index % 2 === 0 && process !== undefined) sendSignal(process, 'SIGHUP');
-    if (changes) await until(`node ${index} shows it`, async () => (await shown(index)).serial !== before.serial);
-  }
+  // Side by side, because a node without a signal looks at its files only every two seconds.
+  await Promise.all(
+    NODES.map(async (index) => {
+      const before = await shown(index);
+      await rotateCertificates(nodeDir(index), 'webhook', name);
+      // Half of them find the new files without a signal.
+      const { process } = world.playground.state.nodes[index] ?? {};
+      if (index % 2 === 0 && process !== undefined) sendSignal(process, 'SIGHUP');
+      if (changes) await until(`node ${index} shows it`, async () => (await shown(index)).serial !== before.serial);
+    }),
+  );
 }
 
 /** Sends the current bundles of all nodes to the failovers and to the installed webhook configuration. */
@@ -212,8 +219,8 @@ describe('rotation under load, without one failed admission (P6, P8)', () => {
     async () => {
       const { playground, committee } = world;
       const { hooks } = playground.state;
-      const install = [...installArguments(playground.layout, playground.state), '--guard'];
-      expect(await playground.kubectl('admin', install)).toMatchObject({ code: 0 });
+      const [, ...install] = installArguments(playground.layout, playground.state);
+      expect(await playground.chain(null, [...install, '--guard', '--context=admin'])).toMatchObject({ code: 0 });
       const before = await guard();
       const hashes = (known: Guard | undefined) => known?.hooks.map(({ hash }) => hash);
       const { failed } = await whileWriting('authority', async ({ more }) => {

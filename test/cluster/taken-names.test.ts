@@ -120,18 +120,35 @@ describe('P1 somebody who uses the name of a controller', () => {
   });
 });
 
+interface Item {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly ownerReferences?: readonly Readonly<Record<'kind' | 'name' | 'uid', string>>[];
+  };
+  readonly status?: { readonly phase?: string };
+}
+
 describe('P6 an honest control plane', () => {
-  const kubectl = async (...args: readonly string[]): Promise<string> => {
-    const { code, stdout, stderr } = await world.playground.kubectl('alice', ['-n', FREE_NS, ...args]);
-    expect(code === 0 ? '' : stderr).toBe('');
-    return stdout;
-  };
-  const create = async (...items: readonly object[]): Promise<void> => {
-    const stdin = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-    const { code, stderr } = await world.playground.kubectl('alice', ['-n', FREE_NS, 'create', '-f', '-'], { stdin });
+  const kubectl = async (...args: readonly string[]): Promise<void> => {
+    const { code, stderr } = await world.playground.kubectl('alice', ['-n', FREE_NS, ...args]);
     expect(code === 0 ? '' : stderr).toBe('');
   };
-  const seen = (of: string, path: string) => () => kubectl('get', of, `-o=jsonpath={.items[*]${path}}`);
+  const pathOf = (resource: string): string =>
+    `${resource.endsWith('sets') || resource === 'deployments' ? '/apis/apps/v1' : '/api/v1'}/namespaces/${FREE_NS}/${resource}`;
+  const create = (resource: string, body: object): Promise<ApiResult> =>
+    made(call(world.playground, 'alice', pathOf(resource), { method: 'POST', body }));
+  /** One property of all objects of a resource, separated by spaces. */
+  const seen = (resource: string, property: (item: Item) => string | undefined) => async (): Promise<string> => {
+    const { object } = await made(call(world.playground, 'alice', pathOf(resource)));
+    return (object['items'] as readonly Item[]).flatMap((item) => property(item) ?? []).join(' ');
+  };
+  const name = ({ metadata }: Item) => metadata.name;
+  const uid = ({ metadata }: Item) => metadata.uid;
+  const owners =
+    (field: 'kind' | 'name' | 'uid') =>
+    ({ metadata }: Item) =>
+      metadata.ownerReferences?.map((owner) => owner[field]).join(' ');
   const labels = { app: 'web' };
   const podTemplate = { metadata: { labels }, spec: { containers: [{ name: 'x', image: 'x' }] } };
   const web = {
@@ -140,28 +157,28 @@ describe('P6 an honest control plane', () => {
     metadata: { name: 'web' },
     spec: { selector: { matchLabels: labels }, template: podTemplate },
   };
-  // Each look is a process.
-  const waiting = { timeout: CONTROLLER_MS, interval: 500 };
+  const waiting = { timeout: CONTROLLER_MS, interval: 200 };
 
   test(
     'can release an object on request, adopt it again, and delete it with its owner',
     async () => {
-      await create(web);
-      await expect.poll(seen('pods', '.status.phase'), waiting).toBe('Running');
-      const [set, pod] = [await seen('replicasets', '.metadata.uid')(), await seen('pods', '.metadata.uid')()];
+      await create('deployments', web);
+      const phases = seen('pods', ({ status }) => status?.phase);
+      await expect.poll(phases, waiting).toBe('Running');
+      const [set, pod] = [await seen('replicasets', uid)(), await seen('pods', uid)()];
       await kubectl('delete', 'deployment', 'web', '--cascade=orphan');
-      await expect.poll(seen('replicasets', '.metadata.ownerReferences'), waiting).toBe('');
-      await create(web);
-      await expect.poll(seen('replicasets', '.metadata.ownerReferences[0].name'), waiting).toBe('web');
-      expect(await seen('replicasets', '.metadata.uid')()).toBe(set);
+      await expect.poll(seen('replicasets', owners('uid')), waiting).toBe('');
+      await create('deployments', web);
+      await expect.poll(seen('replicasets', owners('name')), waiting).toBe('web');
+      expect(await seen('replicasets', uid)()).toBe(set);
       await kubectl('delete', 'replicaset', '--all', '--cascade=orphan');
       // The Deployment creates another ReplicaSet, which adopts the pod.
-      const next = async () => (await seen('replicasets', '.metadata.uid')()).replace(set, '');
+      const next = async () => (await seen('replicasets', uid)()).replace(set, '');
       await expect.poll(next, waiting).not.toBe('');
-      await expect.poll(seen('pods', '.metadata.ownerReferences[0].uid'), waiting).toBe(await next());
-      expect(await seen('pods', '.metadata.uid')()).toBe(pod);
+      await expect.poll(seen('pods', owners('uid')), waiting).toBe(await next());
+      expect(await seen('pods', uid)()).toBe(pod);
       await kubectl('delete', 'deployment', 'web', '--cascade=foreground');
-      await expect.poll(seen('replicasets,pods', '.metadata.name'), waiting).toBe('');
+      for (const resource of ['replicasets', 'pods']) await expect.poll(seen(resource, name), waiting).toBe('');
     },
     4 * CONTROLLER_MS,
   );
@@ -174,7 +191,7 @@ describe('P6 an honest control plane', () => {
         spec: { accessModes: ['ReadWriteOnce'], storageClassName: 'none', resources: { requests: { storage: '1Gi' } } },
       };
       const retention = { whenDeleted: 'Delete', whenScaled: 'Delete' };
-      await create({
+      await create('statefulsets', {
         apiVersion: 'apps/v1',
         kind: 'StatefulSet',
         metadata: { name: 'db' },
@@ -187,11 +204,9 @@ describe('P6 an honest control plane', () => {
           volumeClaimTemplates: [claim],
         },
       });
-      const claims = seen('persistentvolumeclaims', '.metadata.name');
+      const claims = seen('persistentvolumeclaims', name);
       await expect.poll(claims, waiting).toBe('data-db-0 data-db-1');
-      await expect
-        .poll(seen('persistentvolumeclaims', '.metadata.ownerReferences[*].kind'), waiting)
-        .toBe('StatefulSet StatefulSet');
+      await expect.poll(seen('persistentvolumeclaims', owners('kind')), waiting).toBe('StatefulSet StatefulSet');
       await kubectl('scale', 'statefulset', 'db', '--replicas=1');
       await expect.poll(claims, waiting).toBe('data-db-0');
       await kubectl('delete', 'namespace', FREE_NS, '--wait=false');
@@ -220,16 +235,17 @@ async function unattributed(): Promise<readonly string[]> {
 
 test('P4 if no record hook prevents it, a deletion in such a name is found without the audit log', async () => {
   const { playground } = world;
+  const found = { timeout: FOUND_MS, interval: 500 };
   const { webhooks } = (await call(playground, 'admin', HOOKS)).object as unknown as { webhooks: readonly { name: string }[] };
   const body = { webhooks: webhooks.filter(({ name }) => !name.startsWith('record.')) };
   expect(body.webhooks.length).toBe(webhooks.length - 1);
   await made(call(playground, 'admin', HOOKS, { method: 'PATCH', contentType: MERGE_PATCH, body }));
   const adopted = () => as('replicaset-controller', 'PATCH', `${core}/pods/alone`, handedTo('apps/v1', 'ReplicaSet'));
-  await expect.poll(async () => (await adopted()).status, { timeout: FOUND_MS }).toBe(200);
+  await expect.poll(async () => (await adopted()).status, found).toBe(200);
   await made(as('generic-garbage-collector', 'DELETE', `${core}/configmaps/owned`));
-  await expect.poll(async () => (await call(playground, 'admin', `${core}/pods/alone`)).status, { timeout: FOUND_MS }).toBe(404);
-  await expect.poll(unattributed, { timeout: FOUND_MS }).toEqual(['configmaps owned deleted', 'pods alone unjustified']);
+  await expect.poll(async () => (await call(playground, 'admin', `${core}/pods/alone`)).status, found).toBe(404);
+  await expect.poll(unattributed, found).toEqual(['configmaps owned deleted', 'pods alone unjustified']);
   // Hooks have their own detector.
   const hooks = async () => (await openFindings(world.committee.reader)).filter(({ kind }) => kind === 'webhook');
-  await expect.poll(async () => (await hooks()).map(({ subject }) => subject), { timeout: FOUND_MS }).toContain('record');
+  await expect.poll(async () => (await hooks()).map(({ subject }) => subject), found).toContain('record');
 }, 4 * FOUND_MS); // prettier-ignore
