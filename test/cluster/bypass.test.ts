@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { findingKey, guardKey } from '../../src/ledger/execute/keys.ts';
@@ -25,9 +24,9 @@ const CLUSTER = 'main' as ClusterId;
 const NS = 'prod-shop';
 /** Covered by the gate like the other namespace, but without a policy: changes there need no vote. */
 const FREE_NS = 'dev';
-/** The promise is 5 s from the moment when a change is visible; the last test checks this. A busy machine may need long for a commit. */
+/** The promise is 5 s from the moment when a change is visible; limits.test.ts checks this. A busy machine may need long for a commit. */
 const FOUND_WITHIN_MS = 90_000;
-const PROMISED_MS = 5_000;
+const POLL_INTERVAL_MS = 250;
 const CANARY_WITHIN_MS = 90_000;
 /** A hook that was called just before may wait this long for its witness. */
 const LET_PASS_WITHIN_MS = 90_000;
@@ -38,7 +37,8 @@ const HOOKS_EXPECTED = 3;
 const HOOKS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/kubectl-chain';
 
 const world = withPlayground(
-  { canary: { everyMs: 5_000, silentAfterMs: 3_000 } },
+  // Canaries need not be frequent: observers send them after each change of a hook, and until it refuses them again.
+  { canary: { silentAfterMs: 3_000 }, steady: true },
   async ({ playground, committee }) => {
     for (const name of [NS, FREE_NS]) await createNamespace(playground, name);
     // The release pipeline is trusted with production.
@@ -65,7 +65,7 @@ async function until<T>(what: string, look: () => Promise<T | undefined>, within
       const open = (await findingsNow()).map(described);
       throw new Error(`${what}: not within ${withinMs} ms; open are ${open.join('\n') || 'none'}`);
     }
-    await sleep(100);
+    await sleep(POLL_INTERVAL_MS);
   }
 }
 
@@ -183,8 +183,12 @@ const unreachable = ({ clientConfig }: Entry): object => ({
 
 /** Open findings are closed when every observer has checked again. */
 async function allRepaired(): Promise<void> {
-  for (const finding of await findingsNow()) await closed(finding, 'REPAIRED', CANARY_WITHIN_MS);
+  // A slow observer may open another one in the meantime.
+  for (let open = await findingsNow(); open.length > 0; open = await findingsNow())
+    for (const finding of open) await closed(finding, 'REPAIRED', CANARY_WITHIN_MS);
 }
+
+const check = (...args: readonly string[]) => world.playground.chain(null, ['check', '--context=admin', ...args]);
 
 /** After a failed test: the next one must start with a clean cluster. */
 async function heal(): Promise<void> {
@@ -252,6 +256,7 @@ describe('P4 no silent bypass', () => {
     await restoreHooks(original);
     await closed(narrowed, 'REPAIRED');
     await closed(silent, 'REPAIRED', CANARY_WITHIN_MS);
+    await allRepaired();
   });
 
   test('a hook that does not answer is found by its canary', { timeout: 300_000 }, async () => {
@@ -312,13 +317,13 @@ describe('P4 no silent bypass', () => {
     const [node] = playground.state.nodes;
     const metrics = await (await fetch(`http://127.0.0.1:${node?.ports.metrics}/metrics`)).text();
     expect(metrics).toContain('kubectl_chain_findings_open{kind="unattributed",state="CONFIRMED"} 1');
-    const checked = await playground.kubectl('admin', ['chain', 'check']);
+    const checked = await check();
     expect(checked).toMatchObject({ code: 1 });
     expect(checked.stderr).toContain(line);
     await ratify(finding);
     await told(NS, 'BypassRatified', 'ConfigMap smuggled-1', finding);
     await sleep(1_500);
-    expect((await playground.kubectl('admin', ['chain', 'check'])).stderr).toBe('');
+    expect((await check()).stderr).toBe('');
   }); // prettier-ignore
 
   test('an object written straight into etcd is found, and repaired by its deletion', { timeout: 300_000 }, async () => {
@@ -463,7 +468,7 @@ describe('P4 no silent bypass', () => {
   test('check shows which objects of this cluster are not compared with templates, and why', { timeout: 300_000 }, async () => {
     const { playground } = world;
     const templates = async (): Promise<{ state: string; found: string }> => {
-      const { stdout } = await playground.kubectl('admin', ['chain', 'check', '-o', 'json']);
+      const { stdout } = await check('-o', 'json');
       const { items } = JSON.parse(stdout) as { items: { layer: string; state: string; found: string }[] };
       const layer = items.find((item) => item.layer === 'templates');
       return { state: layer?.state ?? '', found: layer?.found ?? '' };
@@ -543,23 +548,5 @@ describe('P4 no silent bypass', () => {
     expect((await playground.chain(null, ['show', `finding/${finding.id}`])).stdout).toMatch(/watched since 20.*, \d+ objects compared/);
     await ratify(finding);
     await allRepaired();
-  }); // prettier-ignore
-
-  test('each object was found within five seconds after it was visible, not counting the commits of this machine', () => {
-    const { layout, state: known } = world.playground;
-    const delays = known.nodes.flatMap(({ org }) =>
-      readFileSync(layout.org(org).log, 'utf8')
-        .split('\n')
-        .filter((line) => line.includes('"found and reported"'))
-        .map((line) => JSON.parse(line) as { readonly object: string; readonly judgeMs: number; readonly reportMs: number }),
-    );
-    const objects = [...new Set(delays.map(({ object }) => object))];
-    expect(objects.length).toBeGreaterThanOrEqual(10);
-    // It is confirmed when two organisations have signed it.
-    const confirmedMs = objects.map((object) => {
-      const each = delays.filter((delay) => delay.object === object).map(({ judgeMs, reportMs }) => judgeMs + reportMs);
-      return each.sort((a, b) => a - b)[1] ?? Infinity;
-    });
-    expect(Math.max(...confirmedMs)).toBeLessThan(PROMISED_MS);
   }); // prettier-ignore
 });

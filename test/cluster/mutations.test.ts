@@ -5,8 +5,8 @@ import type { Hash } from '../../src/types/brand.ts';
 import { nodeAgents } from '../playground/full-control-plane.ts';
 import { auditedWrites, isNamedByExclusions, type AuditedWrite } from './mutations/audited.ts';
 import { allFindings } from './findings.ts';
-import { actualLines, expectedLines } from './mutations/compare.ts';
 import { attestContext, digestsOfStored, textOf } from './mutations/digest.ts';
+import { expectAdmitted, expectRefused } from './mutations/expected.ts';
 import { followedLines, foundLines, unrecorded, type FollowedWorld } from './mutations/followed.ts';
 import { History, WATCHED } from './mutations/history.ts';
 import { MutationLog, type MutationLeaf } from './mutations/mutation-log.ts';
@@ -21,15 +21,20 @@ import {
   type Voted,
 } from './mutations/play.ts';
 import { recordedWrites, type RecordedWrite } from './mutations/recorded-log.ts';
-import { refusedRecords, type Row } from './mutations/row.ts';
+import type { Row } from './mutations/row.ts';
 import { CONCURRENCY } from './mutations/rows/concurrency.ts';
 import { SUITE_POLICY } from './mutations/suite-policy.ts';
-import { CHAPTERS, ROWS } from './mutations/table.ts';
-import { call } from './objects.ts';
+import * as table from './mutations/table.ts';
+import { createNamespace } from './objects.ts';
 import { withPlayground } from './with-playground.ts';
 
-/** Rows that run at the same time: most of them wait for controllers and need little processor time. */
-const PLAYED_AT_ONCE = 4;
+const CHAPTERS = table.CHAPTERS.map(({ title, rows }) => ({ title, rows: rows.filter(({ alone }) => !alone) }));
+const ROWS = CHAPTERS.flatMap(({ rows }) => rows);
+
+/** Requests that come together share a block. */
+const NAMESPACES_AT_ONCE = 16;
+/** Rows that run at the same time: most of them wait for controllers, and their changes share blocks. */
+const PLAYED_AT_ONCE = 8;
 /** Only for a play that hangs: on two slow processors, it takes ten minutes. */
 const PLAY_TIMEOUT_MS = 1_800_000;
 /** Writes of the control plane reach the log a moment later, and the effects of a row may continue for a while. */
@@ -65,20 +70,14 @@ beforeAll(async () => {
   log = new MutationLog(committee);
   await log.catchUp();
   history = await History.start(playground);
-  await eachAtOnce(
-    ROWS.flatMap((row) => [namespaceOf(row, false), namespaceOf(row, true)]),
-    async (name) => {
-      const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
-      const { status, message } = await call(playground, PREPARER, '/api/v1/namespaces', { method: 'POST', body });
-      if (status !== 201) throw new Error(`namespace ${name}: ${status} ${message}`);
-    },
-  );
+  const namespaces = ROWS.flatMap((row) => [namespaceOf(row, false), namespaceOf(row, true)]);
+  await eachAtOnce(NAMESPACES_AT_ONCE, namespaces, (name) => createNamespace(playground, name, PREPARER));
   const halves = ROWS.flatMap((row) => [
     { row, isGoverned: false },
     { row, isGoverned: true },
   ]);
   const played = new Map<string, Outcome>();
-  await eachAtOnce(halves, async ({ row, isGoverned }) => {
+  await eachAtOnce(PLAYED_AT_ONCE, halves, async ({ row, isGoverned }) => {
     const outcome = await play({ playground, committee, log }, row, isGoverned).catch(
       (error: unknown) => error as Error,
     );
@@ -126,12 +125,12 @@ function ofRows({ versions }: History): FollowedWorld['versions'] {
   return versions.filter(({ namespace }) => scopes.some((ns) => namespace === ns || namespace.startsWith(`${ns}-`)));
 }
 
-async function eachAtOnce<T>(items: readonly T[], act: (item: T) => Promise<void>): Promise<void> {
+async function eachAtOnce<T>(atOnce: number, items: readonly T[], act: (item: T) => Promise<void>): Promise<void> {
   const queue = [...items];
   const worker = async () => {
     for (let item = queue.shift(); item !== undefined; item = queue.shift()) await act(item);
   };
-  await Promise.all(Array.from({ length: PLAYED_AT_ONCE }, worker));
+  await Promise.all(Array.from({ length: atOnce }, worker));
 }
 
 const FOLLOWING = ROWS.flatMap((row) => (row.follows === undefined ? [] : [{ row, follows: row.follows }]));
@@ -145,36 +144,13 @@ function playedOf(row: Row, half: keyof Both): Played {
 describe.each(CHAPTERS)('P2 every mutation is on the log: $title', ({ rows }) => {
   test.each(rows)('$id: $what', (row) => {
     const played = playedOf(row, 'free');
-    for (const { ok, said } of played.attempts) {
-      if (row.ends === undefined) expect(ok, said).toBe(true);
-      else expect(said).toMatch(row.ends);
-    }
-    expect(actualLines(row.records, 'ADMITTED', played, decisionsOf(log, played.ns))).toEqual(
-      expectedLines(row.records, 'ADMITTED', played.ns),
-    );
+    expectAdmitted(row, played, decisionsOf(log, played.ns));
   });
 });
 
 describe.each(CHAPTERS)('P1 no governed change is admitted before the votes: $title', ({ rows }) => {
   test.each(rows)('$id: $what', (row) => {
-    const played = playedOf(row, 'governed');
-    const records = refusedRecords(row);
-    const said = played.attempts.map((attempt) => attempt.said).join('\n');
-    expect(actualLines(records, 'REFUSED', played, refusals.get(row.id) ?? []), said).toEqual(
-      expectedLines(records, 'REFUSED', played.ns),
-    );
-    if (records.length === 0) {
-      for (const { ok, said } of played.attempts) expect(`${ok} ${said}`).toMatch(row.ends ?? /^true /);
-      return;
-    }
-    expect(played.attempts.map(({ ok }) => ok)).toEqual(played.attempts.map(() => false));
-    // kubectl may show another error than ours (autoscale), but then it shows the warning; or no warning (exec), but then it shows the error.
-    expect(played.attempts[0]?.said).toMatch(/proposal\/\d+ is OPEN/);
-    // Nothing was created, changed or deleted.
-    for (const [path, was] of played.before) {
-      const is = played.after.get(path);
-      expect([path, is?.uid, is?.content]).toEqual([path, was.uid, was.content]);
-    }
+    expectRefused(row, playedOf(row, 'governed'), refusals.get(row.id) ?? []);
   });
 });
 
@@ -240,11 +216,12 @@ describe('P2 writes of the control plane that follow from a change are in the lo
     const isOf = ({ attributes }: FollowedWorld['writes'][number]): boolean =>
       attributes.uid === made?.uid && attributes.operation === 'CREATE';
     const missing = [`ADDED ${resource} ${made?.namespace}/${made?.name} at ${made?.resourceVersion}`];
+    const versions = followed.versions.filter(({ uid }) => uid === made?.uid);
     const writes = followed.writes.filter((write) => !isOf(write));
-    expect(unrecorded({ ...followed, writes }, context)).toEqual(missing);
+    expect(unrecorded({ ...followed, versions, writes }, context)).toEqual(missing);
     const digest = { diff: '0'.repeat(64) as Hash, strict: '0'.repeat(64) as Hash };
     const altered = followed.writes.map((write) => (isOf(write) ? { ...write, digest } : write));
-    expect(unrecorded({ ...followed, writes: altered }, context)).toEqual(missing);
+    expect(unrecorded({ ...followed, versions, writes: altered }, context)).toEqual(missing);
   });
 });
 

@@ -26,10 +26,18 @@ export interface Identity {
 }
 
 const WAIT_MS = 90_000;
-const POLL_INTERVAL_MS = 150;
+const POLL_INTERVAL_MS = 250;
 const KUBECTL_TIMEOUT_MS = 60_000;
-/** To check what it sends, kubectl would read the description of the API each time, which takes half of its processor time. */
-const APPLY = ['apply', '--server-side', '--validate=false', '--filename=-'];
+const CLUSTER_SCOPED = [
+  'APIService', 'CertificateSigningRequest', 'ClusterRole', 'CustomResourceDefinition', 'MutatingWebhookConfiguration', 'Namespace', 'Node',
+  'PersistentVolume', 'ValidatingWebhookConfiguration',
+]; // prettier-ignore
+
+interface Manifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+}
 
 /** The place of one row: its own namespace, and its users. */
 export class Stage {
@@ -76,14 +84,25 @@ export class Stage {
     return { ok: status < 400, said: message };
   }
 
-  /** The administrator creates these manifests. @throws Error unless all are created. */
-  async make(...objects: readonly object[]): Promise<void> {
-    await this.admin(APPLY, listOf(objects));
+  /** Sends the request of `kubectl create --filename` as alice, for rows that are about the object and not about kubectl. */
+  create(object: object): Promise<Attempt> {
+    const query = 'fieldManager=kubectl-create&fieldValidation=Strict';
+    return this.raw('POST', `${collectionOf(object as Manifest, this.ns)}?${query}`, { body: object });
+  }
+
+  /** The administrator creates these manifests, with the requests of `kubectl apply --server-side`. @throws Error unless all are created. */
+  make(...objects: readonly object[]): Promise<void> {
+    return this.makeIn(this.ns, ...objects);
   }
 
   /** The same in another namespace. */
   async makeIn(namespace: string, ...objects: readonly object[]): Promise<void> {
-    await this.admin([...APPLY, `--namespace=${namespace}`], listOf(objects));
+    for (const body of objects as readonly Manifest[]) {
+      const path = `${collectionOf(body, namespace)}/${body.metadata.name}?fieldManager=kubectl`;
+      const init = { method: 'PATCH', contentType: 'application/apply-patch+yaml', body };
+      const { status, message } = await call(this.playground, 'admin', path, init);
+      if (status >= 300) throw new Error(`admin: ${path}: ${status} ${message}`);
+    }
   }
 
   /** @throws Error unless it exits with 0. */
@@ -146,6 +165,12 @@ export class Stage {
 
 function impersonating({ user, groups }: Identity): Readonly<Record<string, string | string[]>> {
   return { 'impersonate-user': user, 'impersonate-group': [...groups] };
+}
+
+/** Each kind of the rows has a regular plural. */
+function collectionOf({ apiVersion, kind }: Manifest, namespace: string): string {
+  const within = CLUSTER_SCOPED.includes(kind) ? '' : `/namespaces/${namespace}`;
+  return `${apiVersion === 'v1' ? '/api' : '/apis'}/${apiVersion}${within}/${kind.toLowerCase()}s`;
 }
 
 function listOf(objects: readonly object[]): string {

@@ -48,7 +48,7 @@ export const ACCESS: readonly Row[] = [
     change: async (s) => {
       const metadata = { name: 'x', annotations: { 'kubernetes.io/service-account.name': 'x' } };
       const type = 'kubernetes.io/service-account-token';
-      const attempt = await s.given(['create', '-f', '-'], { apiVersion: 'v1', kind: 'Secret', type, metadata });
+      const attempt = await s.create({ apiVersion: 'v1', kind: 'Secret', type, metadata });
       const isFilled = (object: unknown) => (object as { data?: { token?: string } }).data?.token !== undefined;
       await s.effect('/api/v1/namespaces/$/secrets/x', isFilled);
       return [attempt];
@@ -60,14 +60,14 @@ export const ACCESS: readonly Row[] = [
     id: 'pod-account',
     what: 'a Pod with a ServiceAccount of its own',
     prepare: (s) => s.make(account('robot')),
-    change: async (s) => [await s.given(['create', '-f', '-'], pod('x', { serviceAccountName: 'robot' }))],
+    change: async (s) => [await s.create(pod('x', { serviceAccountName: 'robot' }))],
     records: [{ operation: 'CREATE', resource: 'v1/pods' }],
   },
   {
     id: 'secret',
     what: 'a Secret made, changed and removed',
     change: async (s) => [
-      await s.given(['create', '-f', '-'], secret('x')),
+      await s.create(secret('x')),
       await s.raw('PATCH', '/api/v1/namespaces/$/secrets/x', {
         contentType: MERGE_PATCH,
         body: { stringData: { key: 'other' } },
@@ -85,10 +85,7 @@ export const ACCESS: readonly Row[] = [
     id: 'csr',
     what: 'a certificate: asked for, approved (`kubectl certificate approve`), signed',
     change: async (s) => {
-      const attempts = [
-        await s.given(['create', '-f', '-'], await signingRequest(s.ns)),
-        await s.kubectl(['certificate', 'approve', s.ns]),
-      ];
+      const attempts = [await s.create(await signingRequest(s.ns)), await s.kubectl(['certificate', 'approve', s.ns])];
       const isSigned = (object: unknown) =>
         (object as { status?: { certificate?: string } }).status?.certificate !== undefined;
       await s.effect('/apis/certificates.k8s.io/v1/certificatesigningrequests/$', isSigned);
@@ -226,13 +223,13 @@ export const ACCESS: readonly Row[] = [
       const [sum, part] = [`${s.ns}-sum`, `${s.ns}-part`];
       const matchLabels = { sum: s.ns };
       const attempts = [
-        await s.given(['create', '-f', '-'], {
+        await s.create({
           apiVersion: RBAC,
           kind: 'ClusterRole',
           metadata: { name: sum },
           aggregationRule: { clusterRoleSelectors: [{ matchLabels }] },
         }),
-        await s.given(['create', '-f', '-'], {
+        await s.create({
           apiVersion: RBAC,
           kind: 'ClusterRole',
           metadata: { name: part, labels: matchLabels },
@@ -296,7 +293,7 @@ export const ACCESS: readonly Row[] = [
       const spec = { limits: [{ type: 'Container', default: { cpu: '1' } }] };
       return [
         await s.kubectl(['create', 'namespace', `${s.ns}-in`]),
-        await s.given(['create', '-f', '-'], { apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'x' }, spec }),
+        await s.create({ apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'x' }, spec }),
         await s.kubectl(['create', 'quota', 'x', '--hard=count/secrets=9']),
       ];
     },
@@ -335,7 +332,7 @@ export const ACCESS: readonly Row[] = [
       for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
         const metadata = { name: s.ns };
         attempts.push(
-          await s.given(['create', '-f', '-'], {
+          await s.create({
             apiVersion: 'admissionregistration.k8s.io/v1',
             kind,
             metadata,

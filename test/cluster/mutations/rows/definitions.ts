@@ -25,7 +25,7 @@ export const DEFINITIONS: readonly Row[] = [
     what: 'a CustomResourceDefinition made, changed and removed',
     change: async (s) => {
       const path = `/apis/${CRDS}/widgets.$.example.org`;
-      const attempts = [await s.given(['create', '-f', '-'], definition(s.ns))];
+      const attempts = [await s.create(definition(s.ns))];
       await s.effect(path, hasCondition('Established', 'True'));
       attempts.push(
         await s.kubectl(['annotate', 'crd', `widgets.${s.ns}.example.org`, 'note=x']),
@@ -120,7 +120,7 @@ export const DEFINITIONS: readonly Row[] = [
     what: 'an APIService (an aggregated API) made and removed',
     change: async (s) => {
       const path = '/apis/apiregistration.k8s.io/v1/apiservices/v1.$.example.org';
-      const made = await s.given(['create', '-f', '-'], {
+      const made = await s.create({
         apiVersion: 'apiregistration.k8s.io/v1',
         kind: 'APIService',
         metadata: { name: `v1.${s.ns}.example.org` },

@@ -7,7 +7,7 @@ export const EXCLUDED: readonly Row[] = [
     id: 'lease',
     what: 'a Lease made, changed and removed',
     change: async (s) => [
-      await s.given(['create', '-f', '-'], {
+      await s.create({
         apiVersion: 'coordination.k8s.io/v1',
         kind: 'Lease',
         metadata: { name: 'x' },

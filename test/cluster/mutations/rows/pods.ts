@@ -227,7 +227,7 @@ export const PODS: readonly Row[] = [
     id: 'node',
     what: 'a node made and removed by a person',
     change: async (s) => {
-      const made = await s.given(['create', '-f', '-'], node(s.ns));
+      const made = await s.create(node(s.ns));
       await s.effect('/api/v1/nodes/$', isSettled(['row']));
       return [made, await s.kubectl(['delete', 'node', s.ns])];
     },

@@ -162,10 +162,7 @@ export const WORKLOADS: readonly Row[] = [
       const resources = { requests: { storage: '1Gi' } };
       const claim = { accessModes: ['ReadWriteOnce'], storageClassName: s.ns, resources };
       const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: claim }];
-      const attempt = await s.given(
-        ['create', '-f', '-'],
-        workload('StatefulSet', 'x', { serviceName: 'x', volumeClaimTemplates }),
-      );
+      const attempt = await s.create(workload('StatefulSet', 'x', { serviceName: 'x', volumeClaimTemplates }));
       await s.effect('/apis/apps/v1/namespaces/$/statefulsets/x', has(1, 'status', 'availableReplicas'));
       return [attempt];
     },
@@ -188,7 +185,7 @@ export const WORKLOADS: readonly Row[] = [
     id: 'daemonset',
     what: 'a DaemonSet, until its pods run',
     change: async (s) => {
-      const attempt = await s.given(['create', '-f', '-'], workload('DaemonSet', 'x'));
+      const attempt = await s.create(workload('DaemonSet', 'x'));
       await s.effect('/apis/apps/v1/namespaces/$/daemonsets/x', (object) => {
         const status = object?.['status'] as { numberAvailable?: number } | undefined;
         return (status?.numberAvailable ?? 0) >= 2;
@@ -331,7 +328,7 @@ export const WORKLOADS: readonly Row[] = [
         template: { spec: podSpec({ restartPolicy: 'Never' }) },
       };
       const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'x' }, spec };
-      const attempt = await s.given(['create', '-f', '-'], job);
+      const attempt = await s.create(job);
       await s.effect('/apis/batch/v1/namespaces/$/jobs/x', isGone);
       return [attempt];
     },
@@ -371,7 +368,7 @@ export const WORKLOADS: readonly Row[] = [
     what: 'a bare Pod; a ReplicationController',
     change: async (s) => {
       const attempts = [
-        await s.given(['create', '-f', '-'], {
+        await s.create({
           apiVersion: 'v1',
           kind: 'ReplicationController',
           metadata: { name: 'y' },

@@ -175,6 +175,7 @@ export const WRITING: readonly Row[] = [
   },
   {
     id: 'big',
+    alone: true,
     what: 'an object of 1 MiB, made and changed',
     change: async (s) => {
       const text = '<'.repeat(1_048_000);
@@ -291,8 +292,8 @@ export const WRITING: readonly Row[] = [
     id: 'helm',
     what: 'a release as Helm makes it: objects, and Secrets that hold the release',
     change: async (s) => [
-      await s.given(['create', '-f', '-'], release('1', 'pending-install')),
-      await s.given(['create', '-f', '-'], configMap('x', { a: '1' })),
+      await s.create(release('1', 'pending-install')),
+      await s.create(configMap('x', { a: '1' })),
       await s.given(['replace', '-f', '-'], release('1', 'deployed')),
     ],
     records: [
@@ -307,7 +308,7 @@ export const WRITING: readonly Row[] = [
     what: 'its upgrade: an object changed, a Secret for the new release, the old one superseded',
     prepare: (s) => s.make(release('1', 'deployed'), configMap('x', { a: '1' })),
     change: async (s) => [
-      await s.given(['create', '-f', '-'], release('2', 'pending-upgrade')),
+      await s.create(release('2', 'pending-upgrade')),
       await s.raw('PATCH', `${CM}/x`, { contentType: MERGE_PATCH, body: { data: { a: '2' } } }),
       await s.given(['replace', '-f', '-'], release('1', 'superseded')),
     ],
