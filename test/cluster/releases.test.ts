@@ -5,17 +5,21 @@ import { parse, stringify } from 'yaml';
 import { releasesNow, type ReleaseJson } from '../../cmd/kubectl-chain/reading/releases.ts';
 import type { TaskJson } from '../../cmd/kubectl-chain/reading/tasks.ts';
 import type { Cluster } from '../control-plane/cluster.ts';
-import type { CommandResult } from '../playground/run-command.ts';
+import type { RequestInit, Response } from '../control-plane/request.ts';
 import { startFurtherClusters } from './second-cluster.ts';
 import { withPlayground } from './with-playground.ts';
 
 const NS = 'prod-shop';
+const CORE = `/api/v1/namespaces/${NS}`;
+const QUOTAS = `${CORE}/resourcequotas`;
 const START_MS = 400_000;
 const TIMEOUT_MS = 600_000;
 /** kubectl runs several times for each object and cluster. */
 const PROPOSED_WITHIN_MS = 180_000;
 /** An observer reports within 45 s that its API server is away. */
 const SEEN_WITHIN_MS = 120_000;
+/** Each look at the releases verifies the proofs of every proposal and of every observer. */
+const seen = { timeout: SEEN_WITHIN_MS, interval: 1_000 };
 const LIAR = 'beta';
 /** The only ConfigMap about which it lies. */
 const LIED_ABOUT = 'settings';
@@ -45,7 +49,7 @@ beforeAll(async () => {
   });
   if (depot === undefined || shop === undefined) throw new Error('a cluster is missing');
   Object.assign(places, { main: { env: {}, cluster: playground.cluster }, depot, shop });
-  for (const name of Object.keys(places)) await passes(name, ['create', 'namespace', NS], '', 'admin');
+  for (const name of Object.keys(places)) await create(name, '/api/v1/namespaces', { metadata: { name: NS } });
   await committee.enforce('production', POLICY);
   kubeconfig = join(playground.dir, 'all-clusters.yaml');
   writeFileSync(kubeconfig, stringify(contextsOf('alice')));
@@ -74,7 +78,7 @@ function contextsOf(person: string): object {
 /** A failed test must not stop the next one. Each has its own objects. */
 afterEach(async () => {
   await Promise.all(Object.values(places).map(({ cluster }) => cluster.start('kube-apiserver')));
-  await passes('shop', ['delete', 'resourcequota/limit', `--namespace=${NS}`, '--ignore-not-found'], '', 'admin');
+  expect((await request('shop', `${QUOTAS}/limit`, { method: 'DELETE' })).status).toBeOneOf([200, 404]);
 }, TIMEOUT_MS);
 
 /** The second version removes a field. */
@@ -101,18 +105,26 @@ function release(settings: string, version: string): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }
 
-function run(place: string, args: readonly string[], stdin = '', user = 'alice'): Promise<CommandResult> {
-  return world.playground.kubectl(user, args, { env: places[place]?.env ?? {}, stdin });
+/** By the administrator, who needs no votes. */
+function request(place: string, path: string, init?: RequestInit): Promise<Response> {
+  const cluster = places[place]?.cluster;
+  if (cluster === undefined) throw new Error(`there is no cluster ${place}`);
+  return cluster.request(path, init);
 }
-async function passes(place: string, args: readonly string[], stdin = '', user = 'alice'): Promise<void> {
-  const result = await run(place, args, stdin, user);
-  expect(result, result.stderr).toMatchObject({ code: 0 });
+async function create(place: string, path: string, body: object): Promise<void> {
+  const { status, text } = await request(place, path, { method: 'POST', body });
+  expect(status, text).toBe(201);
 }
-const apply = async (place: string, objects: string): Promise<number | null> =>
-  (await run(place, ['apply', '--filename=-'], objects)).code;
+async function patch(place: string, path: string, body: object): Promise<void> {
+  const contentType = 'application/merge-patch+json';
+  const { status, text } = await request(place, path, { method: 'PATCH', contentType, body });
+  expect(status, text).toBe(200);
+}
+const apply = async (place: string, stdin: string): Promise<number | null> =>
+  (await world.playground.kubectl('alice', ['apply', '--filename=-'], { env: places[place]?.env ?? {}, stdin })).code;
 /** A node that is behind still refuses what was approved a moment ago. */
 const applies = (place: string, objects: string): Promise<void> =>
-  expect.poll(() => apply(place, objects), { timeout: SEEN_WITHIN_MS, interval: 1_000 }).toBe(0);
+  expect.poll(() => apply(place, objects), seen).toBe(0);
 
 /** Proposes these objects for all clusters, and returns the proposals. */
 async function propose(what: 'change' | 'task', objects: string): Promise<readonly number[]> {
@@ -151,23 +163,20 @@ async function states(settings: string): Promise<Record<string, string>> {
 }
 /** Observers report a moment later. */
 const becomes = (settings: string, expected: Record<string, string>): Promise<void> =>
-  expect.poll(() => states(settings), { timeout: SEEN_WITHIN_MS, interval: 500 }).toMatchObject(expected);
+  expect.poll(() => states(settings), seen).toMatchObject(expected);
 
 const quota = (count: number): object => ({ 'count/configmaps': String(count) });
 async function limit(place: string, count: number): Promise<void> {
-  const spec = { hard: quota(count) };
-  const object = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'limit', namespace: NS }, spec };
-  await passes(place, ['apply', '--filename=-'], JSON.stringify(object), 'admin');
+  await patch(place, `${QUOTAS}/limit`, { spec: { hard: quota(count) } });
   // Without a controller manager, a quota works only if its status is set by hand.
-  const status = JSON.stringify({ status: { hard: quota(count), used: quota(0) } });
-  const patch = ['patch', 'resourcequota/limit', `--namespace=${NS}`, '--subresource=status', '--type=merge'];
-  await passes(place, [...patch, `--patch=${status}`], '', 'admin');
+  await patch(place, `${QUOTAS}/limit/status`, { status: { hard: quota(count), used: quota(0) } });
 }
 
 test('one vote for three clusters; one is away, one refuses, one was changed, and one observer lies', { timeout: TIMEOUT_MS }, async () => {
   const objects = JSON.stringify(configMap(LIED_ABOUT, '1'));
   const ids = await propose('change', objects);
   expect(ids).toHaveLength(3);
+  await create('shop', QUOTAS, { metadata: { name: 'limit' } });
   await limit('shop', 0);
   await vote('bob', ids);
   expect(await Promise.all(['main', 'depot'].map((name) => apply(name, objects)))).toEqual([1, 1]);
@@ -177,13 +186,13 @@ test('one vote for three clusters; one is away, one refuses, one was changed, an
   await vote('carol', ids);
   await applies('main', objects);
   const refusal = async (): Promise<string> => (await world.playground.chain(null, ['releases'])).stderr;
-  await expect.poll(refusal, { timeout: SEEN_WITHIN_MS, interval: 500 }).toMatch(/cannot apply a release in cluster shop: .* exceeded quota/);
+  await expect.poll(refusal, seen).toMatch(/cannot apply a release in cluster shop: .* exceeded quota/);
   await becomes(LIED_ABOUT, { main: 'applied', shop: 'waiting' });
   await limit('shop', 10);
-  await passes('main', ['patch', `configmap/${LIED_ABOUT}`, `--namespace=${NS}`, '--patch={"data":{"version":"0"}}'], '', 'admin');
+  await patch('main', `${CORE}/configmaps/${LIED_ABOUT}`, { data: { version: '0' } });
   await becomes(LIED_ABOUT, { main: 'different', shop: 'applied', depot: 'unreachable' });
   const contradicting = async (): Promise<readonly string[]> => (await releases()).flatMap(({ contradictedBy }) => contradictedBy);
-  await expect.poll(contradicting, { timeout: SEEN_WITHIN_MS, interval: 500 }).toContain(LIAR);
+  await expect.poll(contradicting, seen).toContain(LIAR);
 
   // The approved result needs no other vote, and a cluster that was away catches up.
   await places['depot']?.cluster.start('kube-apiserver');
@@ -200,8 +209,10 @@ test('the next release replaces the last one, and going back is a release too', 
   await approve(await propose('change', second));
   await applies('main', second);
   await becomes('prices', { main: 'applied', shop: 'applied', depot: 'waiting' });
-  const data = ['get', 'configmap/prices', `--namespace=${NS}`, '--output=jsonpath={.data}'];
-  for (const name of ['main', 'shop']) expect((await run(name, data)).stdout).toBe('{"version":"2"}');
+  for (const name of ['main', 'shop']) {
+    const { data } = (await request(name, `${CORE}/configmaps/prices`)).json<{ data: object }>();
+    expect(data).toEqual({ version: '2' });
+  }
 
   // The depot still has it.
   const back = await propose('change', first);
@@ -224,23 +235,21 @@ test('the same Job in three clusters: two equal results count, and the third is 
   // There is neither a Job controller nor a kubelet.
   const finish = async ([place, message]: readonly [string, string]): Promise<void> => {
     if (place !== 'shop') await applies(place, job);
-    const find = ['get', 'job/sum', `--namespace=${NS}`, '--output=jsonpath={.metadata.uid}'];
-    const uidOf = async (): Promise<string> => (await run(place, find)).stdout;
-    await expect.poll(uidOf, { timeout: SEEN_WITHIN_MS, interval: 500 }).not.toBe('');
-    const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'sum', uid: await uidOf(), controller: true };
+    const find = (): Promise<Response> => request(place, `/apis/batch/v1/namespaces/${NS}/jobs/sum`);
+    await expect.poll(find, { ...seen, interval: 200 }).toMatchObject({ status: 200 });
+    const { uid } = (await find()).json<{ metadata: { uid: string } }>().metadata;
+    const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'sum', uid, controller: true };
     const own = { ...metadata, labels: { 'job-name': 'sum' }, ownerReferences: [owner] };
-    const pod = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: own, spec });
-    await passes(place, ['create', '--filename=-'], pod, 'admin');
+    await create(place, `${CORE}/pods`, { metadata: own, spec });
     const state = { terminated: { exitCode: 0, message } };
     const main = { name: 'main', image: 'sum:1', imageID: '', ready: false, restartCount: 0, state };
-    const patch = JSON.stringify({ status: { phase: 'Succeeded', containerStatuses: [main] } });
-    await passes(place, ['patch', 'pod/sum', `--namespace=${NS}`, '--subresource=status', `--patch=${patch}`], '', 'admin');
+    await patch(place, `${CORE}/pods/sum/status`, { status: { phase: 'Succeeded', containerStatuses: [main] } });
   };
   await Promise.all(Object.entries({ main: '42', depot: '42', shop: '41' }).map(finish));
   const task = async (): Promise<TaskJson | undefined> =>
     (JSON.parse((await chain(null, ['tasks', '--output=json'])).stdout) as { items: readonly TaskJson[] }).items[0];
   const isWhole = async (): Promise<boolean> => (await task())?.clusters.every(({ result }) => result !== '') ?? false;
-  await expect.poll(isWhole, { timeout: SEEN_WITHIN_MS, interval: 1_000 }).toBe(true);
+  await expect.poll(isWhole, seen).toBe(true);
   // Results never change.
   const { clusters: reports = [], contradictedBy } = (await task()) ?? {};
   expect(contradictedBy).toEqual(reports.flatMap(({ cluster, org }) => (cluster === 'shop' ? [org] : [])));

@@ -13,7 +13,7 @@ import { CANARY_PREFIX } from '../../webhook/steps/canary.ts';
 import { startCluster, type Cluster } from '../control-plane/cluster.ts';
 import { CLUSTER_NAME } from '../playground/paths.ts';
 import type { StartOptions } from '../playground/playground.ts';
-import { mustRun } from '../playground/run-command.ts';
+import { mustRunPlugin } from '../playground/run-plugin.ts';
 import type { World } from './with-playground.ts';
 
 const HOOK = 'a';
@@ -119,12 +119,12 @@ async function hooked({ playground }: World, name: string, cluster: Cluster, ind
   const url = `https://127.0.0.1:${node.ports.webhook}/admit`;
   const authority = `${layout.org(node.org).nodeDir}/tls/webhook-ca.crt`;
   const hook = ['--hook', `${HOOK}=${url}`, '--webhook-ca', authority];
-  const install = ['chain', 'install', ...hook, '--cluster-name', name, '--context', cluster.adminContext, '--yes'];
-  await mustRun(cluster.kubectl, install, { env });
+  const install = ['install', ...hook, '--cluster-name', name, '--context', cluster.adminContext, '--yes'];
+  await mustRunPlugin(install, { env: { ...env, HOME: layout.dir } });
   // Only the hook refuses this name.
-  const canary = ['create', 'configmap', `${CANARY_PREFIX}${HOOK}`, '--dry-run=server', '--namespace=default'];
+  const canary = { method: 'POST', body: { metadata: { name: `${CANARY_PREFIX}${HOOK}` } } };
   const deadline = performance.now() + ACTIVE_WITHIN_MS;
-  while ((await playground.kubectl('admin', canary, { env })).code === 0) {
+  while ((await cluster.request('/api/v1/namespaces/default/configmaps?dryRun=All', canary)).status === 201) {
     if (performance.now() > deadline) throw new Error(`the hook of ${name} is not active`);
     await sleep(100);
   }
