@@ -5,9 +5,15 @@ import { TIERS, type Tier } from './tiers.ts';
 
 interface Options {
   readonly fileParallelism?: boolean;
-  /** False: the files of a worker share its modules, which halves the processor time of short tests. */
   readonly isolate?: boolean;
+  readonly experimental?: { readonly viteModuleRunner: boolean; readonly nodeLoader: boolean };
 }
+
+/**
+ * For tests that mostly compute. The files of a worker share its modules, which halves the processor time of short tests. Node.js loads them itself, as
+ * in production, because Vite's runner makes each use of an imported name a call. So `vi.mock` does not work there.
+ */
+const computing: Options = { isolate: false, experimental: { viteModuleRunner: false, nodeLoader: false } };
 
 const tier = (name: Tier, testTimeoutMs: number, options: Options = {}) => ({
   extends: true as const,
@@ -41,8 +47,8 @@ export default defineConfig({
     sequence: { sequencer: LongestFirst },
     // Real API servers and real processes need minutes on two cores. A unit test that needs them is in the wrong tier.
     projects: [
-      tier('unit', 60_000, { isolate: false }),
-      tier('sim', 900_000, { isolate: false }),
+      tier('unit', 60_000, computing),
+      tier('sim', 900_000, computing),
       tier('fault', 300_000, { fileParallelism: false }),
       tier('cluster', 400_000, { fileParallelism: false }),
       tier('install', 900_000, { fileParallelism: false }),

@@ -1,23 +1,22 @@
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { signerFromSeed } from '../../../src/crypto/index.ts';
-import type { CryptoBackend } from '../../../src/ports/crypto.ts';
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { nativeBackend, signerFromSeed } from '../../../src/crypto/index.ts';
 import type { PublicKeyHex } from '../../../src/types/brand.ts';
 import { spellings, TORSION } from './crafted.ts';
 
-let nativeBackend: CryptoBackend;
+const { verify } = crypto;
+
+function verifyWith(replacement: unknown): void {
+  Object.assign(crypto, { verify: replacement });
+  syncBuiltinESMExports();
+}
 
 // OpenSSL 3.0 accepts points of small order, but the version in this Node.js refuses them. A verifier that accepts everything replaces it.
-beforeAll(async () => {
-  vi.resetModules();
-  vi.doMock('node:crypto', async (original) => ({ ...(await original<object>()), verify: () => true }));
-  ({ nativeBackend } = await import('../../../src/crypto/index.ts'));
-});
+beforeAll(() => verifyWith(() => true));
 
 /** Other test files run in the same process. */
-afterAll(() => {
-  vi.doUnmock('node:crypto');
-  vi.resetModules();
-});
+afterAll(() => verifyWith(verify));
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex') as PublicKeyHex;
 const message = new Uint8Array(3);

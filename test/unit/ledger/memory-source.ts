@@ -12,6 +12,10 @@ export class MemorySource implements TreeSource {
     return this.buckets.get(bucket);
   }
 
+  filledBuckets(): readonly number[] {
+    return [...this.buckets.keys()].sort((a, b) => a - b);
+  }
+
   readNode(level: number, index: number): Uint8Array | undefined {
     return this.nodes.get(`${level}/${index}`);
   }

@@ -31,6 +31,7 @@ import type { ObservedResult } from '../../../src/types/observing.ts';
 import type { Payload } from '../../../src/types/transaction.ts';
 import { chainParams } from './fixtures.ts';
 import { MemorySource } from './memory-source.ts';
+import { rememberingBackend, rememberingSigner } from './remembering.ts';
 
 export const { sha256 } = nativeBackend;
 export const ORGS = ['alpha', 'beta', 'gamma', 'delta'] as const;
@@ -45,7 +46,7 @@ const signers = new Map<string, Signer>();
 export function signerOf(name: string): Signer {
   let signer = signers.get(name);
   if (signer === undefined) {
-    signer = signerFromSeed(sha256(new TextEncoder().encode(`seed of ${name}`)));
+    signer = rememberingSigner(signerFromSeed(sha256(new TextEncoder().encode(`seed of ${name}`))));
     signers.set(name, signer);
   }
   return signer;
@@ -214,7 +215,7 @@ export class TestChain {
   #start(source: MemorySource, appVersionNewest?: number): Application & LedgerReader {
     return createApplication({
       genesis: this.genesis,
-      backend: nativeBackend,
+      backend: rememberingBackend,
       source,
       precommitBytes: signBytes,
       ...(appVersionNewest === undefined ? {} : { appVersionNewest }),
@@ -226,7 +227,7 @@ export class TestChain {
     const { block, state } = this.blocks[this.blocks.length - 1] as ExecutedBlock;
     return createApplication({
       genesis: this.genesis,
-      backend: nativeBackend,
+      backend: rememberingBackend,
       source: this.source,
       precommitBytes: signBytes,
       last: { header: block.header, state },

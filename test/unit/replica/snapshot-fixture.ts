@@ -19,6 +19,7 @@ import type { LedgerReader } from '../../../src/ports/ledger-reader.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import type { Block, Certificate } from '../../../src/types/chain.ts';
 import { FakeNode } from '../client/fake-node.ts';
+import { rememberingBackend } from '../ledger/remembering.ts';
 import { changeOf, TestChain } from '../ledger/test-chain.ts';
 
 export interface DecidedBlock {
@@ -100,7 +101,7 @@ export class Node {
     const state = height > 0 ? this.store.state(height) : undefined;
     this.app = createApplication({
       genesis: genesis.genesis,
-      backend: nativeBackend,
+      backend: rememberingBackend,
       source: this.store,
       precommitBytes: signBytes,
       ...(bytes === undefined || state === undefined ? {} : { last: { header: decodeBlock(bytes).header, state } }),
@@ -184,7 +185,7 @@ export async function fetchState(
   const over = new Promise<void>((resolve) => (isOver = resolve));
   const fetch: SnapshotFetch = new SnapshotFetch({
     genesis: node.genesis,
-    backend: nativeBackend,
+    backend: rememberingBackend,
     network,
     store: {
       snapshotBuckets: () => store.snapshotBuckets(),
@@ -214,7 +215,7 @@ export async function fetchHistory(node: Node, network: FakePeers): Promise<{ di
   await new Promise<void>((resolve, reject) => {
     const history = new HistoryFetch({
       genesis: node.genesis,
-      backend: nativeBackend,
+      backend: rememberingBackend,
       network,
       store: node.store,
       requireBody: () => undefined,
