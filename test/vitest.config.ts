@@ -26,13 +26,13 @@ const tier = (name: Tier, testTimeoutMs: number, options: Options = {}) => ({
   },
 });
 
-/** Vitest starts large files first, because they take longest. These are small, but import their parts. */
-const madeOfParts = /\/(?:approvals|nodes|operations|processes)\.test\.ts$/;
+/** Vitest starts large files first, because they take longest. These take long although they are small. */
+const longFiles = /\/(?:approvals|mutations|nodes|operations|outage|peers|processes|quickstart)\.test\.ts$/;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const byProject = Map.groupBy(await super.sort(files), ({ project }) => project.name);
-    const isLong = ({ moduleId }: TestSpecification): number => Number(madeOfParts.test(moduleId));
+    const isLong = ({ moduleId }: TestSpecification): number => Number(longFiles.test(moduleId));
     return [...byProject.values()].flatMap((ofOne) => ofOne.toSorted((a, b) => isLong(b) - isLong(a)));
   }
 }
