@@ -12,10 +12,13 @@ import { MACHINE_BINARIES } from './install/machine/machine.ts';
 import { TIERS, type Tier } from './tiers.ts';
 
 const root = dirname(import.meta.dirname);
-/** Four files run at the same time, because tests with real processes often wait. */
+/** Three files run at the same time, because tests with real processes often wait. */
 const withProcesses: readonly Tier[] = ['cluster', 'cli', 'fault'];
-/** It uses all processors, and has limits of the product to keep: a finding within five seconds, a decision on a review of 12 MiB within eight. */
-const aloneFile = 'test/cluster/limits.test.ts';
+/**
+ * The first uses all processors. Both have limits of the product to keep: a finding within five seconds, an answer of the record hook within two, a
+ * decision on a review of 12 MiB within eight.
+ */
+const aloneFiles = ['limits', 'mutations'].map((name) => `test/cluster/${name}.test.ts`);
 /** Built before the first test of the tier, because a test that waits for a compiler would time out. */
 const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
   cli: ['kube-apiserver', 'etcd', 'kubectl'],
@@ -136,9 +139,13 @@ built.catch(() => {});
 if (wanted.length === 0) {
   await Promise.all([runStatic(total), runTiers(['unit'])]);
   await built;
-  await runTiers(withProcesses, ['--fileParallelism', '--maxWorkers=4', `--exclude=${aloneFile}`]);
-  // It waits for much of its time. The simulator has its own clock, so it can use that time.
-  await Promise.all([runTiers(['cluster'], [aloneFile]), runTiers(['sim'], [], true)]);
+  await runTiers(withProcesses, [
+    '--fileParallelism',
+    '--maxWorkers=3',
+    ...aloneFiles.map((file) => `--exclude=${file}`),
+  ]);
+  // These wait for much of their time. The simulator has its own clock, so it can use that time.
+  await Promise.all([runTiers(['cluster'], aloneFiles), runTiers(['sim'], [], true)]);
 } else {
   await built;
   for (const tier of selected) await runTiers([tier], filters);

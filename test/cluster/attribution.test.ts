@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { putConfigMapIntoEtcd } from './etcd.ts';
 import { EVERY_APP, EVERY_WORKLOAD } from './every-workload.ts';
 import { call, createNamespace } from './objects.ts';
 import { COMPARED_MS, EVERYTHING, foundBy } from './watched.ts';
@@ -100,5 +101,7 @@ test('P4 writes in the name of a controller are found: a Pod that names an appro
     (await listed(`/api/v1/namespaces/${ns}/pods?labelSelector=pod-template-hash`)).flatMap(({ spec }) => spec.containers?.map(({ image }) => image));
   await expect.poll(images, { timeout: 90_000, interval: 500 }).toEqual(['better', 'better']);
   await sleep(COMPARED_MS);
-  expect(await ofObjects()).toEqual(found);
+  // A slow observer has judged everything above when it finds this one.
+  await putConfigMapIntoEtcd(playground.cluster, { metadata: { name: 'last', namespace: ns, uid: randomUUID() } });
+  await expect.poll(ofObjects, { timeout: 90_000, interval: 500 }).toEqual(['unattributed /configmaps last no-record', ...found]);
 }); // prettier-ignore

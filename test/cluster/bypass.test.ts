@@ -181,10 +181,11 @@ const unreachable = ({ clientConfig }: Entry): object => ({
   clientConfig: { ...clientConfig, url: 'https://127.0.0.1:9/gone' },
 });
 
-/** Open findings are closed when every observer has checked again. */
-async function allRepaired(): Promise<void> {
+/** Open findings, except those of this kind, are closed when every observer has checked again. */
+async function allRepaired(except?: Finding['kind']): Promise<void> {
+  const waiting = async () => (await findingsNow()).filter(({ kind }) => kind !== except);
   // A slow observer may open another one in the meantime.
-  for (let open = await findingsNow(); open.length > 0; open = await findingsNow())
+  for (let open = await waiting(); open.length > 0; open = await waiting())
     for (const finding of open) await closed(finding, 'REPAIRED', CANARY_WITHIN_MS);
 }
 
@@ -305,7 +306,7 @@ describe('P4 no silent bypass', () => {
     expect(finding.reports[0]?.coverage?.compared).toBeGreaterThan(0);
     await playground.installHooks();
     await closed(gone, 'REPAIRED');
-    for (const other of await findingsNow()) if (other.kind !== 'unattributed') await closed(other, 'REPAIRED', CANARY_WITHIN_MS);
+    await allRepaired('unattributed');
     await sleep(1_500);
     expect((await findingsNow()).map(({ id }) => id)).toContain(finding.id);
     await told('kube-system', 'BypassRepaired', 'ValidatingWebhookConfiguration kubectl-chain', gone);
@@ -320,6 +321,7 @@ describe('P4 no silent bypass', () => {
     const checked = await check();
     expect(checked).toMatchObject({ code: 1 });
     expect(checked.stderr).toContain(line);
+    await allRepaired('unattributed');
     await ratify(finding);
     await told(NS, 'BypassRatified', 'ConfigMap smuggled-1', finding);
     await sleep(1_500);

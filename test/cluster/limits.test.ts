@@ -6,11 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { deleteConfigMapFromEtcd, putConfigMapIntoEtcd } from './etcd.ts';
 import { writeHonestly } from './honest-writers.ts';
-import { expectAdmitted, expectRefused } from './mutations/expected.ts';
-import { MutationLog } from './mutations/mutation-log.ts';
-import { decisionsOf, namespaceOf, play, PREPARER } from './mutations/play.ts';
-import { SUITE_POLICY } from './mutations/suite-policy.ts';
-import { ROWS } from './mutations/table.ts';
 import { call, createConfigMap, createNamespace, deleteConfigMap, getConfigMap } from './objects.ts';
 import { twoApprovals } from './policies.ts';
 import { COMPARED_MS, EVERYTHING, foundBy } from './watched.ts';
@@ -33,7 +28,6 @@ const world = withPlayground({ controlPlane: 'full' }, async ({ playground, comm
   const resources = [{ group: 'admissionregistration.k8s.io', resource: 'validatingwebhookconfigurations' }];
   const policies = {
     everything: EVERYTHING,
-    rows: SUITE_POLICY,
     hooks: { ...twoApprovals('*'), match: [{ resources }] },
   };
   await committee.decide(
@@ -47,18 +41,6 @@ const world = withPlayground({ controlPlane: 'full' }, async ({ playground, comm
 });
 
 const everythingFound = (): Promise<readonly string[]> => foundBy(world.committee);
-
-test.each(ROWS.filter(({ alone }) => alone))('P1 P2 $what: on the log, and refused before the votes', async (row) => {
-  const { playground, committee } = world;
-  const log = new MutationLog(committee);
-  for (const isGoverned of [false, true]) {
-    await createNamespace(playground, namespaceOf(row, isGoverned), PREPARER);
-    const played = await play({ playground, committee, log }, row, isGoverned);
-    const decisions = decisionsOf(log, played.ns);
-    (isGoverned ? expectRefused : expectAdmitted)(row, played, decisions);
-    expect(decisions.map(({ result }) => result.witnesses.length)).toEqual(decisions.map(() => 1));
-  }
-});
 
 /** Processes that only compete for the processors. */
 async function underLoad<T>(processes: number, work: () => Promise<T>): Promise<T> {

@@ -24,17 +24,14 @@ import { recordedWrites, type RecordedWrite } from './mutations/recorded-log.ts'
 import type { Row } from './mutations/row.ts';
 import { CONCURRENCY } from './mutations/rows/concurrency.ts';
 import { SUITE_POLICY } from './mutations/suite-policy.ts';
-import * as table from './mutations/table.ts';
+import { CHAPTERS, ROWS } from './mutations/table.ts';
 import { createNamespace } from './objects.ts';
 import { withPlayground } from './with-playground.ts';
 
-const CHAPTERS = table.CHAPTERS.map(({ title, rows }) => ({ title, rows: rows.filter(({ alone }) => !alone) }));
-const ROWS = CHAPTERS.flatMap(({ rows }) => rows);
-
 /** Requests that come together share a block. */
 const NAMESPACES_AT_ONCE = 16;
-/** Rows that run at the same time: most of them wait for controllers, and their changes share blocks. */
-const PLAYED_AT_ONCE = 8;
+/** Rows that run at the same time: most of them wait for controllers and need little processor time. */
+const PLAYED_AT_ONCE = 4;
 /** Only for a play that hangs: on two slow processors, it takes ten minutes. */
 const PLAY_TIMEOUT_MS = 1_800_000;
 /** Writes of the control plane reach the log a moment later, and the effects of a row may continue for a while. */

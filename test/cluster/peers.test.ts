@@ -134,8 +134,6 @@ describe('P1 one vote for a release, by whatever tool it comes', { timeout: TIME
     await deployer.drift();
     await passes(helm('helm4', 'upgrade', 'shop', first, '--force-conflicts', '--server-side=true'));
 
-    // From here on, both cases are a release of Helm 4.
-    if (tool === 'helm') return;
     const removal = await deployer.propose('delete', manifestsOf(first));
     await deployer.oneRound(helm('helm4', 'uninstall', 'shop', '--ignore-not-found'), [removal]);
   });
@@ -180,21 +178,15 @@ describe('P1 one vote for a release, by whatever tool it comes', { timeout: TIME
   ): Promise<void> {
     const deployer = await Deployer.of(person, namespace);
     const login = [`-context=${person}`, `-namespace=${namespace}`, '-name=shop'];
-    const [first, second] = deployer.releases;
-    const sync =
-      (release: string): Run =>
-      () =>
-        deployer.run(tool, [...login, ...flags, join(release, 'templates')]);
-    await deployer.oneRound(sync(first), [await deployer.propose('change', manifestsOf(first))]);
-    expect(await deployer.image()).toBe('web:1');
-    await deployer.oneRound(sync(second), [
-      await deployer.propose('change', manifestsOf(second)),
-      await deployer.propose('delete', 'configmap/former'),
-    ]);
-    // The Service was approved with the first version, the Deployment with the second.
-    await deployer.drift();
-    await passes(sync(second));
-    expect(await deployer.image()).toBe('web:2');
+    for (const [i, release] of deployer.releases.entries()) {
+      const sync: Run = () => deployer.run(tool, [...login, ...flags, join(release, 'templates')]);
+      const proposed = [await deployer.propose('change', manifestsOf(release))];
+      if (i > 0) proposed.push(await deployer.propose('delete', 'configmap/former'));
+      await deployer.oneRound(sync, proposed);
+      await deployer.drift();
+      await passes(sync);
+      expect(await deployer.image()).toBe(`web:${i + 1}`);
+    }
   }
 
   test.concurrent('Argo CD', () => gitops('dave', 'argocd', 'prod-argocd'));

@@ -106,8 +106,7 @@ describe('P3 history is final', () => {
       await until('changes are made', () => writing.done() >= 20);
       const reader = readerOf(playground, 0);
       const logSize = (await reader.head())?.state.logSize ?? 0;
-      // The newest records are in most danger.
-      const indexes = Array.from({ length: logSize }, (_, i) => i).slice(-200);
+      const indexes = Array.from({ length: logSize }, (_, i) => i).filter((i) => i < 200 || i >= logSize - 200);
       const leavesBefore = await leavesOf(reader, indexes);
       expect(leavesBefore.length).toBeGreaterThan(20);
       await killAll();

@@ -25,10 +25,6 @@ export async function shippedNode(): Promise<string> {
   return join(await shippedPrograms(), 'chain-node', 'chain-node.mjs');
 }
 
-export async function shippedPlugin(): Promise<string> {
-  return join(await shippedPrograms(), 'kubectl-chain', 'kubectl-chain.mjs');
-}
-
 function make(): Promise<string> {
   const folder = join(FOLDER, hashOfSources());
   return withLock(join(CACHE, 'programs.lock'), async () => {

@@ -9,8 +9,8 @@ export const PAGE_FILE = join(import.meta.dirname, 'README.md');
 
 const INTRODUCTION = `# Mutations: what is recorded of each way to change a cluster
 
-Written by \`node test/cluster/mutations/page.ts\` from the data that \`test/cluster/mutations.test.ts\` plays on a real control plane
-(\`limits.test.ts\` plays the largest review); a test compares the two. Do not edit it.
+Written by \`node test/cluster/mutations/page.ts\` from the data that \`test/cluster/mutations.test.ts\` plays on a real control plane; a test
+compares the two. Do not edit it.
 
 Each row is played twice by alice with kubectl, or with the raw API where the row is about an object or kubectl has no verb: in a namespace where no policy matches, and in
 one where a policy asks for two votes. Compared are operation, group, version, resource, subresource, name, namespace, uid, user and the exact

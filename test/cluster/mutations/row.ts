@@ -62,8 +62,6 @@ export interface Row {
    * stored.
    */
   readonly voted?: true;
-  /** It needs the processors for itself to be decided in time, so limits.test.ts plays it. */
-  readonly alone?: true;
   /** Some effects of the change without a policy. Another test checks for all stored objects that no record is missing. */
   readonly follows?: readonly Followed[];
   /** An explanation of the records for the page. */

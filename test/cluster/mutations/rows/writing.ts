@@ -175,7 +175,6 @@ export const WRITING: readonly Row[] = [
   },
   {
     id: 'big',
-    alone: true,
     what: 'an object of 1 MiB, made and changed',
     change: async (s) => {
       const text = '<'.repeat(1_048_000);
