@@ -15,10 +15,10 @@ const root = dirname(import.meta.dirname);
 /** Three files run at the same time, because tests with real processes often wait. */
 const withProcesses: readonly Tier[] = ['cluster', 'cli', 'fault'];
 /**
- * The first uses all processors. Both have limits of the product to keep: a finding within five seconds, an answer of the record hook within two, a
- * decision on a review of 12 MiB within eight.
+ * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
+ * five seconds, an answer of the record hook within two, a decision on a review of 12 MiB within eight.
  */
-const aloneFiles = ['limits', 'mutations'].map((name) => `test/cluster/${name}.test.ts`);
+const aloneFiles = ['attribution', 'bypass', 'mutations'].map((name) => `test/cluster/${name}.test.ts`);
 /** Built before the first test of the tier, because a test that waits for a compiler would time out. */
 const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
   cli: ['kube-apiserver', 'etcd', 'kubectl'],

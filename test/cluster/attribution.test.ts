@@ -1,27 +1,37 @@
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { putConfigMapIntoEtcd } from './etcd.ts';
 import { EVERY_APP, EVERY_WORKLOAD } from './every-workload.ts';
-import { call, createNamespace } from './objects.ts';
-import { COMPARED_MS, EVERYTHING, foundBy } from './watched.ts';
+import { allFindings } from './findings.ts';
+import { writeHonestly } from './honest-writers.ts';
+import { createNamespace } from './objects.ts';
 import { withPlayground } from './with-playground.ts';
 
-const world = withPlayground({ controlPlane: 'full', steady: true }, ({ committee }) =>
-  committee.enforce('everything', EVERYTHING),
-);
+/** Observers have compared a write of this age, including writes for which they first had to wait. */
+const COMPARED_MS = 5_000;
+const WRITE_MS = 20_000;
+const HANGING = 3;
 
-const everythingFound = (): Promise<readonly string[]> => foundBy(world.committee);
+/** Everything is governed, so everything is watched and compared; only this namespace needs votes. */
+const everything = {
+  clusters: ['*'],
+  match: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], resources: [{ group: '*', resource: '*' }], namespaces: ['vault'] }],
+  require: { approvals: 2, requiredOrgs: [], veto: [], excludeAuthor: 'org' },
+  binding: 'diff',
+  deadlines: { voting: '24h', execution: '1h' },
+}; // prettier-ignore
 
-interface Listed {
-  readonly metadata: { readonly name: string; readonly uid: string; readonly labels?: { readonly app?: string } };
-  readonly spec: { readonly containers?: readonly { readonly image: string }[] };
-  readonly status: { readonly availableReplicas?: number };
+const world = withPlayground({ controlPlane: 'full' }, ({ committee }) => committee.enforce('everything', everything));
+
+async function everythingFound(): Promise<readonly string[]> {
+  return (await allFindings(world.committee.reader)).flatMap(({ kind, subject, detail, objects }) =>
+    objects.length === 0
+      ? [`${kind} ${subject} ${detail}`]
+      : objects.map(({ group, resource, name, reason }) => `${kind} ${group}/${resource} ${name} ${reason}`),
+  );
 }
-
-const statusOf = async (path: string): Promise<number> => (await call(world.playground, 'admin', path)).status;
-const listed = async (path: string): Promise<readonly Listed[]> =>
-  (await call(world.playground, 'admin', path)).object['items'] as readonly Listed[];
 
 const work: readonly (readonly string[])[] = [
   ['create', 'deployment', 'web', '--image=x', '--replicas=3'],
@@ -38,6 +48,16 @@ const work: readonly (readonly string[])[] = [
   ['delete', 'pod', 'alone', '--wait=false'],
 ];
 
+/** Processes that only compete for the processors. */
+async function underLoad<T>(processes: number, work: () => Promise<T>): Promise<T> {
+  const loads = Array.from({ length: processes }, () => spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
+  try {
+    return await work();
+  } finally {
+    for (const load of loads) load.kill('SIGKILL');
+  }
+} // prettier-ignore
+
 test('P4 in a complete control plane, the normal work of people and controllers causes no finding', { timeout: 300_000 }, async () => {
   const { playground } = world;
   const alice = async (...args: readonly string[]): Promise<void> => {
@@ -45,19 +65,45 @@ test('P4 in a complete control plane, the normal work of people and controllers 
     expect(code === 0 ? '' : stderr).toBe('');
   };
   await alice('create', 'namespace', 'dev');
-  await expect.poll(() => statusOf('/api/v1/namespaces/dev/serviceaccounts/default'), { timeout: 20_000, interval: 500 }).toBe(200);
+  await expect.poll(async () => (await playground.kubectl('alice', ['-n', 'dev', 'get', 'serviceaccount', 'default'])).code, { timeout: 20_000, interval: 500 }).toBe(0);
   const every = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: EVERY_WORKLOAD });
   const applied = await playground.kubectl('alice', ['-n', 'dev', 'create', '-f', '-'], { stdin: every });
   expect(applied.code === 0 ? '' : applied.stderr).toBe('');
   for (const args of work) await alice('-n', 'dev', ...args);
-  const apps = async () => (await listed('/api/v1/namespaces/dev/pods')).map(({ metadata }) => metadata.labels?.app);
+  const apps = async (): Promise<string[]> => {
+    const pods = await playground.kubectl('admin', ['-n', 'dev', 'get', 'pods', '-o=jsonpath={.items[*].metadata.labels.app}']);
+    return [...new Set(pods.stdout.split(' '))];
+  };
   await expect.poll(apps, { timeout: 90_000, interval: 500 }).toEqual(expect.arrayContaining([...EVERY_APP]));
   await sleep(COMPARED_MS);
   expect(await everythingFound()).toEqual([]);
   await alice('delete', 'namespace', 'dev', '--wait=false');
-  await expect.poll(() => statusOf('/api/v1/namespaces/dev'), { timeout: 120_000, interval: 500 }).toBe(404);
+  await expect.poll(async () => (await playground.kubectl('alice', ['get', 'namespace', 'dev'])).code, { timeout: 120_000, interval: 500 }).toBe(1);
   await sleep(COMPARED_MS);
   expect(await everythingFound()).toEqual([]);
+}); // prettier-ignore
+
+test('P4 twelve people at once cause no finding on an overloaded machine with a hanging observer; one forged object among theirs is found', { timeout: 200_000 }, async () => {
+  const { playground } = world;
+  await createNamespace(playground, 'busy');
+  const written = await underLoad(6, async () => {
+    const writing = writeHonestly({ playground, user: 'alice', namespace: 'busy', writers: 12, durationMs: WRITE_MS });
+    // One observer hangs for a while: others wait for the data that it attested, and it continues with a backlog.
+    await sleep(WRITE_MS / 5);
+    playground.pause(HANGING);
+    await sleep(WRITE_MS / 2);
+    playground.resume(HANGING);
+    const before = await writing;
+    await sleep(COMPARED_MS);
+    return before;
+  });
+  expect(written['2xx']).toBeGreaterThan(20);
+  expect(await everythingFound()).toEqual([]);
+  await putConfigMapIntoEtcd(playground.cluster, { metadata: { name: 'forged', namespace: 'default', uid: randomUUID() } });
+  // Everything that was seen earlier is judged earlier.
+  await expect.poll(everythingFound, { timeout: 30_000, interval: 200 }).toEqual(['unattributed /configmaps forged no-record']);
+  await sleep(COMPARED_MS);
+  expect(await everythingFound()).toEqual(['unattributed /configmaps forged no-record']);
 }); // prettier-ignore
 
 /** Creates an object in somebody else's name. */
@@ -73,12 +119,12 @@ async function forge(as: string, object: object): Promise<void> {
 test('P4 writes in the name of a controller are found: a Pod that names an approved ReplicaSet but runs something else, and a ReplicaSet of a Deployment that never existed', { timeout: 200_000 }, async () => {
   const { playground } = world;
   const ns = 'forged';
-  const apps = `/apis/apps/v1/namespaces/${ns}`;
+  const get = async (...args: readonly string[]): Promise<string> => (await playground.kubectl('admin', ['-n', ns, 'get', ...args])).stdout;
   await createNamespace(playground, ns);
   const made = await playground.kubectl('alice', ['-n', ns, 'create', 'deployment', 'web', '--image=good', '--replicas=2']);
   expect(made.code === 0 ? '' : made.stderr).toBe('');
-  await expect.poll(async () => (await listed(`${apps}/deployments`))[0]?.status.availableReplicas, { timeout: 90_000, interval: 500 }).toBe(2);
-  const { name, uid } = (await listed(`${apps}/replicasets`))[0]?.metadata ?? {};
+  await expect.poll(() => get('deployment', 'web', '-o=jsonpath={.status.availableReplicas}'), { timeout: 90_000, interval: 500 }).toBe('2');
+  const [name, uid] = (await get('replicasets', '-o=jsonpath={.items[0].metadata.name} {.items[0].metadata.uid}')).split(' ');
   const owned = (kind: string, owner: { name: string | undefined; uid: string | undefined }): object => ({
     namespace: ns,
     labels: { app: 'web' },
@@ -93,15 +139,11 @@ test('P4 writes in the name of a controller are found: a Pod that names an appro
   await forge('deployment-controller', { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec });
   // The controllers release or delete both immediately. The observers must still find them, and accuse no honest write.
   const ofObjects = async (): Promise<string[]> => (await everythingFound()).filter((line) => line.startsWith('unattributed ')).toSorted();
-  const found = ['unattributed /pods pod unjustified', 'unattributed apps/replicasets set unjustified'];
-  await expect.poll(ofObjects, { timeout: 90_000, interval: 500 }).toEqual(found);
+  const found = ['unattributed /configmaps forged no-record', 'unattributed /pods pod unjustified', 'unattributed apps/replicasets set unjustified'];
+  await expect.poll(ofObjects, { timeout: 90_000, interval: 200 }).toEqual(found);
   const changed = await playground.kubectl('alice', ['-n', ns, 'set', 'image', 'deployment/web', '*=better']);
   expect(changed.code).toBe(0);
-  const images = async () =>
-    (await listed(`/api/v1/namespaces/${ns}/pods?labelSelector=pod-template-hash`)).flatMap(({ spec }) => spec.containers?.map(({ image }) => image));
-  await expect.poll(images, { timeout: 90_000, interval: 500 }).toEqual(['better', 'better']);
+  await expect.poll(() => get('pods', '-l=pod-template-hash', '-o=jsonpath={.items[*].spec.containers[*].image}'), { timeout: 90_000, interval: 500 }).toBe('better better');
   await sleep(COMPARED_MS);
-  // A slow observer has judged everything above when it finds this one.
-  await putConfigMapIntoEtcd(playground.cluster, { metadata: { name: 'last', namespace: ns, uid: randomUUID() } });
-  await expect.poll(ofObjects, { timeout: 90_000, interval: 500 }).toEqual(['unattributed /configmaps last no-record', ...found]);
+  expect(await ofObjects()).toEqual(found);
 }); // prettier-ignore

@@ -1,10 +1,13 @@
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { findingKey, guardKey } from '../../src/ledger/execute/keys.ts';
+import type { NodeStatus } from '../../src/ports/api-backend.ts';
 import type { ClusterId } from '../../src/types/brand.ts';
 import type { Finding, FindingKind, Guard } from '../../src/types/finding.ts';
 import { installArguments } from '../playground/hooks.ts';
+import { getApi } from '../playground/node-process.ts';
 import { proposalIn } from './committee.ts';
 import { deleteConfigMapFromEtcd, putConfigMapIntoEtcd } from './etcd.ts';
 import { openFindings, stateOf } from './findings.ts';
@@ -24,8 +27,9 @@ const CLUSTER = 'main' as ClusterId;
 const NS = 'prod-shop';
 /** Covered by the gate like the other namespace, but without a policy: changes there need no vote. */
 const FREE_NS = 'dev';
-/** The promise is 5 s from the moment when a change is visible; limits.test.ts checks this. A busy machine may need long for a commit. */
+/** The promise is 5 s from the moment when a change is visible; the last test checks this. A busy machine may need long for a commit. */
 const FOUND_WITHIN_MS = 90_000;
+const PROMISED_MS = 5_000;
 const POLL_INTERVAL_MS = 250;
 const CANARY_WITHIN_MS = 90_000;
 /** A hook that was called just before may wait this long for its witness. */
@@ -181,10 +185,21 @@ const unreachable = ({ clientConfig }: Entry): object => ({
   clientConfig: { ...clientConfig, url: 'https://127.0.0.1:9/gone' },
 });
 
+/** Two observers close a finding. Until the others have sent a canary too, they may open it again. */
+async function isProvenByAll(): Promise<true | undefined> {
+  const { layout, state: known } = world.playground;
+  for (const node of known.nodes) {
+    const { text } = await getApi(layout, node, '/v1/status', FOUND_WITHIN_MS);
+    const { cluster, mempool } = JSON.parse(text) as NodeStatus;
+    if (mempool > 0 || cluster?.observing?.hooks.every(({ proven }) => proven) !== true) return undefined;
+  }
+  return true;
+}
+
 /** Open findings, except those of this kind, are closed when every observer has checked again. */
-async function allRepaired(except?: Finding['kind']): Promise<void> {
+async function allRepaired(except?: FindingKind): Promise<void> {
+  await until('hooks that every observer has proven', isProvenByAll, CANARY_WITHIN_MS);
   const waiting = async () => (await findingsNow()).filter(({ kind }) => kind !== except);
-  // A slow observer may open another one in the meantime.
   for (let open = await waiting(); open.length > 0; open = await waiting())
     for (const finding of open) await closed(finding, 'REPAIRED', CANARY_WITHIN_MS);
 }
@@ -550,5 +565,23 @@ describe('P4 no silent bypass', () => {
     expect((await playground.chain(null, ['show', `finding/${finding.id}`])).stdout).toMatch(/watched since 20.*, \d+ objects compared/);
     await ratify(finding);
     await allRepaired();
+  }); // prettier-ignore
+
+  test('each object was found within five seconds after it was visible, not counting the commits of this machine', () => {
+    const { layout, state: known } = world.playground;
+    const delays = known.nodes.flatMap(({ org }) =>
+      readFileSync(layout.org(org).log, 'utf8')
+        .split('\n')
+        .filter((line) => line.includes('"found and reported"'))
+        .map((line) => JSON.parse(line) as { readonly object: string; readonly judgeMs: number; readonly reportMs: number }),
+    );
+    const objects = [...new Set(delays.map(({ object }) => object))];
+    expect(objects.length).toBeGreaterThanOrEqual(10);
+    // It is confirmed when two organisations have signed it.
+    const confirmedMs = objects.map((object) => {
+      const each = delays.filter((delay) => delay.object === object).map(({ judgeMs, reportMs }) => judgeMs + reportMs);
+      return each.sort((a, b) => a - b)[1] ?? Infinity;
+    });
+    expect(Math.max(...confirmedMs)).toBeLessThan(PROMISED_MS);
   }); // prettier-ignore
 });
