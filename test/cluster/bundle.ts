@@ -64,9 +64,8 @@ const deployment = (name: string, image: string): string =>
     },
   });
 
-/** To check what it sends, kubectl would read the description of the API each time. */
 const apply = (args: readonly string[], stdin?: string): Promise<CommandResult> =>
-  world.playground.kubectl('alice', ['apply', '--validate=false', ...args], {
+  world.playground.kubectl('alice', ['apply', ...args], {
     timeoutMs: TIMEOUT_MS,
     ...(stdin === undefined ? {} : { stdin }),
   });

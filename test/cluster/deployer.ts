@@ -74,9 +74,8 @@ export class Deployer {
   /** Its flags; `kubectl chain propose change` needs the same ones. */
   static readonly applyFlags: readonly string[] = ['--server-side', '--force-conflicts', `--field-manager=${NAME}`];
 
-  /** To check what it sends, kubectl would read the description of the API each time. */
   #apply(...more: readonly string[]): Promise<CommandResult> {
-    return this.kubectl(['apply', ...Deployer.applyFlags, ...more, '--validate=false', '--filename=-'], this.rendered);
+    return this.kubectl(['apply', ...Deployer.applyFlags, ...more, '--filename=-'], this.rendered);
   }
 
   /** Server-side dry run of everything in the source. */

@@ -59,14 +59,7 @@ async function refused(args: readonly string[], stdin?: string): Promise<void> {
 
 /** To check what it sends, kubectl would read the description of the API each time, which takes half of its processor time. */
 const clientSide = ['apply', '--filename=-', '--validate=false'];
-const serverSide = [
-  'apply',
-  '--filename=-',
-  '--server-side',
-  '--force-conflicts',
-  '--field-manager=a-tool',
-  '--validate=false',
-];
+const serverSide = ['apply', '--filename=-', '--server-side', '--force-conflicts', '--field-manager=a-tool'];
 
 const DEPLOYMENTS = `/apis/apps/v1/namespaces/${NS}/deployments`;
 const WEB = `${DEPLOYMENTS}/web`;

@@ -2,13 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const labels = { app: 'shop' };
-/** Its Pods wait for a volume that is never bound. Controllers still write status and revisions, but no rollout fills the chain with Pods and endpoints. */
 const template = (name: string, image: string): object => ({
   metadata: { labels: { app: name } },
-  spec: {
-    containers: [{ name, image, ports: [{ containerPort: 80 }] }],
-    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
-  },
+  spec: { containers: [{ name, image, ports: [{ containerPort: 80 }] }] },
 });
 
 /** A release with what a web shop needs, in its first or second version. The second has a ConfigMap less. */

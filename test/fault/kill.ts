@@ -16,18 +16,12 @@ function pick(count: number): FaultNode[] {
   return Array.from({ length: count }, () => left.splice(randomInt(left.length), 1)[0] as FaultNode);
 }
 
-async function killAndRestart(victims: readonly FaultNode[], load: Load): Promise<void> {
+async function killAndRestart(victims: readonly FaultNode[]): Promise<void> {
   await sleep(randomInt(20, 300));
   await Promise.all(victims.map((node) => node.kill()));
   await sleep(randomInt(0, 200));
-  await restart(victims, load);
-}
-
-function restart(nodes: readonly FaultNode[], load: Load): Promise<void> {
-  return load.lightDuring(async () => {
-    await Promise.all(nodes.map((node) => node.start()));
-    await Promise.all(nodes.map((node) => node.ready()));
-  });
+  await Promise.all(victims.map((node) => node.start()));
+  await Promise.all(victims.map((node) => node.ready()));
 }
 
 describe('P3, P8: kill -9 under load', () => {
@@ -39,7 +33,7 @@ describe('P3, P8: kill -9 under load', () => {
       try {
         await load.progress(PROGRESS);
         for (let cycle = 0; cycle < CYCLES; cycle += 1) {
-          await killAndRestart(pick(count), load);
+          await killAndRestart(pick(count));
           await load.progress(PROGRESS);
         }
       } finally {
@@ -60,7 +54,8 @@ describe('P3, P8: kill -9 under load', () => {
       expect({ code, signal }).toEqual({ code: 0, signal: null });
       expect(ms).toBeLessThan(20_000);
       await load.progress(PROGRESS);
-      await restart([victim], load);
+      await victim.start();
+      await victim.ready();
     } finally {
       await load.stop();
     }

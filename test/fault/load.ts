@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Change, Committee } from './committee.ts';
 
 const REFUSED_PAUSE_MS = 50;
-const LIGHT_PAUSE_MS = 250;
 /** Shorter than an API server's timeout: a client whose other hook was killed would wait for all of it. */
 const ASK_TIMEOUT_MS = 4_000;
 
@@ -15,11 +14,6 @@ export class Load {
   readonly changes: Change[] = [];
   /** After each allowed change. */
   pauseMs = 0;
-  /**
-   * True: only one client sends, a few changes in a second. The chain still grows, but the load does not take the processors from a node that starts,
-   * and the log that the checks read stays short.
-   */
-  isLight = false;
   #sent = 0;
   #stopped = false;
 
@@ -28,7 +22,7 @@ export class Load {
     this.#committee = committee;
     this.#prefix = prefix;
     this.#mayAsk = mayAsk ?? ((org) => committee.node(org).isRunning);
-    this.#clients = Array.from({ length: clients }, (_, i) => this.#client(i === 0));
+    this.#clients = Array.from({ length: clients }, () => this.#client());
   }
 
   get allowed(): readonly Change[] {
@@ -59,28 +53,14 @@ export class Load {
     }
   }
 
-  /** The load is light until `work` ends. */
-  async lightDuring(work: () => Promise<unknown>): Promise<void> {
-    this.isLight = true;
-    try {
-      await work();
-    } finally {
-      this.isLight = false;
-    }
-  }
-
   /** Sends no new changes; resolves when all requests are answered. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all(this.#clients);
   }
 
-  async #client(isFirst: boolean): Promise<void> {
+  async #client(): Promise<void> {
     while (!this.#stopped) {
-      if (this.isLight) {
-        await sleep(LIGHT_PAUSE_MS);
-        if (!isFirst || this.#stopped) continue;
-      }
       const via = this.#committee.founded.hooks.flatMap(({ orgs }) => {
         const running = orgs.filter(this.#mayAsk);
         const org = running[this.#sent % Math.max(1, running.length)];

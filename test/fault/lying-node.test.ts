@@ -43,6 +43,7 @@ describe('P1, P2: a node that lies about a change (witnessed)', () => {
     expect(UNPAIRED).toContain(honest?.code);
     const log = await expectOneLogWith(committee, changes);
     expect(decisionsOf(log, 'alone')).toEqual(['alpha WAITING']);
+    await (await committee.rerun('delta')).ready();
   });
 
   it('finds no partner if it omits a changed path or names another user', async () => {
@@ -69,8 +70,8 @@ describe('P1, P2: a node that lies about a change (witnessed)', () => {
     const log = await expectOneLogWith(committee, changes);
     expect(decisionsOf(log, 'path-left-out').sort()).toEqual(['alpha WAITING', 'delta WAITING']);
     expect(decisionsOf(log, 'user-forged').sort()).toEqual(['beta WAITING', 'gamma WAITING']);
-    // The next test replaces the program of delta.
-    await (await committee.rerun('beta')).ready();
+    await Promise.all([committee.rerun('delta'), committee.rerun('beta')]);
+    await Promise.all(committee.nodes.map((node) => node.ready()));
   });
 });
 
@@ -191,7 +192,7 @@ describe('a node that signs twice', () => {
    * Then gamma continues and proposes. If beta forgot its vote, it votes again, for the block.
    */
   const killedAfterItsVote = async (name: string, root?: string): Promise<void> => {
-    if (root !== undefined) await (await committee.rerun('beta', root)).ready();
+    await (await committee.rerun('beta', root)).ready();
     for (let i = 0; ((await committee.agreed()).height + 1) % committee.nodes.length !== 3; i += 1) {
       changes.push(await committee.mustChange(`${name}-${i}`, ['alpha', 'gamma']));
     }

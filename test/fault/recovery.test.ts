@@ -4,8 +4,7 @@ import { expectOneLogWith } from './checks.ts';
 import { Committee, type Change, type FaultNode } from './committee.ts';
 import { Load } from './load.ts';
 
-/** More than the 200 blocks of one range (src/replica/blocks/sync.ts). */
-const BLOCKS_AWAY = 210;
+const BLOCKS_AWAY = 300;
 /** One tick of the core, plus the write. */
 const CERTIFICATE_WRITTEN_MS = 2_500;
 

@@ -6,8 +6,6 @@ import { Governing, prepareJoiner, readerFromGenesis } from './governing.ts';
 import { Load } from './load.ts';
 
 const TIMEOUT_MS = 240_000;
-/** More than the changes that are on their way when a step ends. */
-const PROGRESS = 6;
 
 let committee: Committee;
 let joiner: FaultNode;
@@ -32,7 +30,7 @@ describe('P3, P7, P8: four validators become five, and four again, while changes
     async () => {
       const load = new Load(committee, 'sets', 2);
       load.pauseMs = 100;
-      await load.progress(PROGRESS);
+      await load.progress(10);
 
       // The descriptor contains keys that its author does not have.
       const altered = JSON.parse(readFileSync(joiner.files.descriptor, 'utf8')) as { signatures: object[] };
@@ -43,16 +41,17 @@ describe('P3, P7, P8: four validators become five, and four again, while changes
 
       await governing.join(joiner, 1);
       expect((await governing.reader.validatorSets()).map(({ validators }) => validators.length)).toEqual([4, 5]);
-      await load.progress(PROGRESS);
+      await load.progress(10);
 
       // Five validators tolerate one fault, so without one of the old ones the fifth must vote.
       const away = committee.nodes[3] as FaultNode;
       await away.kill();
-      await load.progress(PROGRESS);
-      await load.lightDuring(() => away.start().then(() => away.ready()));
+      await load.progress(10);
+      await away.start();
+      await away.ready();
 
       await governing.remove(joiner.org, 2);
-      await load.progress(PROGRESS);
+      await load.progress(10);
       await load.stop();
 
       await committee.agreed();

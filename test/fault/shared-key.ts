@@ -44,8 +44,6 @@ describe('P7: a data folder that was copied, so that one key is started twice', 
     try {
       const said = async (who: NodeReader): Promise<string> =>
         (await who.status().catch(() => ({ notReady: [] as readonly string[] }))).notReady.join('\n');
-      // Changes before this would only make the log longer.
-      await waitFor('the second process', () => reader.status().catch(() => undefined), EVENTUALLY_MS);
       const silent = await waitFor(
         'one of the two that signs nothing any more',
         async () => {

@@ -59,7 +59,7 @@ beforeAll(async () => {
   committee = await Committee.found();
   delta = committee.node('delta');
   appendFileSync(delta.files.config, `catchUp:\n  snapshotFromBlocks: ${BEHIND_BLOCKS}\n`);
-  await committee.start({ beta: { root: committee.patched(LYING) } });
+  await committee.start();
 });
 
 afterAll(async () => {
@@ -85,6 +85,7 @@ describe('P3, P7, P8: a node with an empty folder, far behind, under load', () =
       const statuses = await Promise.all(committee.nodes.map(({ reader }) => reader.status()));
       return statuses.every(({ notReady }) => notReady.length === 0) ? true : undefined;
     });
+    await committee.rerun('beta', committee.patched(LYING));
     await delta.kill();
     lost = (await committee.agreed()).height;
     rmSync(delta.files.dataDir, { recursive: true });
@@ -92,7 +93,7 @@ describe('P3, P7, P8: a node with an empty folder, far behind, under load', () =
     await until('the others to be far ahead', async () =>
       ((await committee.node('alpha').reader.head())?.height ?? 0) > lost + 2 * BEHIND_BLOCKS ? true : undefined,
     );
-    load.isLight = true;
+    load.pauseMs = 100;
     await delta.start({ root: committee.patched(WITHOUT_BLOCKS, ...UNTIL_THE_LIE) });
     await delta.answering();
     const { snapshot, notReady } = await until('half a state, and a lie that was found', async () => {
@@ -139,6 +140,7 @@ describe('P3, P7, P8: a node with an empty folder, far behind, under load', () =
     await delta.start();
     await delta.ready(PATIENCE_MS);
     await until('the history', async () => ((await delta.reader.status()).historyGap === null ? true : undefined));
+    await committee.rerun('beta');
     await Promise.all(committee.nodes.map((node) => node.ready()));
     changes.push(await committee.mustChange('after', ['alpha', 'delta']));
     await expectOneLogWith(committee, changes);

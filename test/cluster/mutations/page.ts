@@ -12,7 +12,7 @@ const INTRODUCTION = `# Mutations: what is recorded of each way to change a clus
 Written by \`node test/cluster/mutations/page.ts\` from the data that \`test/cluster/mutations.test.ts\` plays on a real control plane; a test
 compares the two. Do not edit it.
 
-Each row is played twice by alice with kubectl, or with the raw API where the row is about an object or kubectl has no verb: in a namespace where no policy matches, and in
+Each row is played twice by alice with kubectl or with direct API requests: in a namespace where no policy matches, and in
 one where a policy asks for two votes. Compared are operation, group, version, resource, subresource, name, namespace, uid, user and the exact
 number of decisions, controllers included; that every decision has a witness of each hook; that a refusal left everything as it was; and
 the audit log of the API server: whatever it carried out is on our log, or is of an actor, operation and resource of the list at the end.

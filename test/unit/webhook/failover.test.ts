@@ -1,4 +1,3 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,7 +6,7 @@ import { connect, createServer as createTcpServer, Server as TcpServer, type Add
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { beforeAll, expect, onTestFinished, test, type TestContext } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { makeServerCertificates, type ServerCertificates } from '../../../src/cluster/certificates.ts';
 import { probeReadiness } from '../../../webhook/failover-probe.ts';
 import { startFailover, type Failover, type FailoverBackend, type FailoverOptions } from '../../../webhook/failover.ts';
@@ -22,16 +21,6 @@ beforeAll(async () => {
   certificates = await makeServerCertificates(options);
   others = await makeServerCertificates(options);
 });
-
-/** The global `onTestFinished` cannot tell concurrent tests apart. */
-const ownEnd = new AsyncLocalStorage<typeof onTestFinished>();
-const atEnd: typeof onTestFinished = (cleanUp) => (ownEnd.getStore() ?? onTestFinished)(cleanUp);
-
-/** For tests that wait seconds for probes to fail: neighbours wait at the same time. */
-const withOwnEnd =
-  (body: () => Promise<void>) =>
-  (context: TestContext): Promise<void> =>
-    ownEnd.run(context.onTestFinished, body);
 
 const backendAt = (port: number): FailoverBackend => ({
   host: '127.0.0.1',
@@ -62,7 +51,7 @@ async function startNode(name: string, made: ServerCertificates = certificates):
     response.end(name);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  atEnd(() => {
+  onTestFinished(() => {
     server.close();
     server.closeAllConnections();
   });
@@ -78,7 +67,7 @@ async function startChild(
 ): Promise<{ child: ChildProcess; port: number; backend: FailoverBackend }> {
   const options = { name, key: certificates.privateKeyPem, cert: certificates.certificatePem, port };
   const child = spawn(process.execPath, [CHILD, JSON.stringify(options)], { stdio: ['ignore', 'pipe', 'inherit'] });
-  atEnd(() => void child.kill('SIGKILL'));
+  onTestFinished(() => void child.kill('SIGKILL'));
   const [line] = (await once(child.stdout, 'data')) as [Buffer];
   const bound = (JSON.parse(line.toString()) as { port: number }).port;
   return { child, port: bound, backend: backendAt(bound) };
@@ -88,7 +77,7 @@ async function start(backends: readonly FailoverBackend[], options: Partial<Fail
   // As in production: not so short that a loaded machine fails to answer in time.
   const defaults = { listenHost: '127.0.0.1', listenPort: 0, probeIntervalMs: 500, probeTimeoutMs: 450 };
   const failover = await startFailover({ ...defaults, backends, ...options });
-  atEnd(() => failover.stop());
+  onTestFinished(() => failover.stop());
   return failover;
 }
 
@@ -122,7 +111,7 @@ function open(failover: Failover): Socket {
   const [host, port] = failover.address.split(':');
   const socket = connect({ host: host ?? '', port: Number(port) });
   socket.on('error', () => undefined);
-  atEnd(() => void socket.destroy());
+  onTestFinished(() => void socket.destroy());
   return socket;
 }
 
@@ -218,60 +207,51 @@ async function startOnFirst(
   return failover;
 }
 
-test.concurrent(
-  'a stopped process, which still accepts TCP, is replaced by the next node, and its open connection is closed',
-  withOwnEnd(async () => {
-    const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
-    const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 3_000 });
-    const agent = new Agent({ keepAlive: true });
-    expect(await ask(failover, agent)).toBe('first');
-    first.child.kill('SIGSTOP');
-    const hanging = ask(failover, agent);
-    // More than all buffers can hold: unread data must not keep a connection open.
-    const flooding = open(failover);
-    flooding.write(Buffer.alloc(30_000_000));
-    expect(await hanging).toBe('ECONNRESET');
-    await closed(flooding);
-    await until(() => failover.status().backends[0]?.connections === 0);
-    expect(failover.status().backends[0]?.cut).toBe(2);
-    expect(await ask(failover)).toBe('second');
-    expect(failover.status().backends[0]?.detail).toBe('no answer within 450 ms');
-    first.child.kill('SIGCONT');
-    await until(() => failover.status().backends[0]?.ready === true);
-    agent.destroy();
-  }),
-);
+test('a stopped process, which still accepts TCP, is replaced by the next node, and its open connection is closed', async () => {
+  const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
+  const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 3_000 });
+  const agent = new Agent({ keepAlive: true });
+  expect(await ask(failover, agent)).toBe('first');
+  first.child.kill('SIGSTOP');
+  const hanging = ask(failover, agent);
+  // More than all buffers can hold: unread data must not keep a connection open.
+  const flooding = open(failover);
+  flooding.write(Buffer.alloc(30_000_000));
+  expect(await hanging).toBe('ECONNRESET');
+  await closed(flooding);
+  await until(() => failover.status().backends[0]?.connections === 0);
+  expect(failover.status().backends[0]?.cut).toBe(2);
+  expect(await ask(failover)).toBe('second');
+  expect(failover.status().backends[0]?.detail).toBe('no answer within 450 ms');
+  first.child.kill('SIGCONT');
+  await until(() => failover.status().backends[0]?.ready === true);
+  agent.destroy();
+});
 
-test.concurrent(
-  'P6: requests to a node that becomes silent wait as long as an answer is possible; idle connections are closed, and no new ones are sent there',
-  withOwnEnd(async () => {
-    const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
-    const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 50_000, drainMs: 100_000 });
-    const [idle, busy] = [new Agent({ keepAlive: true }), new Agent({ keepAlive: true })];
-    for (const agent of [idle, busy, idle, busy]) expect(await ask(failover, agent)).toBe('first');
-    first.child.kill('SIGSTOP');
-    const waiting = ask(failover, busy);
-    await until(() => failover.status().current === 1);
-    await until(() => (failover.status().backends[0]?.connections ?? 0) < 2);
-    expect(failover.status().backends[0]).toMatchObject({ ready: false, connections: 1, cut: 1 });
-    expect(await ask(failover)).toBe('second');
-    first.child.kill('SIGCONT');
-    expect(await waiting).toBe('first');
-    for (const agent of [idle, busy]) agent.destroy();
-  }),
-);
+test('P6: requests to a node that becomes silent wait as long as an answer is possible; idle connections are closed, and no new ones are sent there', async () => {
+  const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
+  const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 50_000, drainMs: 100_000 });
+  const [idle, busy] = [new Agent({ keepAlive: true }), new Agent({ keepAlive: true })];
+  for (const agent of [idle, busy, idle, busy]) expect(await ask(failover, agent)).toBe('first');
+  first.child.kill('SIGSTOP');
+  const waiting = ask(failover, busy);
+  await until(() => failover.status().current === 1);
+  await until(() => (failover.status().backends[0]?.connections ?? 0) < 2);
+  expect(failover.status().backends[0]).toMatchObject({ ready: false, connections: 1, cut: 1 });
+  expect(await ask(failover)).toBe('second');
+  first.child.kill('SIGCONT');
+  expect(await waiting).toBe('first');
+  for (const agent of [idle, busy]) agent.destroy();
+});
 
-test.concurrent(
-  'P6: a connection without a handshake from a node that became silent goes to the next one',
-  withOwnEnd(async () => {
-    const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
-    const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 50_000, drainMs: 100_000 });
-    first.child.kill('SIGSTOP');
-    expect(failover.status().current).toBe(0);
-    expect(await Promise.all([ask(failover), ask(failover)])).toEqual(['second', 'second']);
-    expect(failover.status().backends[0]).toMatchObject({ connections: 0, cut: 0 });
-  }),
-);
+test('P6: a connection without a handshake from a node that became silent goes to the next one', async () => {
+  const [first, second] = await Promise.all([startChild('first'), startNode('second')]);
+  const failover = await startOnFirst(first.backend, second, { answerTimeoutMs: 50_000, drainMs: 100_000 });
+  first.child.kill('SIGSTOP');
+  expect(failover.status().current).toBe(0);
+  expect(await Promise.all([ask(failover), ask(failover)])).toEqual(['second', 'second']);
+  expect(failover.status().backends[0]).toMatchObject({ connections: 0, cut: 0 });
+});
 
 test('P6: a connection that an ending node accepts and closes without data has no effect for the caller', async () => {
   const [node, other] = await Promise.all([startNode('node'), startNode('other')]);
@@ -280,7 +260,7 @@ test('P6: a connection that an ending node accepts and closes without data has n
       (socket) => void socket.on('error', () => undefined).once('data', () => socket[close]()),
     );
     await new Promise<void>((resolve) => ending.listen(0, '127.0.0.1', resolve));
-    atEnd(() => void ending.close());
+    onTestFinished(() => void ending.close());
     const { port } = ending.address() as AddressInfo;
     const failover = await start([{ ...node.backend, port }, other.backend]);
     expect(await ask(failover)).toBe('other');
@@ -296,7 +276,7 @@ test('a client that no node answers is closed, after one attempt for each node',
       const node = await startNode('ready');
       const server = createTcpServer((socket) => void socket.once('data', () => taken.push(index) && socket.destroy()));
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-      atEnd(() => void server.close());
+      onTestFinished(() => void server.close());
       return { ...node.backend, port: (server.address() as AddressInfo).port };
     }),
   );
@@ -358,11 +338,11 @@ async function startPlain(
   const node = await startNode('ready');
   const server = createTcpServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => undefined);
-    atEnd(() => void socket.destroy());
+    onTestFinished(() => void socket.destroy());
     onConnection(socket);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  atEnd(() => void server.close());
+  onTestFinished(() => void server.close());
   return start([{ ...node.backend, port: (server.address() as AddressInfo).port }], options);
 }
 
@@ -425,11 +405,11 @@ test('invalid options are refused', async () => {
 test('as a separate process it prints where it listens, forwards, and ends on SIGTERM', async () => {
   const node = await startNode('node');
   const directory = mkdtempSync(join(tmpdir(), 'failover-'));
-  atEnd(() => rmSync(directory, { recursive: true }));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'config.json');
   writeFileSync(file, JSON.stringify({ listenHost: '127.0.0.1', listenPort: 0, backends: [node.backend] }));
   const child = spawn(process.execPath, [MAIN, file], { stdio: ['ignore', 'pipe', 'inherit'] });
-  atEnd(() => void child.kill('SIGKILL'));
+  onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
   await until(() => output.includes('failover listens'));
