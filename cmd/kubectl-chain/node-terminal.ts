@@ -31,6 +31,9 @@ function nodeTerminal(): Terminal {
   return {
     ...machine(process.env, stderr),
     stdout: (text) => void process.stdout.write(text),
+    drained: async () => {
+      if (process.stdout.writableNeedDrain) await new Promise((resolve) => process.stdout.once('drain', resolve));
+    },
     stderr,
     // Node.js opens a stream when it is first read, and few commands need standard input.
     get isInteractive() {

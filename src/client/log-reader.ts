@@ -14,6 +14,7 @@ import {
 import type { EndpointPool } from './endpoint-pool.ts';
 import type { Heads } from './heads.ts';
 import { ChainWalk, checkMatchesQuery, type ChainedBy, type RecordQuery } from './history.ts';
+import { provenTiles, type LogRange, type RawLeaf } from './log-range.ts';
 import { statePath, stateValues } from './state-values.ts';
 
 /** Maximum number of leaves in one request, and of records on one page. */
@@ -98,6 +99,27 @@ export class LogReader {
       if (before === null) walk.end();
       return { head, records, next: before, isProvenComplete: before === null };
     });
+  }
+
+  /** Every leaf of a range in the log of this verified head, oldest first, in constant memory. `blocksIn` decodes them. */
+  range(head: CertifiedHead, range: LogRange): AsyncGenerator<readonly RawLeaf[]> {
+    return provenTiles(this.pool, head, range);
+  }
+
+  /**
+   * The last block up to `head` whose time is `timeMs` or earlier; undefined if there is none. Block times grow, so the records of a period are the
+   * leaves between the `logSize` of two such blocks.
+   */
+  async blockAt(head: CertifiedHead, timeMs: number): Promise<CertifiedHead | undefined> {
+    if (head.header.timeMs <= timeMs) return head;
+    let found: CertifiedHead | undefined;
+    for (let [low, high] = [0, head.header.height]; high - low > 1;) {
+      const middle = Math.floor((low + high) / 2);
+      const [block] = await this.blocks([middle]);
+      if (block !== undefined && block.header.timeMs <= timeMs) [found, low] = [block, middle];
+      else high = middle;
+    }
+    return found;
   }
 
   /** Certified heads of earlier blocks, in the order of the requested heights. */

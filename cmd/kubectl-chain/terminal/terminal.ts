@@ -13,6 +13,8 @@ export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** For data. */
   readonly stdout: (text: string) => void;
+  /** Resolves when the reader of `stdout` has caught up. Without it, a long output to a slow pipe piles up in memory. */
+  readonly drained?: () => Promise<void>;
   /** For progress, prompts, notes and errors. */
   readonly stderr: (text: string) => void;
   /** True if a user can answer questions: standard input and standard error are terminals. */
