@@ -113,7 +113,7 @@ export class LogReader {
   async blockAt(head: CertifiedHead, timeMs: number): Promise<CertifiedHead | undefined> {
     if (head.header.timeMs <= timeMs) return head;
     let found: CertifiedHead | undefined;
-    for (let [low, high] = [0, head.header.height]; high - low > 1;) {
+    for (let [low, high] = [0, Number(head.header.height)]; high - low > 1;) {
       const middle = Math.floor((low + high) / 2);
       const [block] = await this.blocks([middle]);
       if (block !== undefined && block.header.timeMs <= timeMs) [found, low] = [block, middle];
