@@ -3,19 +3,30 @@ import { expect } from 'vitest';
 
 const END = '== exit code ';
 
+interface Step {
+  /** The name before the prompt, on a page with several people. */
+  readonly who: string;
+  readonly command: string;
+  readonly shown: readonly string[];
+}
+
 /** The commands of all `console` blocks, each with the lines of output that the page shows. */
-function stepsOf(page: string): { readonly command: string; readonly shown: readonly string[] }[] {
+export function stepsOf(page: string): Step[] {
   return [...page.matchAll(/^```console\n(.*?)^```$/gms)]
-    .flatMap(([, block = '']) => block.split(/^\$ /m).slice(1))
+    .flatMap(([, block = '']) => block.split(/^(?=[a-z]*\$ )/m))
     .map((text) => {
-      const [first = '', ...rest] = text.trimEnd().split('\n');
+      const who = text.slice(0, text.indexOf('$'));
+      const [first = '', ...rest] = text
+        .slice(who.length + 2)
+        .trimEnd()
+        .split('\n');
       const input = rest.filter((line) => line.startsWith('> ')).map((line) => line.slice(2));
-      return { command: [first, ...input].join('\n'), shown: rest.slice(input.length) };
+      return { who, command: [first, ...input].join('\n'), shown: rest.slice(input.length) };
     });
 }
 
 /** Matches an output with these whole lines, in this order. `...` is any text, and columns may have any width. */
-function patternOf(lines: readonly string[]): RegExp {
+export function patternOf(lines: readonly string[]): RegExp {
   const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&').replaceAll(/ +/g, ' +');
   const patterns = lines.map(
     (line) =>

@@ -6,6 +6,7 @@ import { committeeCommands } from './committee/commands.ts';
 import { emergencyCommands } from './emergency/commands.ts';
 import { evidenceCommands } from './evidence/commands.ts';
 import { findingCommands } from './findings/commands.ts';
+import { foundingCommands } from './founding/commands.ts';
 import { gateCommands } from './gate/commands.ts';
 import { keyCommands } from './keys/commands.ts';
 import { meteringCommands } from './metering/commands.ts';
@@ -39,7 +40,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],
   'Metering Commands:': [meteringCommands],
   'Emergency Commands:': [emergencyCommands],
-  'Installation and Health Commands:': [trialCommands, gateCommands, statusCommands],
+  'Installation and Health Commands:': [trialCommands, foundingCommands, gateCommands, statusCommands],
   'Key and Trust Commands:': [keyCommands],
   'Other Commands:': [shellCommands],
 };

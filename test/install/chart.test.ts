@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { Machine } from './machine/machine.ts';
+import { localVolumes } from './machine/volumes.ts';
 import { compiledPrograms } from './programs.ts';
 
 const chart = join(import.meta.dirname, '..', '..', 'manifests', 'chart');
@@ -18,7 +19,7 @@ const ORGS = [
 ] as const;
 
 /** One for each node, for each release that cannot work, and for the broker. */
-const VOLUMES = [...ORGS.map(({ org }) => org), 'spare1', 'spare2', 'spare3', 'broker'];
+const VOLUMES = ORGS.length + 3 + 1;
 
 let machine: Machine;
 const must = (command: string, ...args: string[]): Promise<string> => machine.must(command, ...args);
@@ -29,8 +30,7 @@ const file = (name: string, content: string): void => writeFileSync(join(folder,
 beforeAll(async () => {
   const { bin, image } = await compiledPrograms(folder);
   machine = await Machine.start(folder, [image], [bin]);
-  for (const name of VOLUMES) mkdirSync(join(folder, 'lib', 'volumes', name), { recursive: true });
-  file('storage.json', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: storage() }));
+  file('storage.json', localVolumes(folder, VOLUMES));
   await kubectl('apply', '--filename=storage.json');
   await kubectl('create', 'namespace', 'chain');
   await kubectl('label', 'namespace', 'chain', 'pod-security.kubernetes.io/enforce=restricted');
@@ -40,31 +40,6 @@ afterAll(async () => {
   await machine?.kill();
   rmSync(folder, { recursive: true, force: true });
 });
-
-/** Volumes that need no provisioner. */
-function storage(): readonly object[] {
-  const node = { key: 'kubernetes.io/hostname', operator: 'In', values: ['node1'] };
-  const className = {
-    apiVersion: 'storage.k8s.io/v1',
-    kind: 'StorageClass',
-    metadata: { name: 'local', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
-    provisioner: 'kubernetes.io/no-provisioner',
-    volumeBindingMode: 'WaitForFirstConsumer',
-  };
-  const volumes = VOLUMES.map((name) => ({
-    apiVersion: 'v1',
-    kind: 'PersistentVolume',
-    metadata: { name },
-    spec: {
-      capacity: { storage: '10Gi' },
-      accessModes: ['ReadWriteOnce'],
-      storageClassName: 'local',
-      local: { path: `/var/lib/volumes/${name}` },
-      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [node] }] } },
-    },
-  }));
-  return [className, ...volumes];
-}
 
 const helm = (command: string, org: string, ...more: string[]): Promise<string> =>
   must('helm', command, org, ...(command === 'rollback' ? [] : [chart]), ...NAMESPACE, ...more);

@@ -3,15 +3,6 @@ import { collect, fileFlags, outputFlags, proposalFlags, reviewFlags, signingFla
 
 export const committeeCommands: readonly CommandDefinition[] = [
   {
-    usage: 'init <organisation...>',
-    description: 'write the genesis plan of a new committee, and Helm values for each organisation',
-    examples: [
-      ['Write the first files of a committee of four into ./committee', 'init alpha beta gamma delta --dir committee'],
-    ],
-    flags: (command) => command.option('--dir <folder>', 'folder to write to', '.'),
-    run: async (terminal, words, options) => (await import('./init.ts')).init(terminal, words, options),
-  },
-  {
     usage: 'members',
     description: 'list organisations and their members',
     examples: [['List all members with their public keys', 'members -o wide']],

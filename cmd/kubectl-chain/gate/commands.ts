@@ -6,6 +6,7 @@ export const gateCommands: readonly CommandDefinition[] = [
     usage: 'install',
     description: "install the webhook configuration and the observers' RBAC in the current cluster",
     examples: [
+      ['After `init --request`: wait for all nodes, and install the gate', 'install'],
       [
         'Print the manifests for two hooks',
         'install --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca descriptors.json --dry-run',
@@ -19,12 +20,12 @@ export const gateCommands: readonly CommandDefinition[] = [
       outputFlags(command)
         .option(
           '--hook <name=url>',
-          'required for each hook of the cluster record: its name and address, https://NAME.NAMESPACE.svc/PATH for a Service',
+          'name and address of each hook, https://NAME.NAMESPACE.svc/PATH for a Service (default: those that `init` made)',
           collect,
         )
         .option(
           '--webhook-ca <file>',
-          'required: PEM file with the CA certificates of the webhooks, or the descriptors of all nodes in one file',
+          'with --hook: PEM file with the CA certificates of the webhooks, or the descriptors of all nodes in one file',
         )
         .option('--name <name>', 'name of the webhook configuration', 'kubectl-chain')
         .option(

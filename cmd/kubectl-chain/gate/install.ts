@@ -15,6 +15,7 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import { clusterOf, withSession } from '../chain/session.ts';
 import { choosePlatform, describePlatform } from '../cluster-records/choose-platform.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
+import { foundedGate, inactiveHook, rememberAuthorities, untilServed } from './founded-gate.ts';
 import { observerAccess, observerRole, observersGroup, type AccessManifest } from './observer-rbac.ts';
 import { addressOf, endpoints, gateOf, hookUrls, type GateOptions } from './webhook-configuration.ts';
 import type { GlobalOptions } from '../output/options.ts';
@@ -42,6 +43,12 @@ Next, wait until the chain is healthy, then propose a policy (see docs/policies.
   kubectl chain status --wait-for healthy
   kubectl chain propose policy -f policy.yaml
 `;
+const nextStepsOfFounder = `
+The cluster is guarded. Next, see which changes need votes; \`kubectl chain propose policy\` adds more:
+  kubectl chain policies
+`;
+const unreachableHook =
+  'Firewalls must let the control plane reach port 7003 of the pods, and these the nodes on hosts. Until then the gate refuses changes; `kubectl chain uninstall` removes it.';
 const guardRetryMs = 1_000;
 const guardAttempts = 15;
 
@@ -49,7 +56,13 @@ const guardAttempts = 15;
  * Installs the gate in the API server: one entry with failurePolicy Fail for each hook of the cluster record, the record hook for the control plane,
  * and the permissions of observers.
  */
-export async function install(terminal: Terminal, options: InstallOptions): Promise<void> {
+export async function install(terminal: Terminal, given: InstallOptions): Promise<void> {
+  const founded =
+    given.hook === undefined
+      ? await withSession(terminal, given, async ({ home, chain }) => foundedGate(home, chain.genesisHash))
+      : undefined;
+  const options = founded === undefined ? given : { hook: founded.hook, webhookCa: founded.webhookCa, ...given };
+  if (founded !== undefined && options.dryRun !== true) await untilServed(terminal, options, founded);
   await withSession(terminal, options, async (session) => {
     const record = await clusterOf(session);
     const urls = hookUrls(record, options.hook ?? []);
@@ -81,6 +94,9 @@ export async function install(terminal: Terminal, options: InstallOptions): Prom
       };
       report(await applyPastGuard(terminal, kube, text, guard.length > 0 ? putGuard : undefined));
       await putGuard();
+      const problem = founded && (await inactiveHook(terminal, kube, record.hooks, canaryNamespace(record.namespaces)));
+      if (problem !== undefined) throw new ChainError('CLI_FOUNDING', { problem, remedy: unreachableHook });
+      rememberAuthorities(session, options.webhookCa ?? '');
       if (options.output !== undefined)
         await printOutcome(terminal, options, `validatingwebhookconfiguration/${options.name}`, 'installed');
     }
@@ -91,8 +107,8 @@ export async function install(terminal: Terminal, options: InstallOptions): Prom
       else writeStaticGuard(options.staticGuard, manifest);
     }
     terminal.stderr(describePlatform(chosen, record));
-    terminal.stderr(admissionConfiguration([...urls.values()], options.staticGuard));
-    if (options.dryRun !== true) terminal.stderr(nextSteps);
+    if (founded === undefined) terminal.stderr(admissionConfiguration([...urls.values()], options.staticGuard));
+    if (options.dryRun !== true) terminal.stderr(founded === undefined ? nextSteps : nextStepsOfFounder);
   });
 }
 

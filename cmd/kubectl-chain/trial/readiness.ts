@@ -1,8 +1,9 @@
 import { textAt } from '../../../src/change/json.ts';
-import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { version } from '../../../src/version.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { inactiveHook } from '../gate/founded-gate.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { hooks, organisations, ports, type Trial } from './layout.ts';
 
@@ -10,7 +11,6 @@ const pollEveryMs = 1_000;
 const startMaxMs = 240_000;
 /** The cluster may have to create a volume or a node first. */
 const unscheduledMaxMs = 60_000;
-const gateMaxMs = 60_000;
 
 const imageReasons = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'];
 const brokenReasons = ['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError', 'CrashLoopBackOff'];
@@ -98,32 +98,11 @@ async function warningsIn(kube: KubeApi, { namespace }: Trial): Promise<string> 
   return [...new Set(lines)].slice(-5).join('\n');
 }
 
-/**
- * The API server needs a moment to see the hooks, and until then lets everything pass. Each hook refuses one special name, which shows that it is
- * active.
- */
 export async function untilGuarded(terminal: Terminal, kube: KubeApi, namespace: string): Promise<void> {
-  const startedMs = terminal.nowMs();
-  for (const { name } of hooks) {
-    for (;;) {
-      const answer = await canaryResponse(kube, name, namespace);
-      if (answer.includes(`canary answered by the hook ${name}:`)) break;
-      if (terminal.nowMs() - startedMs > gateMaxMs)
-        throw new ChainError('CLI_TRIAL', {
-          problem: `the API server does not call hook ${name}: ${answer || 'changes are admitted'}`,
-          remedy: `Allow the control plane to connect to port ${ports.webhook} of the pods: the firewall of a managed cluster may block it.`,
-        });
-      await terminal.sleep(pollEveryMs / 4);
-    }
-  }
-}
-
-async function canaryResponse(kube: KubeApi, hook: string, namespace: string): Promise<string> {
-  try {
-    await kube.run(['create', 'configmap', `kubectl-chain-canary-${hook}`, '--dry-run=server', `-n=${namespace}`]);
-    return '';
-  } catch (error) {
-    if (isChainError(error, 'CLI_KUBECTL')) return error.payload.reason;
-    throw error;
-  }
+  const problem = await inactiveHook(terminal, kube, hooks, namespace);
+  if (problem !== undefined)
+    throw new ChainError('CLI_TRIAL', {
+      problem,
+      remedy: `Allow the control plane to connect to port ${ports.webhook} of the pods: the firewall of a managed cluster may block it.`,
+    });
 }

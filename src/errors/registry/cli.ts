@@ -150,6 +150,11 @@ export const cliErrors = {
     (p) => p.problem,
     'Correct the problem and run `kubectl chain trial` again.',
   ),
+  CLI_FOUNDING: entry<{ problem: string; remedy: string }>(
+    409,
+    (p) => p.problem,
+    'Correct the problem and run the command again: every step of a founding can be repeated.',
+  ),
   CLI_RANDOM_VALUE: entry<{ values: string }>(
     400,
     (p) => `these values differ in each rendering, so no approval would match the release: ${p.values}`,

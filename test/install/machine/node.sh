@@ -57,4 +57,4 @@ for image in "$@"; do ctr -n k8s.io images import "$image" > /dev/null; done
 "$kubelet" --config="$etc/kubelet.yaml" --kubeconfig="$kubelet_config" --hostname-override=node1 --node-ip="$NODE_IP" > "$DIR/log/kubelet.log" 2>&1 &
 "$proxy" --config="$etc/proxy.yaml" > "$DIR/log/kube-proxy.log" 2>&1 &
 # Names of Services. dnsmasq reads a file in this folder again after each change.
-dnsmasq --no-daemon --no-resolv --no-hosts --hostsdir="$etc/names" --local=/cluster.local/ --listen-address="$NODE_IP" --bind-interfaces > "$DIR/log/dnsmasq.log" 2>&1 &
+dnsmasq --no-daemon --no-resolv --no-hosts --hostsdir="$etc/names" --local=/cluster.local/example/ --listen-address="$NODE_IP" --bind-interfaces > "$DIR/log/dnsmasq.log" 2>&1 &

@@ -193,6 +193,6 @@ test('no other command has --dry-run', () => {
     '',
   );
   // These need the newest rules, on which there is no upgrade; the tests of their subjects have their dry runs.
-  const tested = [...commands, 'propose receipts', 'propose tariff', 'propose correction', 'dispute'];
+  const tested = [...commands, 'propose receipts', 'propose tariff', 'propose correction', 'dispute', 'invite'];
   expect(found.filter((path) => !tested.some((line) => `${line} `.startsWith(`${path} `)))).toEqual([]);
 });

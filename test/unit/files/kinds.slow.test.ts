@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { kubeContext } from '../../../cmd/kubectl-chain/cluster/kubeconfig.ts';
+import { readRequest, requestText } from '../../../cmd/kubectl-chain/founding/exchange.ts';
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
 import { caBundleOf } from '../../../cmd/kubectl-chain/chain/session.ts';
 import { firstLine } from '../../../cmd/kubectl-chain/chain/signing-key.ts';
@@ -103,6 +104,11 @@ const kinds: Readonly<Record<string, Kind>> = {
     sample: memberDescriptor,
     read: (file) => Buffer.from(descriptorLine('descriptor', file)).toString(),
     isDocument: true,
+  },
+  NodeRequest: {
+    flags: ['--request'],
+    sample: requestText(nodeDescriptor),
+    read: (file) => readRequest(file).node.org,
   },
   GenesisPlan: {
     flags: ['--plan'],

@@ -74,6 +74,7 @@ const pluginFolders = [
     'audit',
     'evidence',
     'status',
+    'founding',
     'trial',
     'shell',
   ],
@@ -82,8 +83,8 @@ const pluginFolders = [
 const pluginViews = 'cmd/kubectl-chain/config/change-views.ts';
 /** Folders that the plugin never loads, because it holds keys and trusts no node. */
 const notForPlugin = ['app', 'store', 'net', 'replica', 'observer', 'operate', 'broker', 'node'];
-/** Except for `trial`, which creates keys and a genesis for others. */
-const foundersFiles = ['src/operate/keygen.ts', 'src/operate/genesis-command.ts'];
+/** Except for `founding` and `trial`, which create the keys of nodes and a genesis. */
+const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 
 const importPattern =
   /(?:^|\n)\s*(?:import|export)\s[^;]*?from\s+'([^']+)'|import\s*\(\s*'([^']+)'\s*\)|(?:^|\n)import\s+'([^']+)'/g;
@@ -128,7 +129,7 @@ export function wrongImports(path: string, text: string): string[] {
     }
     const file = resolveImport(path, target);
     const other = folderOf(file);
-    if (path.startsWith('cmd/kubectl-chain/trial/') && foundersFiles.includes(file)) return [];
+    if (/^cmd\/kubectl-chain\/(founding|trial)\//.test(path) && foundersFiles.includes(file)) return [];
     if (path === 'webhook/failover-main.ts' && file === 'cmd/chain-node.ts') return [];
     if (isPlugin && isUpwards(path, file)) return [`${path} imports ${file}, which is above it`];
     if (isPlugin) return notForPlugin.includes(other) ? [`${path} is the plugin and imports ${other}`] : [];

@@ -6,7 +6,7 @@ import { homeFolder, keysFolder } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** Writes the initial files of a committee: the plan for all organisations, and the values of the chart for each. Never overwrites a file. */
-export async function init(
+export async function writePlan(
   terminal: Terminal,
   orgs: readonly string[],
   { dir }: { readonly dir: string },
@@ -37,6 +37,7 @@ Edit ${planFile} and agree on it with all organisations. Then each organisation 
   kubectl chain keys generate NAME --org ${org}
   helm install ${org} CHART -n chain --create-namespace -f ${join(dir, `${org}.values.yaml`)} --set-file members.NAME=${join(keysFolder(homeFolder(terminal.env)), 'NAME.descriptor.json')}
 The chart then prints the next steps. For a node outside Kubernetes, see docs/install.md.
+For a way with five commands and no file to edit, see docs/several-companies.md.
 `);
 }
 

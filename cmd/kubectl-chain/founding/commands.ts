@@ -1,0 +1,71 @@
+import type { Command } from 'commander';
+import type { CommandDefinition } from '../terminal/command-definition.ts';
+import { collect, proposalFlags } from '../terminal/flags.ts';
+
+const imageFlag = (command: Command): Command =>
+  command.option('--image <reference>', 'image of the pods (default: the image of this version)');
+
+/** What an organisation says about its node and its members. */
+const nodeFlags = (command: Command): Command =>
+  imageFlag(command)
+    .option('--me <name>', 'your name as a member; a key is generated if you have none with this name')
+    .option('--member <file...>', 'descriptors of your colleagues, from `keys generate`')
+    .option('--role <role>', 'role of your new key; repeat for several', collect)
+    .option('--passphrase-file <file>', 'encrypt your new key with the first line of this file')
+    .option('--address <host[:port]>', 'where others reach the node; it uses this port and the next three (7000)')
+    .option('--storage-class <name>', "storage class of the pod's volume (default: that of the cluster)");
+
+export const foundingCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'prepare <organisation>',
+    description: "create the keys of your organisation's node, and the request to send to the founder of a chain",
+    examples: [
+      ['Prepare a node on this host', 'prepare alpha --me alice --address chain.alpha.example'],
+      ['Prepare a node as a pod of the current cluster', 'prepare alpha --me alice --pod'],
+    ],
+    flags: (command) =>
+      nodeFlags(command)
+        .option('--pod', 'run the node as a pod of the current cluster, instead of on this host')
+        .option('--dir <folder>', 'folder of a node on this host (default: ./ORGANISATION)')
+        .option('--votes-required <n>', "number of members who must agree for the organisation's vote", '1'),
+    run: async (terminal, [org = ''], options) => (await import('./prepare.ts')).prepare(terminal, org, options),
+  },
+  {
+    usage: 'init [organisation...]',
+    description: 'found a chain for the current cluster: for one company, or from the requests of several',
+    examples: [
+      [
+        'One company: changes of workloads in shop need two people',
+        'init acme --me alice --member bob.descriptor.json carol.descriptor.json --protect shop',
+      ],
+      [
+        'Several companies: write the invitation for all that sent a request',
+        'init --request alpha.request.json beta.request.json gamma.request.json delta.request.json --protect shop',
+      ],
+      ['Only write a genesis plan and Helm values, to edit them', 'init alpha beta gamma delta --dir committee'],
+    ],
+    flags: (command) =>
+      nodeFlags(command)
+        .option('--request <file...>', 'requests of all organisations, from `prepare`')
+        .option('--protect <namespace...>', 'changes of workloads in these namespaces need votes; * is any text')
+        .option('--only-protected', 'never ask the chain about other namespaces; no vote can change this later')
+        .option('--name <name>', 'name of the chain (default: production)')
+        .option('--dir <folder>', 'folder to write to', '.')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, words, options) => (await import('./init.ts')).init(terminal, words, options),
+  },
+  {
+    usage: 'join <invitation>',
+    description: 'trust the chain of an invitation, and configure the node that you prepared',
+    examples: [['Check an invitation, and join its chain', 'join production.invitation.json']],
+    flags: (command) => imageFlag(command).option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, [file = ''], options) => (await import('./join.ts')).join(terminal, file, options),
+  },
+  {
+    usage: 'invite <request>',
+    description: 'propose to add an organisation to a running chain, and write its invitation',
+    examples: [['Propose the organisation that sent this request', 'invite epsilon.request.json']],
+    flags: proposalFlags,
+    run: async (terminal, [file = ''], options) => (await import('./invite.ts')).invite(terminal, file, options),
+  },
+];

@@ -1,0 +1,158 @@
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { canaryNamespace } from '../../../src/change/index.ts';
+import { utf8Decode } from '../../../src/codec/index.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { APP_VERSION_NEWEST, type LoadedGenesis } from '../../../src/ledger/index.ts';
+import { makeGenesis } from '../../../src/operate/genesis-command.ts';
+import { choosePlatform } from '../cluster-records/choose-platform.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import { kubeContext } from '../cluster/kubeconfig.ts';
+import { hookGroups } from '../committee/genesis-plan.ts';
+import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
+import { installedGates } from '../gate/install.ts';
+import type { GlobalOptions } from '../output/options.ts';
+import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { createClusterSide, observerAccess } from './cluster-side.ts';
+import { checkReachable, invitationText, refuse, sealSecrets, type NodeSecrets, type Request } from './exchange.ts';
+import { firstPolicy } from './first-policy.ts';
+import { clusterName, defaultImage, foundingFolder, hookHost, namespaceOf } from './layout.ts';
+import { isOpenShift } from './pod-node.ts';
+
+export interface FoundOptions extends GlobalOptions {
+  readonly name: string;
+  readonly protect?: readonly string[];
+  readonly onlyProtected?: boolean;
+  readonly image?: string;
+}
+
+/** The last run, so that a repetition gives the same genesis, and the same invitation. */
+interface Founded {
+  readonly created: string;
+  /** Hash of everything that the invitation has. */
+  readonly inputs: string;
+  readonly invitation: string;
+}
+
+const folderOf = (terminal: Terminal, name: string): string => join(foundingFolder(homeFolder(terminal.env)), name);
+
+/** Finds what is wrong with the cluster before anything is created in it. */
+export async function checkCluster(terminal: Terminal, options: FoundOptions): Promise<void> {
+  const kube = new KubeApi(terminal, options);
+  // The roles of the observers will be in these.
+  for (const namespace of options.onlyProtected === true ? (options.protect ?? []) : [])
+    if ((await kube.get(`/api/v1/namespaces/${namespace}`)) === undefined)
+      refuse(`--only-protected: the namespace ${namespace} does not exist`, 'Create it first.');
+  if (readIfExists(join(folderOf(terminal, options.name), 'founded.json')) !== undefined) return;
+  const gates = await installedGates(kube);
+  if (gates.length > 0)
+    refuse(
+      `a chain already guards this cluster: validatingwebhookconfiguration/${gates.join(', ')}`,
+      'To use it, run `kubectl chain join` with its invitation. To replace it, run `kubectl chain uninstall` first.',
+    );
+}
+
+/** Makes the genesis, prepares the cluster, and returns the text of the invitation. */
+export async function found(terminal: Terminal, given: readonly Request[], options: FoundOptions): Promise<string> {
+  const requests = given.toSorted((a, b) => (a.node.org < b.node.org ? -1 : 1));
+  const kube = new KubeApi(terminal, options);
+  const namespace = namespaceOf(options);
+  await checkRequests(kube, requests, namespace);
+  const home = homeFolder(terminal.env);
+  const stateFile = join(folderOf(terminal, options.name), 'founded.json');
+  const before = JSON.parse(readIfExists(stateFile) ?? 'null') as Founded | null;
+  const created = before?.created ?? new Date(terminal.nowMs()).toISOString();
+  const { genesis, bytes, hash } = await genesisOf(terminal, requests, created, options);
+  if (
+    readHomeConfig(home).chains.some(
+      ({ name, genesisHash }) => name === (options.chain ?? options.name) && genesisHash !== hash,
+    )
+  )
+    refuse(
+      `you have joined a chain ${options.name} with other organisations, members or policies`,
+      'Change a running chain by votes: `kubectl chain invite`, `propose member`, `propose policy`. For a new chain, choose another --name.',
+    );
+
+  const { hooks = [], namespaces } = genesis.clusters[0] ?? {};
+  const canaries = canaryNamespace(namespaces);
+  const podsRewritten = await isOpenShift(kube);
+  const { image = defaultImage } = options;
+  const side = { namespace, canaries, image, isOpenShift: podsRewritten, hooks, requests };
+  const paths = await createClusterSide(kube, side);
+  rememberGate(home, hash, {
+    namespace,
+    hook: [...paths].map(([hook, path]) => `${hook}=https://${hookHost(hook, namespace)}/admit/${path}`),
+    // `install` may have replaced the authorities since.
+    webhookCa:
+      foundedGate(home, hash)?.webhookCa ?? requests.map(({ node }) => `${node.webhookCa.trimEnd()}\n`).join(''),
+  });
+
+  const { server } = kubeContext(terminal.env, options);
+  const secrets: (readonly [org: string, key: string, secrets: NodeSecrets])[] = [];
+  for (const { node, sealingKey } of requests) {
+    if (sealingKey === undefined) continue;
+    const hookPath = paths.get(hooks.find(({ orgs }) => orgs.includes(node.org))?.name ?? '') ?? '';
+    const access = await observerAccess(terminal, kube, { namespace, server }, node.org);
+    secrets.push([node.org, sealingKey, { hookPath, ...access }]);
+  }
+  if (secrets.length > 0) terminal.stderr(`note: nodes on hosts must reach the API server at ${server} (--server)\n`);
+  const open = { genesis: utf8Decode(bytes), descriptors: requests.map(({ line }) => line), namespace, podsRewritten };
+  const inputs = Buffer.from(nativeBackend.sha256(Buffer.from(JSON.stringify([open, secrets])))).toString('hex');
+  if (before?.inputs === inputs) return before.invitation;
+  const sealed = secrets.map(([org, key, own]) => [org, sealSecrets(key, hash, org, own)] as const);
+  const invitation = invitationText({ ...open, secrets: Object.fromEntries(sealed) });
+  writePrivately(stateFile, JSON.stringify({ created, inputs, invitation } satisfies Founded));
+  return invitation;
+}
+
+async function checkRequests(kube: KubeApi, requests: readonly Request[], namespace: string): Promise<void> {
+  const twice = requests.find(({ node }, i) => node.org === requests[i + 1]?.node.org);
+  if (twice !== undefined) refuse(`there are two requests of ${twice.node.org}`, 'Give only its newest one.');
+  checkReachable(requests);
+  for (const { node, sealingKey } of requests)
+    if (
+      sealingKey === undefined &&
+      (await kube.get(`/api/v1/namespaces/${namespace}/services/${node.org}`)) === undefined
+    )
+      refuse(
+        `the pod of ${node.org} is not in the namespace ${namespace} of this cluster`,
+        'All pods must be prepared in the guarded cluster, with the same --chain-namespace. For a pod elsewhere, see docs/chart.md.',
+      );
+}
+
+async function genesisOf(
+  terminal: Terminal,
+  requests: readonly Request[],
+  created: string,
+  options: FoundOptions,
+): Promise<LoadedGenesis> {
+  const { name, protect = [], onlyProtected } = options;
+  const orgs = requests.map(({ node }) => node.org);
+  const { platform } = await choosePlatform(terminal, options);
+  const cluster = {
+    name: clusterName,
+    hooks: hookGroups(orgs),
+    observers: orgs,
+    operators: platform?.operators ?? [],
+    ...(onlyProtected === true && { namespaces: protect }),
+  };
+  const plan = {
+    apiVersion: 'kubectl-chain.dev/v1alpha1',
+    kind: 'GenesisPlan',
+    chainName: name,
+    appVersion: APP_VERSION_NEWEST,
+    created,
+    clusters: [cluster],
+    policies: protect.length === 0 ? [] : [firstPolicy(orgs, protect)],
+  };
+  const written = (file: string, text: string): string => {
+    const path = join(folderOf(terminal, name), file);
+    writePrivately(path, text);
+    return path;
+  };
+  return makeGenesis(
+    written('plan.yaml', stringify(plan, { aliasDuplicateObjects: false, compat: 'yaml-1.1' })),
+    requests.map(({ node, line }) => written(`${node.org}.descriptor.json`, line)),
+  );
+}

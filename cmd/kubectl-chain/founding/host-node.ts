@@ -1,0 +1,100 @@
+/** A node on this host: one folder with its keys, its configuration and its data. */
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { stringify } from 'yaml';
+import { decodePrivateKeyPem } from '../../../src/crypto/index.ts';
+import { keygenOnce } from '../../../src/operate/keygen-once.ts';
+import type { OrgId } from '../../../src/types/brand.ts';
+import { readText } from '../terminal/files.ts';
+import { writePrivately } from '../terminal/home.ts';
+import { openSecrets, refuse, requestText, type Invitation, type NodeSecrets } from './exchange.ts';
+import { foundingFolder, hookHost, nodeConfig, portsFrom, type Duties, type HostSettings } from './layout.ts';
+import { newSealingKey, publicSealingKey } from './sealed-box.ts';
+
+const sealingKeyFile = (dir: string): string => join(dir, 'keys', 'sealing.pem');
+
+/** Creates the keys unless they exist, and returns the descriptor. */
+export async function prepareHost(
+  home: string,
+  settings: HostSettings,
+  names: readonly string[] = [],
+): Promise<string> {
+  const { org, dir, host, port, votesRequired, members } = settings;
+  if (existsSync(dir) && !existsSync(join(dir, 'descriptor.json')) && readdirSync(dir).length > 0)
+    refuse(`${dir} is not empty, and not the folder of a node`, 'Choose another folder with --dir.');
+  const memberFiles = members.map((descriptor, i) => {
+    const file = join(foundingFolder(home), `${org}.members`, `${i}.json`);
+    writePrivately(file, descriptor);
+    return file;
+  });
+  mkdirSync(dirname(dir), { recursive: true });
+  const descriptor = await keygenOnce({
+    org: org as OrgId,
+    dir,
+    peerAddress: `${host}:${port}`,
+    apiUrl: `https://${host}:${portsFrom(port).api}`,
+    hosts: names,
+    memberFiles,
+    votesRequired,
+    passphrase: null,
+  });
+  if (!existsSync(sealingKeyFile(dir))) writePrivately(sealingKeyFile(dir), newSealingKey());
+  return descriptor.trim();
+}
+
+export const hostRequest = ({ dir }: HostSettings, descriptor: string): string =>
+  requestText(descriptor, {
+    x25519: publicSealingKey(readText(sealingKeyFile(dir))),
+    txKey: decodePrivateKeyPem(readText(join(dir, 'keys', 'tx.pem')), null),
+  });
+
+export function hostSecrets(
+  { org, dir }: HostSettings,
+  invitation: Invitation,
+  duties: Duties,
+): NodeSecrets | undefined {
+  if (duties.cluster === undefined) return undefined;
+  return (
+    openSecrets(invitation, org, readText(sealingKeyFile(dir))) ??
+    refuse(`the invitation has no secrets for ${org}`, 'Ask its sender to run `init` again with your request.')
+  );
+}
+
+/** Returns the path of `node.yaml`. An existing one stays, because its operator may have added to it. */
+export async function configureHost(
+  home: string,
+  settings: HostSettings,
+  duties: Duties,
+  secrets: NodeSecrets | undefined,
+): Promise<string> {
+  const { dir } = settings;
+  if (duties.cluster !== undefined)
+    await prepareHost(home, settings, [hookHost(duties.cluster.hook, duties.namespace)]);
+  writePrivately(join(dir, 'genesis.json'), duties.genesis);
+  if (secrets !== undefined) {
+    writePrivately(join(dir, 'hook-path'), secrets.hookPath);
+    writePrivately(join(dir, 'observer.kubeconfig'), stringify(kubeconfigOf(secrets)));
+  }
+  const file = join(dir, 'node.yaml');
+  const access = { kubeconfig: 'observer.kubeconfig' };
+  const paths = { keys: '', data: 'data', hookPath: 'hook-path', metricsHost: '127.0.0.1', access };
+  if (!existsSync(file)) writePrivately(file, stringify(nodeConfig(settings, duties, paths)));
+  return file;
+}
+
+function kubeconfigOf({ server, caData, tlsServerName, token }: NodeSecrets): object {
+  const name = 'observer';
+  const cluster = {
+    server,
+    ...(caData !== '' && { 'certificate-authority-data': caData }),
+    ...(tlsServerName !== '' && { 'tls-server-name': tlsServerName }),
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster }],
+    users: [{ name, user: { token } }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    'current-context': name,
+  };
+}

@@ -1,0 +1,92 @@
+import { join } from 'node:path';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { kubeContext } from '../cluster/kubeconfig.ts';
+import { writePlan } from '../committee/write-plan.ts';
+import { install } from '../gate/install.ts';
+import { confirm } from '../terminal/confirm.ts';
+import { homeFolder, writePrivately } from '../terminal/home.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { readInvitation, readRequest } from './exchange.ts';
+import { checkCluster, found, type FoundOptions } from './found.ts';
+import { accept, describeInvitation } from './join.ts';
+import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
+import { prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
+
+export interface InitOptions extends NodeOptions, Omit<FoundOptions, 'name'> {
+  readonly request?: readonly string[];
+  readonly name?: string;
+  readonly dir: string;
+  readonly yes?: boolean;
+}
+
+type Named = InitOptions & FoundOptions;
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+export async function init(terminal: Terminal, orgs: readonly string[], given: InitOptions): Promise<void> {
+  const { request, protect, me, member, role, address, storageClass, onlyProtected, image, name } = given;
+  const isAboutNode = [me, member, role, address, storageClass].some((flag) => flag !== undefined);
+  const isOnlyPlan = !isAboutNode && [request, protect, onlyProtected, image, name].every((flag) => flag === undefined);
+  if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, given);
+  const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
+  for (const namespace of protect ?? [])
+    checkedLabel('--protect', onlyProtected === true ? namespace : namespace.replaceAll('*', 'x'));
+  if (onlyProtected === true && protect === undefined) throw usage('--only-protected needs --protect NAMESPACE');
+  if (request !== undefined) {
+    if (orgs.length > 0 || isAboutNode)
+      throw usage('with --request, the requests name the organisations, their members and their nodes');
+    return initCommittee(terminal, request, options);
+  }
+  const [org] = orgs;
+  if (org === undefined || orgs.length > 1)
+    throw usage('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
+  if (protect === undefined) throw usage('give --protect NAMESPACE: where changes shall need a second person');
+  return initCompany(terminal, org, options);
+}
+
+const invitationFile = ({ dir, name }: Named): string => join(dir, `${name}.invitation.json`);
+const contextText = (terminal: Terminal, options: Named): string =>
+  `the cluster of kube context ${kubeContext(terminal.env, options).name || '(none)'}`;
+
+async function initCommittee(terminal: Terminal, files: readonly string[], options: Named): Promise<void> {
+  const requests = files.map(readRequest);
+  await checkCluster(terminal, options);
+  const orgs = requests.map(({ node }) => node.org).join(', ');
+  await confirm(terminal, options, `let ${orgs} read everything in ${contextText(terminal, options)}, Secrets too`);
+  const file = invitationFile(options);
+  writePublicly(file, await found(terminal, requests, options));
+  terminal.stderr(describeInvitation(readInvitation(file)));
+  terminal.stdout(`${file}\n`);
+  terminal.stderr(`
+Next, send ${file} to all organisations; each can read only its own secrets in it. Each of them, and you, run:
+  kubectl chain join ${file}
+When all nodes have started, you run:
+  kubectl chain install
+`);
+}
+
+/** All steps of a committee, for a committee of one. */
+async function initCompany(terminal: Terminal, org: string, options: Named): Promise<void> {
+  await checkCluster(terminal, options);
+  const scope = options.onlyProtected === true ? 'in these namespaces' : 'in the cluster';
+  terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(options)}, and installs the gate.
+Changes of workloads in ${options.protect?.join(', ')} will need two members. While the node is down, nobody can change anything ${scope}.
+`);
+  await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
+  const node = await prepareNode(terminal, org, { ...options, pod: true, votesRequired: '2' });
+  const requestFile = join(foundingFolder(homeFolder(terminal.env)), `${org}.request.json`);
+  writePrivately(requestFile, requestOf(node));
+  const file = invitationFile(options);
+  writePublicly(file, await found(terminal, [readRequest(requestFile)], options));
+  const invitation = readInvitation(file);
+  terminal.stderr(describeInvitation(invitation));
+  await accept(terminal, invitation, options);
+  terminal.stderr('waiting for the node, then installing the gate\n');
+  const gate = { name: 'kubectl-chain', failurePolicy: 'Fail', profile: 'standard' };
+  await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });
+  terminal.stdout(`${file}\n`);
+  terminal.stderr(`
+The cluster is guarded. Next, send ${file} to your colleagues. Each of them runs:
+  kubectl chain join ${file}
+`);
+}

@@ -1,0 +1,165 @@
+import { join as joinPath } from 'node:path';
+import { keyIdOf } from '../../../src/crypto/index.ts';
+import type { Organisation } from '../../../src/types/chain.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import { kubeContext } from '../cluster/kubeconfig.ts';
+import { addTrust } from '../keys/trust.ts';
+import type { GlobalOptions } from '../output/options.ts';
+import { confirm } from '../terminal/confirm.ts';
+import { homeFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { invitationText, isInsideCluster, readInvitation, refuse, type Invitation } from './exchange.ts';
+import { configureHost, hostSecrets } from './host-node.ts';
+import { acceptedFile, foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
+import { configurePod } from './pod-node.ts';
+import { withoutOutput } from './prepare.ts';
+
+export interface JoinOptions extends GlobalOptions {
+  readonly image?: string;
+  readonly yes?: boolean;
+}
+
+export async function join(terminal: Terminal, file: string, options: JoinOptions): Promise<void> {
+  const invitation = readInvitation(file);
+  const name = options.chain ?? invitation.genesis.chainName;
+  terminal.stderr(describeInvitation(invitation));
+  await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
+  const steps = await accept(terminal, invitation, options);
+  terminal.stdout(`chain/${name} joined\n`);
+  terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next, see who votes:\n  kubectl chain members\n'}`);
+}
+
+/** Everything that somebody agrees to by joining. */
+export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invitation): string {
+  const { rule, delayMs } = genesis.configPolicy;
+  const lines = [
+    `chain ${genesis.chainName}, genesis ${hash}`,
+    ...nodes.flatMap(({ org, validator, members, votesRequired }) => [
+      `  organisation ${org} at ${validator.peerAddress}; its vote needs ${votesRequired} of:`,
+      ...members.map(({ name, key, roles }) => `    ${name}, key ${keyIdOf(key).slice(0, 16)} (${roles.join(', ')})`),
+    ]),
+    ...genesis.clusters.flatMap(({ name, hooks, observers, namespaces, operators = [] }) => [
+      `  cluster ${name}${namespaces === undefined ? '' : `, only ${namespaces.join(', ')}`}; observers ${observers.join(', ')}`,
+      ...hooks.map((hook) => `    hook ${hook.name}: ${hook.orgs.join(', ')}`),
+      ...operators.map(({ user, reason }) => `    exempt: ${user} (${reason})`),
+    ]),
+    ...genesis.bindings.map(
+      ({ user, org, member }) => `  user ${user} is ${org}${member === null ? '' : `/${member}`}`,
+    ),
+    ...genesis.policies.map(({ name, spec }) => `  policy ${name}: ${policyText(spec)}`),
+    `  changes of all this need the rule ${rule}${delayMs === 0 ? '' : `, and take effect after ${delayMs / 1000} s`}`,
+    ...warningsAbout(genesis.orgs).map((warning) => `warning: ${warning}`),
+    `fingerprint: ${fingerprint}`,
+  ];
+  return lines.map((line) => `${printable(line)}\n`).join('');
+}
+
+/** The whole text of a policy is in `kubectl chain policies`. */
+function policyText(spec: unknown): string {
+  const { match = [], require } = spec as { match?: { namespaces?: string[] }[]; require?: unknown };
+  const namespaces = new Set(match.flatMap((entry) => entry.namespaces ?? ['*']));
+  return `in ${[...namespaces].join(', ')}, requires ${JSON.stringify(require)}`;
+}
+
+function warningsAbout(orgs: readonly Organisation[]): readonly string[] {
+  const [first] = orgs;
+  const voters = first?.members.filter(({ roles }) => roles.includes('member')).length;
+  if (orgs.length === 1)
+    return voters === first?.votesRequired
+      ? ['if one key is lost, no vote can pass any more: add a member with `kubectl chain propose member`']
+      : [];
+  const hasEmergency = orgs.some(({ members }) => members.some(({ roles }) => roles.includes('emergency')));
+  return [
+    ...(orgs.length < 4 ? ['with fewer than four organisations, the chain stops while one node is down'] : []),
+    ...(hasEmergency ? [] : ['nobody has the role emergency, so nobody can open break-glass or use a ticket']),
+  ];
+}
+
+/** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */
+export async function accept(terminal: Terminal, invitation: Invitation, options: JoinOptions): Promise<string[]> {
+  const home = homeFolder(terminal.env);
+  const { hash, content } = invitation;
+  const nodes = ownNodes(home, invitation).map((node) => {
+    const duties = dutiesOf(invitation, node.settings.org);
+    return {
+      node,
+      duties,
+      secrets: 'dir' in node.settings ? hostSecrets(node.settings, invitation, duties) : undefined,
+    };
+  });
+  await trust(terminal, invitation, options);
+  writePrivately(acceptedFile(home, hash), invitationText({ ...content, secrets: {} }));
+  const steps = [];
+  for (const { node, duties, secrets } of nodes) {
+    let { settings } = node;
+    const then = duties.isJoining
+      ? 'It becomes a validator when the committee has voted for it.'
+      : 'No node signs before all have started. Then the founder runs `kubectl chain install`.';
+    if ('dir' in settings) {
+      const file = await configureHost(home, settings, duties, secrets);
+      steps.push(`Next, start the node, or let systemd do it:\n  chain-node start --config ${file}\n${then}\n`);
+    } else {
+      settings = { ...settings, image: options.image ?? settings.image };
+      const context = options.context ?? settings.context;
+      await configurePod(new KubeApi(terminal, context === '' ? options : { ...options, context }), settings, duties);
+      steps.push(`The pod of ${settings.org} starts. ${then} Next, watch it:\n  kubectl chain status\n`);
+    }
+    rememberNode(home, { ...node, settings, joined: hash });
+  }
+  return steps;
+}
+
+function ownNodes(home: string, { nodes, content, hash }: Invitation): readonly PreparedNode[] {
+  const prepared = preparedNodes(home).filter(({ joined = hash }) => joined === hash);
+  const own = prepared.filter(({ descriptor }) => content.descriptors.includes(descriptor));
+  const outdated = prepared.find((one) => !own.includes(one) && nodes.some(({ org }) => org === one.settings.org));
+  const left = outdated ?? (own.length === 0 ? prepared.find(({ joined }) => joined === undefined) : undefined);
+  if (left !== undefined)
+    refuse(
+      `the invitation does not have the node of ${left.settings.org} as you prepared it last`,
+      `Send ${left.settings.org}.request.json again, and ask for a new invitation. If you need this node no more, delete ${joinPath(foundingFolder(home), `${left.settings.org}.node.json`)}.`,
+    );
+  const taken = preparedNodes(home).find(
+    (one) => content.descriptors.includes(one.descriptor) && (one.joined ?? hash) !== hash,
+  );
+  if (taken !== undefined)
+    refuse(
+      `the node of ${taken.settings.org} has joined the chain with the genesis ${taken.joined}`,
+      'A node belongs to one chain. To begin again, remove it as in docs/install.md#uninstall.',
+    );
+  return own;
+}
+
+function dutiesOf({ genesis, content }: Invitation, org: string): Duties {
+  const [cluster] = genesis.clusters.flatMap(({ name, hooks }) =>
+    hooks
+      .filter(({ orgs }) => orgs.some((other) => other === org))
+      .map((hook) => ({ name, hook: hook.name, podsRewritten: content.podsRewritten })),
+  );
+  const isJoining = !genesis.orgs.some(({ name }) => name === org);
+  return { genesis: content.genesis, isJoining, namespace: content.namespace, cluster };
+}
+
+/** A chain that is trusted already keeps its authorities, which may have been replaced since the invitation; only --context corrects its context. */
+async function trust(
+  terminal: Terminal,
+  { genesis, hash, content, nodes }: Invitation,
+  options: JoinOptions,
+): Promise<void> {
+  const home = homeFolder(terminal.env);
+  const name = options.chain ?? genesis.chainName;
+  const isTrusted = readHomeConfig(home).chains.some((chain) => chain.name === name && chain.genesisHash === hash);
+  if (isTrusted && options.context === undefined) return;
+  const [genesisFile, caBundle] = [`${hash}.json`, `${hash}.ca.pem`].map((file) =>
+    joinPath(foundingFolder(home), file),
+  ) as [string, string];
+  writePrivately(genesisFile, content.genesis);
+  writePrivately(caBundle, nodes.map(({ apiCa }) => `${apiCa.trimEnd()}\n`).join(''));
+  // Pods are reached through the API server of their cluster, whatever the current context is later.
+  const { name: context } = kubeContext(terminal.env, options);
+  const contexts = context !== '' && nodes.some(isInsideCluster) ? { kubeContext: [context] } : {};
+  await addTrust(withoutOutput(terminal), name, { genesis: genesisFile, ...(!isTrusted && { caBundle }), ...contexts });
+  if ('kubeContext' in contexts)
+    terminal.stderr(`note: its pods are reached through kube context ${context} (--context)\n`);
+}

@@ -1,0 +1,139 @@
+/** Names and addresses of a founded chain, and what this machine remembers between the steps. */
+import { globSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { replaceDurableFile } from '../../../src/files/durable-file.ts';
+import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
+import { version } from '../../../src/version.ts';
+import type { GlobalOptions } from '../output/options.ts';
+import { readText } from '../terminal/files.ts';
+import { readIfExists, writePrivately } from '../terminal/home.ts';
+
+export const clusterName = 'main';
+export const defaultImage = `kubectl-chain:${version}`;
+export const firstPort = 7000;
+
+export const portsFrom = (peer: number): Readonly<Record<'peer' | 'api' | 'metrics' | 'webhook', number>> => ({
+  peer,
+  api: peer + 1,
+  metrics: peer + 2,
+  webhook: peer + 3,
+});
+
+export const namespaceOf = ({ chainNamespace = 'chain' }: GlobalOptions): string =>
+  checkedLabel('--chain-namespace', chainNamespace);
+
+/** Of its Service and its Secret, as in the chart. */
+export const hookName = (hook: string): string => `kubectl-chain-hook-${hook}`;
+
+export function checkedLabel(what: string, name: string): string {
+  if (LABEL_PATTERN.test(name)) return name;
+  throw new ChainError('CLI_USAGE', { problem: `${what} ${name}: must be an RFC 1123 label` });
+}
+
+/** What `prepare` was told about a node. */
+export interface NodeSettings {
+  readonly org: string;
+  /** An IPv6 address is in brackets. */
+  readonly host: string;
+  readonly port: number;
+  readonly votesRequired: number;
+  /** Their descriptors. */
+  readonly members: readonly string[];
+}
+
+export interface PodSettings extends NodeSettings {
+  readonly context: string;
+  readonly namespace: string;
+  readonly image: string;
+  readonly storageClass?: string;
+  readonly isOpenShift: boolean;
+}
+
+export interface HostSettings extends NodeSettings {
+  readonly dir: string;
+}
+
+export interface PreparedNode {
+  readonly settings: PodSettings | HostSettings;
+  readonly descriptor: string;
+  /** Hash of the genesis that it has got. */
+  readonly joined?: string;
+}
+
+export const foundingFolder = (home: string): string => join(home, 'founding');
+const preparedFile = (home: string, org: string): string => join(foundingFolder(home), `${org}.node.json`);
+/** The invitation with which this machine has joined. */
+export const acceptedFile = (home: string, hash: string): string =>
+  join(foundingFolder(home), `${hash}.invitation.json`);
+
+export function preparedNode(home: string, org: string): PreparedNode | undefined {
+  const text = readIfExists(preparedFile(home, org));
+  return text === undefined ? undefined : (JSON.parse(text) as PreparedNode);
+}
+
+export const preparedNodes = (home: string): readonly PreparedNode[] =>
+  globSync('*.node.json', { cwd: foundingFolder(home) }).map(
+    (name) => JSON.parse(readText(join(foundingFolder(home), name))) as PreparedNode,
+  );
+
+export const rememberNode = (home: string, node: PreparedNode): void =>
+  writePrivately(preparedFile(home, node.settings.org), JSON.stringify(node));
+
+/** A file to send to others. */
+export function writePublicly(file: string, text: string): void {
+  try {
+    mkdirSync(dirname(file), { recursive: true });
+    replaceDurableFile(file, text, 0o644);
+  } catch (cause) {
+    throw new ChainError('CLI_FILE', { file, reason: (cause as Error).message }, { cause });
+  }
+}
+
+/** What the genesis asks of a node. */
+export interface Duties {
+  readonly genesis: string;
+  readonly isJoining: boolean;
+  /** Of the Services of the hooks. */
+  readonly namespace: string;
+  /** Undefined for an organisation that joins later: no cluster names it yet. */
+  readonly cluster: { readonly name: string; readonly hook: string; readonly podsRewritten: boolean } | undefined;
+}
+
+interface NodePaths {
+  /** With `keys` and `tls`; empty, or ends with a slash. */
+  readonly keys: string;
+  readonly data: string;
+  readonly hookPath: string;
+  readonly metricsHost: string;
+  readonly access: object;
+}
+
+export function nodeConfig({ org, port }: NodeSettings, duties: Duties | undefined, paths: NodePaths): object {
+  const ports = portsFrom(port);
+  const server = (name: keyof typeof ports): object => ({
+    listen: `[::]:${ports[name]}`,
+    key: `${paths.keys}tls/${name}.key`,
+    certificate: `${paths.keys}tls/${name}.crt`,
+  });
+  const cluster = duties?.cluster;
+  return {
+    apiVersion: 'kubectl-chain.dev/v1alpha1',
+    kind: 'NodeConfig',
+    org,
+    genesisFile: 'genesis.json',
+    dataDir: paths.data,
+    joining: duties?.isJoining ?? false,
+    keys: Object.fromEntries(['vote', 'tx', 'checkpoint'].map((key) => [key, `${paths.keys}keys/${key}.pem`])),
+    peer: server('peer'),
+    api: server('api'),
+    metrics: { listen: `${paths.metricsHost}:${ports.metrics}` },
+    ...(cluster && {
+      webhook: { ...server('webhook'), pathSecretFile: paths.hookPath },
+      cluster: { name: cluster.name, podsRewritten: cluster.podsRewritten, ...paths.access },
+    }),
+  };
+}
+
+/** The hook's name is in the certificate of each node that answers it. */
+export const hookHost = (hook: string, namespace: string): string => `${hookName(hook)}.${namespace}.svc`;

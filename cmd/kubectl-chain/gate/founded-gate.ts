@@ -1,0 +1,114 @@
+/** The gate of a chain that `init` founded on this machine: `install` needs no flags for it, and checks that it works. */
+import { join } from 'node:path';
+import { textAt } from '../../../src/change/json.ts';
+import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import type { JsonObject } from '../../../src/types/json.ts';
+import { nodeStatuses } from '../chain/committee-nodes.ts';
+import { isUnavailable } from '../chain/poll.ts';
+import { caBundleOf, withSession, type Session } from '../chain/session.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import type { GlobalOptions } from '../output/options.ts';
+import { readIfExists, writePrivately } from '../terminal/home.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+export interface FoundedGate {
+  /** Of the Services of the hooks. */
+  readonly namespace: string;
+  /** As the flags of `install`. */
+  readonly hook: readonly string[];
+  readonly webhookCa: string;
+}
+
+const nodesMaxMs = 180_000;
+const gateMaxMs = 60_000;
+
+const gateFile = (home: string, genesisHash: string): string => join(home, 'founding', `${genesisHash}.gate.json`);
+
+export const rememberGate = (home: string, genesisHash: string, gate: FoundedGate): void =>
+  writePrivately(gateFile(home, genesisHash), JSON.stringify(gate));
+
+export function foundedGate(home: string, genesisHash: string): FoundedGate | undefined {
+  const text = readIfExists(gateFile(home, genesisHash));
+  return text === undefined ? undefined : (JSON.parse(text) as FoundedGate);
+}
+
+/** So that a later `install` without flags does not bring back authorities that were replaced. */
+export function rememberAuthorities({ home, chain }: Session, webhookCa: string): void {
+  const gate = foundedGate(home, chain.genesisHash);
+  if (gate !== undefined)
+    rememberGate(home, chain.genesisHash, { ...gate, webhookCa: caBundleOf(webhookCa, 'webhookCa') });
+}
+
+/** A gate without its nodes would refuse every change. Throws CLI_FOUNDING. */
+export async function untilServed(terminal: Terminal, options: GlobalOptions, gate: FoundedGate): Promise<void> {
+  const untilMs = terminal.nowMs() + nodesMaxMs;
+  let reported = '';
+  for (;;) {
+    const missing =
+      (await hooksWithoutPod(new KubeApi(terminal, options), gate)) || (await nodesNotReady(terminal, options));
+    if (missing === '') return;
+    if (terminal.nowMs() > untilMs)
+      throw new ChainError('CLI_FOUNDING', {
+        problem: `the gate was not installed: no answer from ${missing}`,
+        remedy: `Every organisation must run \`kubectl chain join\` and start its node. See \`kubectl chain status\` and \`kubectl get pods -n ${gate.namespace}\`, then run this command again.`,
+      });
+    if (missing !== reported) terminal.stderr(`waiting for ${missing}\n`);
+    reported = missing;
+    await terminal.sleep(1_000);
+  }
+}
+
+async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate): Promise<string> {
+  const slices = await kube.get(`/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`);
+  const isReady = (endpoint: JsonObject): boolean => (endpoint['conditions'] as JsonObject)['ready'] === true;
+  const served = ((slices?.['items'] ?? []) as JsonObject[])
+    .filter((slice) => ((slice['endpoints'] ?? []) as JsonObject[]).some(isReady))
+    .map((slice) => textAt(slice, 'metadata', 'labels', 'kubernetes.io/service-name'));
+  const missing = hook.filter((text) => !served.some((service) => text.includes(`//${service}.`)));
+  return missing.map((text) => `the pods of hook ${text.split('=')[0]}`).join(', ');
+}
+
+/** In a new session each time: a reader avoids a node that was unreachable. */
+function nodesNotReady(terminal: Terminal, options: GlobalOptions): Promise<string> {
+  return withSession(terminal, options, async (session) => {
+    const silent = (await nodeStatuses(session)).filter(({ status }) => status?.['ready'] !== true);
+    if (silent.length === 0) await session.reader.head();
+    return silent.map(({ endpoint }) => endpoint).join(', ');
+  }).catch((error: unknown) => {
+    if (isUnavailable(error)) return 'a quorum of the nodes';
+    throw error;
+  });
+}
+
+/**
+ * The API server needs a moment to see the hooks, and until then lets everything pass. Each hook refuses one special name, which shows that it is
+ * active. Returns the problem if one does not within a minute.
+ */
+export async function inactiveHook(
+  terminal: Terminal,
+  kube: KubeApi,
+  hooks: readonly { readonly name: string }[],
+  namespace: string,
+): Promise<string | undefined> {
+  const untilMs = terminal.nowMs() + gateMaxMs;
+  for (const { name } of hooks) {
+    for (;;) {
+      const answer = await canaryResponse(kube, name, namespace);
+      if (answer.includes(`canary answered by the hook ${name}:`)) break;
+      if (terminal.nowMs() > untilMs)
+        return `the API server does not call hook ${name}: ${answer || 'changes are admitted'}`;
+      await terminal.sleep(250);
+    }
+  }
+  return undefined;
+}
+
+async function canaryResponse(kube: KubeApi, hook: string, namespace: string): Promise<string> {
+  try {
+    await kube.run(['create', 'configmap', `kubectl-chain-canary-${hook}`, '--dry-run=server', `-n=${namespace}`]);
+    return '';
+  } catch (error) {
+    if (isChainError(error, 'CLI_KUBECTL')) return error.payload.reason;
+    throw error;
+  }
+}

@@ -1,0 +1,129 @@
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import {
+  invitationText,
+  readRequest,
+  sealSecrets,
+  type InvitationFile,
+} from '../../../../cmd/kubectl-chain/founding/exchange.ts';
+import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/founding/prepare.ts';
+import { committeePlan } from '../../../../cmd/kubectl-chain/committee/genesis-plan.ts';
+import { readNodeConfig } from '../../../../src/config/config.ts';
+import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
+import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
+
+cleanUp();
+
+async function host(org: string) {
+  const world = newWorld();
+  const file = (name: string, content: string): string => {
+    writeFileSync(join(world.home, name), content);
+    return join(world.home, name);
+  };
+  world.env['KUBECTL_CHAIN_PASSPHRASE_FILE'] = file('passphrase', 'correct horse');
+  const dir = join(world.home, 'node');
+  const prepare = async (address: string): Promise<string> =>
+    requestOf(await prepareNode(terminalOf(world), org, { me: 'ann', address, dir, votesRequired: '1' }));
+  const text = await prepare(`${org}.example:7100`);
+  const request = readRequest(file('request.json', text));
+  const accept = (content: Omit<InvitationFile, 'apiVersion' | 'kind'>) =>
+    world.run('join', file('invitation.json', invitationText(content)), '--yes');
+  return { org, world, dir, file, prepare, text, request, accept, descriptor: file('descriptor.json', request.line) };
+}
+
+const [alpha, beta, impostor] = [await host('alpha'), await host('beta'), await host('beta')];
+const secrets = {
+  hookPath: 'p'.repeat(40),
+  token: 'token',
+  server: 'https://api.example',
+  caData: '',
+  tlsServerName: '',
+};
+
+async function invitationOf(...hosts: readonly (typeof alpha)[]) {
+  const plan = alpha.file('plan.yaml', committeePlan(['alpha', 'beta'], '2026-01-01T00:00:00Z'));
+  const { bytes, hash } = await makeGenesis(
+    plan,
+    hosts.map(({ descriptor }) => descriptor),
+  );
+  return {
+    genesis: Buffer.from(bytes).toString(),
+    descriptors: hosts.map(({ request }) => request.line),
+    namespace: 'chain',
+    podsRewritten: false,
+    secrets: Object.fromEntries(
+      hosts.map(({ org, request }) => [org, sealSecrets(request.sealingKey ?? '', hash, org, secrets)]),
+    ),
+  };
+}
+
+const invitation = await invitationOf(alpha, beta);
+
+test('nobody on the way can put their own key for secrets into a request', () => {
+  const { sealingKey } = JSON.parse(impostor.text) as { sealingKey: string };
+  const changed = alpha.file('changed.json', JSON.stringify({ ...(JSON.parse(beta.text) as object), sealingKey }));
+  expect(() => readRequest(changed)).toThrow('the node of beta has not signed the key for its secrets');
+});
+
+test.each([
+  ['another node in its place', await invitationOf(alpha, impostor), 'does not have the node of beta'],
+  [
+    'a member that its organisation has not named',
+    { ...invitation, genesis: invitation.genesis.replace('"ann"', '"eve"') },
+    'the genesis differs from what alpha has signed',
+  ],
+  [
+    'the secrets of another organisation',
+    { ...invitation, secrets: { beta: invitation.secrets['alpha']! } },
+    'not for this node',
+  ],
+  [
+    'the secrets of another chain',
+    { ...invitation, genesis: invitation.genesis.replace('production', 'other') },
+    'not for this node',
+  ],
+  ['no secrets', { ...invitation, secrets: {} }, 'has no secrets for beta'],
+])('an invitation with %s is refused, and nothing is trusted', async (_what, content, problem) => {
+  expect(await beta.accept(content)).toMatchObject({ code: 1, err: expect.stringContaining(problem) });
+  expect([join(beta.dir, 'genesis.json'), join(beta.world.home, 'chain', 'genesis')].filter(existsSync)).toEqual([]);
+});
+
+test('join writes a valid configuration and private secrets, and a repetition keeps what the operator has added', async () => {
+  const first = await alpha.accept(invitation);
+  const config = join(alpha.dir, 'node.yaml');
+  expect(first).toMatchObject({ code: 0, err: expect.stringContaining(`chain-node start --config ${config}`) });
+  expect(readNodeConfig(config)).toMatchObject({ joining: false, webhook: { listen: '[::]:7103' } });
+  for (const name of ['hook-path', 'observer.kubeconfig']) expect(statSync(join(alpha.dir, name)).mode & 0o77).toBe(0);
+  writeFileSync(config, 'log: {level: warn}\n', { flag: 'a' });
+  expect(await alpha.accept(invitation)).toEqual(first);
+  expect(readFileSync(config, 'utf8')).toContain('level: warn');
+  expect(await alpha.prepare('elsewhere.example')).toBe(alpha.text);
+  const other = await alpha.accept(await invitationOf(alpha, impostor));
+  expect(other).toMatchObject({ code: 1, err: expect.stringContaining('has joined the chain with the genesis') });
+});
+
+test('before it has joined, a node can correct its address, and keeps its keys', async () => {
+  const { node } = readRequest(impostor.file('again.json', await impostor.prepare('[2001:db8::1]')));
+  const { voteKey } = impostor.request.node.validator;
+  expect(node.validator).toMatchObject({ voteKey, apiUrl: 'https://[2001:db8::1]:7001' });
+});
+
+test.each([
+  ['prepare gamma --me ann', 'give --address HOST'],
+  ['prepare Gamma --pod', 'must be an RFC 1123 label'],
+  ['prepare 1st --pod', 'must begin with a letter'],
+  ['prepare gamma --me ann --address https://gamma.example', 'must be HOST or HOST:PORT'],
+  ['prepare gamma --address gamma.example', 'Give your name with --me'],
+  ['prepare gamma --me ann --address gamma.example --votes-required 2', 'needs 2 voting members, and has 1'],
+  ['init', 'give the name of one company, or --request'],
+  ['init acme --me ann', 'give --protect NAMESPACE'],
+  ['init acme other --protect shop', 'give the name of one company'],
+  ['init acme --protect prod-* --only-protected', 'must be an RFC 1123 label'],
+  [`init --request ${alpha.descriptor}`, 'is no NodeRequest'],
+  [`join ${join(alpha.world.home, 'request.json')}`, 'is no Invitation'],
+])('%s says what to do, and creates nothing', async (line, problem) => {
+  const world = newWorld();
+  expect(await world.run(...line.split(' '))).toMatchObject({ code: 1, err: expect.stringContaining(problem) });
+  expect(existsSync(join(world.home, 'chain'))).toBe(false);
+});
