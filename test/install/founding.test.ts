@@ -100,7 +100,6 @@ class People {
     for (const { who, command, shown } of stepsOf(section)) {
       const printed = shown.filter((line) => !line.endsWith('[y/N] y'));
       const { code, out } = await this.run(who, printed.length < shown.length ? `${command} --yes` : command);
-      process.stderr.write(`DEBUG ${new Date().toISOString()} ${who}$ ${command}\n${out}`);
       expect(code, `${who}$ ${command}\n${out}`).toBe(shown.some((line) => line.startsWith('error:')) ? 1 : 0);
       expect(out, command).toMatch(patternOf(printed));
     }
