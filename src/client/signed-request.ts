@@ -148,6 +148,7 @@ export function openRequest<K extends Content['kind']>(
     signature.keyid === keyIdOf(member.key) &&
     nativeBackend.verifyEd25519(member.key, preAuthEncoding(envelope.payloadType, envelope.payload), signature.sig);
   if (!isSigned) throw refuse(`the request is not signed by the key of ${payload.member} of ${payload.org}`);
+  if (member.frozen === true) throw refuse(`the key of ${payload.org}/${payload.member} is frozen`);
   const {
     v: _v,
     alg: _alg,

@@ -22,6 +22,11 @@ export function signedAuthors({ claims }: Pick<Proposal, 'claims'>): readonly Pe
   return claims.filter(({ frozen }) => frozen !== true);
 }
 
+/** Those of them whose signature is also their consent. That of a `proposer` is not. */
+export function consentingAuthors({ claims }: Pick<Proposal, 'claims'>): readonly Person[] {
+  return signedAuthors({ claims: claims.filter(({ nonVoting }) => nonVoting !== true) });
+}
+
 /** True while nobody answers for the requester: neither a binding nor a claim. */
 export function isUnclaimed(proposal: Pick<Proposal, 'requester' | 'claims'>): boolean {
   return proposal.requester.org === null && signedAuthors(proposal).length === 0;
@@ -31,7 +36,8 @@ export function isUnclaimed(proposal: Pick<Proposal, 'requester' | 'claims'>): b
 export function awaitsClaim(proposal: Authored & Pick<Proposal, 'requirements'>): boolean {
   const isUnsigned = signedAuthors(proposal).length === 0;
   return proposal.requirements.some((requirement) => {
-    if (isUnsigned && (requirement.signedAuthor === true || needsAuthor(proposal, requirement))) return true;
+    if (isUnsigned && requirement.signedAuthor === true) return true;
+    if (needsAuthor(proposal, requirement) && !hasSignatureForRequester(proposal)) return true;
     return exclusionOf(proposal, requirement) !== 'none' && isUnclaimed(proposal);
   });
 }
@@ -55,11 +61,17 @@ function needsAuthor(proposal: Authored, requirement: Requirement): boolean {
   return isPersonal && sole.voters <= sole.votesRequired && proposal.requester.member !== null;
 }
 
+/** A `proposer` can sign only for itself: it is none of the k. */
+function hasSignatureForRequester(proposal: Authored): boolean {
+  const isOwn = (author: Person): boolean => isSamePerson(proposal.requester, author);
+  return consentingAuthors(proposal).length > 0 || signedAuthors(proposal).some(isOwn);
+}
+
 /** How many equal ballots of members who are not excluded make the vote of an organisation that needs k; see `needsAuthor`. */
 export function ballotsNeeded(proposal: Authored, requirement: Requirement, k: number): number {
   const sole = soleElector(proposal);
   if (sole === undefined || exclusionOf(proposal, requirement) !== 'person') return k;
-  return Math.max(1, Math.min(k, sole.voters - signedAuthors(proposal).length));
+  return Math.max(1, Math.min(k, sole.voters - consentingAuthors(proposal).length));
 }
 
 function soleElector({ electors, thresholds }: Authored): Threshold | undefined {

@@ -9,6 +9,8 @@ export function voters(org: Organisation): readonly Member[] {
   return org.members.filter((member) => member.roles.includes('member'));
 }
 
+export const isProposer = ({ roles }: Member): boolean => roles.includes('proposer');
+
 /** False if the organisation's own k-of-m rule can never be met. */
 export function canVote(org: Organisation): boolean {
   return voters(org).length >= org.votesRequired;
@@ -40,18 +42,20 @@ export function thresholdsOf(orgs: readonly Organisation[], electors: readonly O
 }
 
 export function frozenVoters(orgs: readonly Organisation[]): readonly Person[] {
-  return votersWho(orgs, ({ frozen }) => frozen === true);
-}
-
-/** The voters whom a vote has removed, or whose key or role `member` it has taken. */
-export function formerVoters(before: readonly Organisation[], after: readonly Organisation[]): readonly Person[] {
-  const places = (org: Organisation): string[] => voters(org).map(({ name, key }) => `${org.name}/${name}/${key}`);
-  const left = new Set(after.flatMap(places));
-  return votersWho(before, ({ name, key }, org) => !left.has(`${org}/${name}/${key}`));
-}
-
-function votersWho(orgs: readonly Organisation[], fits: (member: Member, org: OrgId) => boolean): readonly Person[] {
   return orgs.flatMap((org) =>
-    voters(org).flatMap((member) => (fits(member, org.name) ? [{ org: org.name, member: member.name }] : [])),
+    voters(org).flatMap(({ name, frozen }) => (frozen === true ? [{ org: org.name, member: name }] : [])),
   );
+}
+
+/** The voters and proposers whom a vote has removed, or whose key or right to sign it has taken. */
+export function formerSigners(before: readonly Organisation[], after: readonly Organisation[]): readonly Person[] {
+  return before.flatMap(({ name: org, members }) => {
+    const left = after.find(({ name }) => name === org)?.members ?? [];
+    const hasLost = (member: Member): boolean => {
+      const now = left.find(({ name, key }) => name === member.name && key === member.key);
+      if (now?.roles.includes('member') === true) return false;
+      return member.roles.includes('member') || (isProposer(member) && (now === undefined || !isProposer(now)));
+    };
+    return members.filter(hasLost).map(({ name }) => ({ org, member: name }));
+  });
 }

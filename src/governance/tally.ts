@@ -8,7 +8,7 @@ import {
   isBallotExcluded,
   isOrgExcluded,
   isSamePerson,
-  signedAuthors,
+  consentingAuthors,
 } from './author.ts';
 
 export type TallyInput = Pick<
@@ -95,7 +95,7 @@ interface OrgVote {
 /** All its ballots count, whoever the author is. A member who signed as an author has approved, unless its ballot says otherwise. */
 function signedOrgVote(proposal: TallyInput, org: OrgId, k: number): OrgVote {
   const ballots = ballotsOf(proposal, org);
-  const authors = signedAuthors(proposal).filter(
+  const authors = consentingAuthors(proposal).filter(
     (author) => author.org === org && !ballots.some((vote) => isSamePerson(vote, author)),
   );
   const choice = choiceOf([...ballots, ...authors.map(() => ({ choice: 'approve' as const }))], k);

@@ -41,7 +41,7 @@ export function checkReceiptsParameter(appVersion: number, receipts: boolean | u
     throw new ChainError('LEDGER_GENESIS_RECEIPTS', { path: '/params/receipts', appVersion });
 }
 
-function checkOrganisations({ orgs }: Genesis): void {
+function checkOrganisations({ orgs, appVersion }: Genesis): void {
   const names = new FirstSeen();
   orgs.forEach((org, i) => {
     const path = `/orgs/${i}`;
@@ -49,6 +49,9 @@ function checkOrganisations({ orgs }: Genesis): void {
     names.add(`${path}/name`, org.name);
     const members = new FirstSeen();
     org.members.forEach((member, k) => members.add(`${path}/members/${k}/name`, member.name));
+    const proposer = org.members.findIndex(({ roles }) => roles.includes('proposer'));
+    if (proposer >= 0 && appVersion < SINCE_VERSION.proposers)
+      throw new ChainError('LEDGER_GENESIS_ROLE', { path: `${path}/members/${proposer}/roles`, appVersion });
     const voters = org.members.filter((member) => member.roles.includes('member')).length;
     if (org.votesRequired > voters) {
       throw new ChainError('LEDGER_GENESIS_VOTES_REQUIRED', {

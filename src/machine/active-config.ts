@@ -126,7 +126,7 @@ export function memberOf(docs: ReadDocuments, org: OrgId, name: string): Member 
   return found;
 }
 
-/** Throws GOVERNANCE_ROLE unless the person has one of these roles. A `member` proposes, claims and votes. */
+/** Throws GOVERNANCE_ROLE unless the person has one of these roles. A `member` proposes, claims and votes; a `proposer` does not vote. */
 export function checkRole(docs: ReadDocuments, org: OrgId, name: string, ...roles: readonly MemberRole[]): void {
   const person = memberOf(docs, org, name);
   if (!roles.some((role) => person.roles.includes(role)))

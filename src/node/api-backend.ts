@@ -350,14 +350,13 @@ export class NodeApiBackend implements ApiBackend {
       chain: genesis.hash,
       nowMs: now(),
       audiences: this.#deps.apiCertificates(),
-      member: (org, name) =>
-        reader.organisation(org)?.members.find((member) => member.name === name && member.frozen !== true),
+      member: (org, name) => reader.organisation(org)?.members.find((member) => member.name === name),
     };
   }
 
   /** Throws GOVERNANCE_ROLE. */
   #checkReader(org: OrgId, { name, roles }: Member): void {
-    const mayRead = roles.includes('member') || roles.includes('auditor');
+    const mayRead = roles.includes('member') || roles.includes('proposer') || roles.includes('auditor');
     if (!mayRead && this.#deps.reader.info().appVersion >= SINCE_VERSION.readers)
       throw new ChainError('GOVERNANCE_ROLE', { org, member: name, role: 'member or auditor' });
   }

@@ -10,16 +10,16 @@ import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Finding } from '../modules/findings/types.ts';
 import type { Json } from '../types/json.ts';
-import type { Proposal } from '../modules/proposals/types.ts';
-import { escapeForChat } from './escape.ts';
-import { LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
+import type { CommentExcerpt, Proposal } from '../modules/proposals/types.ts';
+import { escapeForChat, escapeProseForChat } from './escape.ts';
+import { COMMENTS_KEY, LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
 
 /** A message names this many changes of a configuration, and counts the others. */
 const titlesMax = 3;
 
 export type NoticeReader = Pick<LedgerReader, 'stateGet' | 'proposal' | 'organisation' | 'countsOf'>;
 
-/** Proposals, or the findings of a cluster. The key of an entry is `<name>/<id>`, also in the state; ids rise from 1. */
+/** Proposals, comments, or the findings of a cluster. The key of an entry is `<name>/<id>`, also in the state; ids rise from 1. */
 interface List {
   readonly name: string;
   readonly last: number;
@@ -46,6 +46,7 @@ export function listsOf(reader: NoticeReader): readonly List[] {
   const clusters = stateDocument<readonly string[]>(reader, KEY.clusters) ?? [];
   return [
     { name: 'proposal', last, open },
+    { name: 'comment', last: stateDocument<{ readonly last: number }>(reader, COMMENTS_KEY)?.last ?? 0, open: [] },
     ...clusters.map((cluster) => ({
       name: `finding/${cluster}`,
       ...(stateDocument<OpenFindings>(reader, openFindingsKey(cluster)) ?? { last: 0, open: [] }),
@@ -55,6 +56,10 @@ export function listsOf(reader: NoticeReader): readonly List[] {
 
 /** Undefined if the entry has left the state. */
 export function noticeOf(reader: NoticeReader, key: string, org: OrgId, nowMs: number): Notice | undefined {
+  if (key.startsWith('comment/')) {
+    const comment = stateDocument<CommentExcerpt>(reader, key);
+    return comment && { eventType: 'added', isLast: true, message: () => aboutComment(comment) };
+  }
   const [, id] = /^proposal\/(\d+)$/.exec(key) ?? [];
   if (id === undefined) {
     const finding = stateDocument<Finding>(reader, key);
@@ -116,6 +121,15 @@ function eventTypeOf(reader: NoticeReader, proposal: Proposal, org: OrgId, nowMs
   // Lapsed, revoked or stale: the approval cannot be used any more.
   if (unused !== 'READY') return unused.toLowerCase();
   return isLate(deadlineExecutionMs, executionMs) ? 'unused' : 'approved';
+}
+
+/** The words of the member come last, so that they cannot pass for ours. */
+function aboutComment({ proposal, org, member, excerpt }: CommentExcerpt): Message {
+  const command = `kubectl chain show proposal/${proposal}`;
+  return {
+    text: `proposal/${proposal} has a new comment. Run: ${command}. ${org}/${escapeForChat(member)} wrote: "${escapeProseForChat(excerpt)}"`,
+    data: { proposal, author: `${org}/${member}`, excerpt, command },
+  };
 }
 
 function aboutFinding(finding: Finding): Message {

@@ -36,8 +36,8 @@ export interface NameSchemas {
 }
 
 const roles = z
-  .array(z.enum(['member', 'operator', 'auditor', 'emergency']))
-  .max(4)
+  .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency']))
+  .max(5)
   .refine((list) => new Set(list).size === list.length, 'each role once');
 
 export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: publicKey, roles });

@@ -1,7 +1,7 @@
 import type { ClusterId, Hash, Height, LeafIndex, OrgId, PublicKeyHex, Round, ValidatorId } from './brand.ts';
 import type { Operation } from './change.ts';
 
-export type MemberRole = 'member' | 'operator' | 'auditor' | 'emergency';
+export type MemberRole = 'member' | 'proposer' | 'operator' | 'auditor' | 'emergency';
 
 /** A person of an organisation. `key` signs claims, proposals and ballots. */
 export interface Member {

@@ -30,4 +30,8 @@ export const SINCE_VERSION = {
   typedConditions: 7,
   /** Tariffs, readings and statements. */
   metering: 7,
+  /** Comments on proposals. */
+  comments: 7,
+  /** The role that proposes and does not vote. */
+  proposers: 7,
 } as const;

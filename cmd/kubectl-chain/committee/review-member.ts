@@ -12,6 +12,7 @@ import type { ReviewContext } from '../config/review-context.ts';
 
 const POWERS: Readonly<Record<MemberRole, string>> = {
   member: 'proposes, votes, engages the brake, reads contents',
+  proposer: 'proposes and reads contents, but does not vote',
   operator: 'engages the brake, freezes the keys of colleagues',
   auditor: 'reads contents',
   emergency: 'changes objects without votes',

@@ -66,7 +66,7 @@ const ADDS: Readonly<Record<number, string>> = {
   4: 'the brake, break-glass, frozen keys, policies with conditions, amendments and notarised files',
   5: 'releases for several clusters, tasks, and tickets for changes without a quorum',
   6: 'receipts: a change that no policy matches does not wait for its block',
-  7: 'approvals that bind what their voters saw; only a signature speaks for somebody',
+  7: 'approvals that bind what their voters saw; only a signature speaks for somebody; comments; the role proposer',
 };
 
 export function reviewUpgrade(

@@ -99,6 +99,7 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       operation: claim ? 'CLAIM' : 'UNCLAIM',
       name: String(proposal),
     })),
+    comment: listed(['COMMENT'], ['proposals'], ({ proposal, text }) => ({ name: String(proposal), reason: text })),
     withdrawal: listed(['WITHDRAW'], ['proposals'], ({ proposal }) => ({ name: String(proposal) })),
     finding: listed(['FIND', 'REPAIRED'], FINDING_TYPES, ({ cluster, holds, finding, subject, detail }) => ({
       cluster,

@@ -17,6 +17,7 @@ import { putPolicy, deletePolicy } from './policies.ts';
 import { putCluster, putUserBinding, deleteUserBinding } from './clusters.ts';
 import { consentOfPayer } from '../metering/committee-changes.ts';
 import { addsVoter, putMember, deleteMember, putVotesRequired } from './members.ts';
+import { isProposer } from '../../governance/electors.ts';
 import { turnsReceiptsOn, putParams, putConfigPolicy } from './params.ts';
 
 const byFreezingMember: SignerRule<KeyFreezePayload> = {
@@ -142,7 +143,7 @@ export const configChanges = {
     apply: deleteUserBinding,
   },
   'member-put': {
-    since: 1,
+    since: ({ member }) => (isProposer(member) ? SINCE_VERSION.proposers : 1),
     comesIntoForce: 'after-delay',
     voters: 'all',
     requiredOrgs: (x, change) => (addsVoter(x, change) ? consentOfPayer(x.docs, change.org) : []),

@@ -4,8 +4,10 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import type { ValidatorJoinPayload } from './types.ts';
 import { utf8Encode } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { voters } from '../../governance/electors.ts';
+import { isProposer, voters } from '../../governance/electors.ts';
 import { keysOf, openDescriptor, type NodeDescriptor } from '../../ledger/descriptor.ts';
+import { refusedDescriptor } from '../../ledger/self-signed.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { MEMBERS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
 import { endRatification } from '../emergency/break-glass.ts';
 import { clusterRecord, organisation } from '../../machine/active-config.ts';
@@ -138,7 +140,11 @@ function supersedeOpen(x: Execution): void {
 
 function open(x: Execution, descriptor: string): NodeDescriptor {
   const { sha256, verifyEd25519, isRegistrableKey } = x.chain;
-  return openDescriptor(utf8Encode(descriptor), { sha256, verifyEd25519, isRegistrableKey });
+  const opened = openDescriptor(utf8Encode(descriptor), { sha256, verifyEd25519, isRegistrableKey });
+  // With the code of earlier programs, whose schema does not have this role.
+  if (x.appVersion < SINCE_VERSION.proposers && opened.members.some(isProposer))
+    throw refusedDescriptor(`has the role proposer, which needs version ${SINCE_VERSION.proposers} of the rules`);
+  return opened;
 }
 
 function checkKeys(x: Execution, type: string, keys: readonly string[], own: ReadonlySet<string>): void {

@@ -1,7 +1,7 @@
-import type { ClaimPayload } from './types.ts';
+import type { Claim, ClaimPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isSamePerson } from '../../governance/author.ts';
-import { checkRole } from '../../machine/active-config.ts';
+import { isSamePerson, type Person } from '../../governance/author.ts';
+import { checkRole, memberOf } from '../../machine/active-config.ts';
 import { done, type Execution, type Outcome } from '../../machine/execution.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { settle } from './settle.ts';
@@ -13,7 +13,7 @@ import { settle } from './settle.ts';
  */
 export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
   const { org, member, proposal: id, sequence, claim, termsHash } = payload;
-  checkRole(x.docs, org, member, 'member');
+  checkRole(x.docs, org, member, 'member', 'proposer');
   const proposal = proposalById(x, id);
   const refuse = (reason: string): ChainError =>
     new ChainError('GOVERNANCE_CLAIM_NOT_POSSIBLE', { proposal: id, reason });
@@ -24,7 +24,8 @@ export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
   if (proposal.state !== 'OPEN') throw refuse(`it is ${proposal.state}`);
   // The claim of a required organisation is its consent, so it must name what it consents to.
   const isRequired = proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
-  const isConsent = claim && isRequired && proposal.thresholds !== undefined;
+  const mark = claimOf(x, payload, sequence);
+  const isConsent = claim && isRequired && mark.nonVoting !== true && proposal.thresholds !== undefined;
   if ((isConsent || termsHash !== undefined) && termsHash !== proposal.termsHash)
     throw new ChainError('GOVERNANCE_BALLOT_TERMS', { proposal: id });
   const mine = (other: { readonly org: string; readonly member: string }): boolean =>
@@ -33,7 +34,6 @@ export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
   if (last !== undefined && sequence <= last)
     throw new ChainError('GOVERNANCE_CLAIM_SEQUENCE', { proposal: id, sequence, last });
   if (!claim && !proposal.claims.some(mine)) throw new ChainError('GOVERNANCE_CLAIM_MISSING', { proposal: id });
-  const mark = { org, member, sequence };
   const claims = proposal.claims.filter((other) => !mine(other));
   const withdrawnClaims = proposal.withdrawnClaims.filter((other) => !mine(other));
   settle(
@@ -45,4 +45,9 @@ export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
     }),
   );
   return done(id);
+}
+
+export function claimOf(x: Execution, { org, member }: Person, sequence: number): Claim {
+  const isVoter = memberOf(x.docs, org, member).roles.includes('member');
+  return { org, member, sequence, ...(!isVoter && { nonVoting: true }) };
 }

@@ -29,6 +29,11 @@ export const proposalsErrors = {
     (p) => `${p.who} already has ${p.max} open proposals`,
     'Vote on some of them or withdraw them first.',
   ),
+  GOVERNANCE_COMMENTS_CAP: entry<{ proposal: number; who: string; max: number }>(
+    409,
+    (p) => `${p.who} has already written ${p.max} comments on proposal ${p.proposal}`,
+    'Continue the discussion elsewhere. A vote can still have a --reason.',
+  ),
   GOVERNANCE_PROPOSAL_UNKNOWN: entry<{ proposal: number }>(
     404,
     (p) => `proposal ${p.proposal} does not exist`,

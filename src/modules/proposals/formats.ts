@@ -4,11 +4,13 @@ import type {
   ProposalPayload,
   ReviewsPayload,
   ClaimPayload,
+  CommentPayload,
   BallotPayload,
   WithdrawalPayload,
 } from './types.ts';
 import {
   CHANGES_MAX,
+  COMMENT_MAX,
   CONFIG_CHANGES_MAX,
   NONCE_MAX,
   OUTDATED_MAX,
@@ -127,11 +129,19 @@ const withdrawal: z.ZodType<WithdrawalPayload> = z.strictObject({
   proposal: positive,
 });
 
+const comment: z.ZodType<CommentPayload> = z.strictObject({
+  ...ofMember('comment'),
+  nonce: z.string().min(1).max(NONCE_MAX),
+  proposal: positive,
+  text: text(COMMENT_MAX).min(1),
+});
+
 export const transactions = {
   reviews: { schema: reviewPage, indexes: noIndexes },
   'body-held': { schema: bodyHeld, indexes: noIndexes },
   claim: { schema: claim, indexes: noIndexes },
   ballot: { schema: ballot, indexes: noIndexes },
+  comment: { schema: comment, indexes: noIndexes },
   withdrawal: { schema: withdrawal, indexes: noIndexes },
 } satisfies Partial<TransactionFormats>;
 

@@ -4,6 +4,7 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeReviews } from './reviews.ts';
 import { executeBodyHeld } from './body-held.ts';
 import { executeClaim } from './claim.ts';
+import { executeComment } from './comment.ts';
 import { executeBallot } from './ballot.ts';
 import { executeWithdrawal } from './withdrawal.ts';
 import type { Kinds, DueRules } from '../../machine/kind.ts';
@@ -56,6 +57,16 @@ export const transactions = {
     naturalKey: (p) => [p.proposal, p.org, p.member, p.sequence],
     check: 'execute',
     execute: executeBallot,
+  },
+  comment: {
+    since: SINCE_VERSION.comments,
+    signer: byMember,
+    // A conversation must never take the room of a ballot.
+    lane: 'normal',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.org, p.member, p.nonce],
+    check: 'execute',
+    execute: executeComment,
   },
   withdrawal: {
     since: 1,

@@ -11,6 +11,7 @@ import { hashOfReviews } from './review-hashes.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
 import { invalidConfig } from '../../machine/config-refusal.ts';
 import { checkRole, clusterByName, configPolicy, organisations, readPolicies } from '../../machine/active-config.ts';
+import { claimOf } from './claim.ts';
 import { delayOf, tryConfiguration } from './configuration.ts';
 import { done, type Execution, type Outcome, configKindOf } from '../../machine/execution.ts';
 import { votesForKeys } from '../committee/member-keys.ts';
@@ -22,7 +23,7 @@ import { addReviews, statedReviews } from './reviews.ts';
 
 /** A person proposes changes or a new configuration. Proposing is not voting. Returns the first proposal of a release. */
 export function executeProposal(x: Execution, payload: ProposalPayload, leaf: LeafIndex): Outcome {
-  checkRole(x.docs, payload.org, payload.member, 'member');
+  checkRole(x.docs, payload.org, payload.member, 'member', 'proposer');
   const release = noteRelease(x, payload);
   const [first = null] = partsOf(payload).map((part) => open(x, part, leaf, release));
   return done(first);
@@ -48,7 +49,7 @@ function open(x: Execution, payload: ProposalPayload, leaf: LeafIndex, release: 
  * matches no request. The nodes with the body check them before the vote starts, and every voter does (details.ts).
  */
 function changeDraft(x: Execution, payload: ProposalPayload, release: Release | undefined): Draft {
-  const { org, member, details, title, digests } = payload;
+  const { details, title, digests } = payload;
   const { name: cluster } = clusterByName(x.docs, payload.cluster);
   const stated = statedPolicies(x, payload.policies);
   checkDistinct(digests);
@@ -59,7 +60,7 @@ function changeDraft(x: Execution, payload: ProposalPayload, release: Release | 
     ...personal(payload),
     kind: 'change',
     cluster,
-    claims: [{ org, member, sequence: 0 }],
+    claims: [claimOf(x, payload, 0)],
     requirements: requirementsOf(stated),
     details,
     title,

@@ -2,7 +2,15 @@ import type { ChainParams } from '../../types/chain.ts';
 import type { Proposal } from './types.ts';
 import { queueOf, type Ended, type Queue } from './ended.ts';
 import type { Execution } from '../../machine/execution.ts';
-import { changeUseKey, digestKey, endedKey, proposalDigestsKey, proposalKey, ENDED_KEY } from './state-keys.ts';
+import {
+  changeUseKey,
+  commentKey,
+  digestKey,
+  endedKey,
+  proposalDigestsKey,
+  proposalKey,
+  ENDED_KEY,
+} from './state-keys.ts';
 import { KEY } from '../../machine/state-keys.ts';
 import { digestsOfProposal, readProposal, type DigestDocument } from './proposals.ts';
 import { dropReviews } from './reviews.ts';
@@ -26,7 +34,7 @@ export function retireProposals(x: Execution): void {
     const { proposal: id, endedMs } = x.docs.get<Ended>(endedKey(head)) as Ended;
     if (endedMs + proposalRetentionMs >= x.timeMs) break;
     const proposal = readProposal(x.docs, id) as Proposal;
-    room -= 1 + proposal.changeCount;
+    room -= 1 + proposal.changeCount + (proposal.comments?.length ?? 0);
     retire(x, proposal);
     x.docs.delete(endedKey(head));
     head += 1;
@@ -36,13 +44,14 @@ export function retireProposals(x: Execution): void {
   else x.docs.put(ENDED_KEY, { head, tail: queue.tail } satisfies Queue);
 }
 
-function retire(x: Execution, { id, cluster, executed, uncertain }: Proposal): void {
+function retire(x: Execution, { id, cluster, executed, uncertain, comments = [] }: Proposal): void {
   digestsOfProposal(x.docs, id).forEach((digest, index) => {
     const key = digestKey(cluster, digest);
     if (x.docs.get<DigestDocument>(key)?.proposal === id) x.docs.delete(key);
     if (executed + uncertain > 0) x.docs.delete(changeUseKey(id, index));
   });
   dropReviews(x, id);
+  for (const comment of comments) x.docs.delete(commentKey(comment.id));
   x.docs.delete(proposalDigestsKey(id));
   x.docs.delete(proposalKey(id));
   x.retired.push(id);

@@ -24,7 +24,7 @@ interface PageDocument extends Expiring {
 
 /** Keeps reviews that do not fit into the transaction of their proposal, until that one names them. */
 export function executeReviews(x: Execution, { org, member, reviews }: ReviewsPayload): Outcome {
-  checkRole(x.docs, org, member, 'member');
+  checkRole(x.docs, org, member, 'member', 'proposer');
   const page: PageDocument = { untilMs: x.timeMs + PAGE_LIFE_MS, reviews };
   putExpiring(x, reviewPageKey(hashOfReviews(x.chain.sha256, reviews)), page);
   return done();

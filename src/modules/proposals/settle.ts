@@ -3,7 +3,7 @@ import type { Proposal } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { Person } from '../../governance/author.ts';
-import { formerVoters, frozenVoters } from '../../governance/electors.ts';
+import { formerSigners, frozenVoters } from '../../governance/electors.ts';
 import { tally, type Verdict } from '../../governance/tally.ts';
 import { metaOf, organisation, organisations } from '../../machine/active-config.ts';
 import { stoppedMs } from '../emergency/brake.ts';
@@ -93,7 +93,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
   }
   const executed = saveProposal(x, proposal, { ...proposal, state: 'EXECUTED', endCode: 'OK' });
   reconcileProposals(x);
-  if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, formerVoters(before, organisations(x.docs)));
+  if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, formerSigners(before, organisations(x.docs)));
   return executed;
 }
 

@@ -7,7 +7,10 @@ export const LIVE_PROPOSALS_KEY = 'proposals/live';
 export const ENDED_KEY = 'proposals/ended';
 /** Proposals of the newest releases: see `release.ts`. */
 export const RELEASES_KEY = 'releases';
+/** `{last}`: the id of the newest comment. */
+export const COMMENTS_KEY = 'comments';
 
+export const commentKey = (id: number): string => `comment/${id}`;
 export const proposalKey = (id: number): string => `proposal/${id}`;
 /** An entry of the queue `ENDED_KEY`. */
 export const endedKey = (sequence: number): string => `proposals/ended/${sequence}`;

@@ -125,6 +125,24 @@ export interface Claim {
   readonly sequence: number;
   /** As for a ballot. The member still counts as an author, but has not consented. From app version 7 on. */
   readonly frozen?: true;
+  /** Signed with the role `proposer`: it names an author, and is no consent. From app version 7 on. */
+  readonly nonVoting?: true;
+}
+
+/** A comment as its proposal lists it. The text is in the log. */
+export interface CommentEntry {
+  /** Its number among all comments of the chain. */
+  readonly id: number;
+  readonly org: OrgId;
+  readonly member: string;
+  readonly atMs: number;
+  readonly leaf: LeafIndex;
+}
+
+/** Under `comment/<id>`, for notifications, which read only the state. It leaves the state with its proposal. */
+export interface CommentExcerpt extends Pick<CommentEntry, 'org' | 'member'> {
+  readonly proposal: number;
+  readonly excerpt: string;
 }
 
 /** The k-of-m rule of an organisation. */
@@ -212,6 +230,8 @@ export interface Proposal {
   readonly deadlineExecutionMs: number | null;
   readonly termsHash: Hash;
   readonly votes: readonly Vote[];
+  /** Oldest first; absent if there is none. From app version 7 on. */
+  readonly comments?: readonly CommentEntry[];
   /** Why it ended, as a code of the registry; empty while it is open. */
   readonly endCode: string;
 }
@@ -275,6 +295,14 @@ export interface WithdrawalPayload extends MemberPayload {
   readonly proposal: number;
 }
 
+/** Natural key (org, member, nonce). It has no effect on the vote. From app version 7 on. */
+export interface CommentPayload extends MemberPayload {
+  readonly kind: 'comment';
+  readonly nonce: string;
+  readonly proposal: number;
+  readonly text: string;
+}
+
 declare module '../../types/transaction.ts' {
   interface Payloads {
     proposal: ProposalPayload;
@@ -283,5 +311,6 @@ declare module '../../types/transaction.ts' {
     claim: ClaimPayload;
     ballot: BallotPayload;
     withdrawal: WithdrawalPayload;
+    comment: CommentPayload;
   }
 }

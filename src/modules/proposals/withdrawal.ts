@@ -20,7 +20,7 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
     closeProposal(x, named, named.state === 'OPEN' ? 'WITHDRAWN' : 'FAILED', 'GOVERNANCE_WITHDRAWN');
     return done(id);
   }
-  checkRole(x.docs, org, member, 'member');
+  checkRole(x.docs, org, member, 'member', 'proposer');
   const proposal = proposalById(x, id);
   const refuse = (reason: string): ChainError =>
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });

@@ -448,3 +448,23 @@ test('a closed port and a new address in the file need no restart, and no log li
   expect(logged.join()).not.toMatch(new RegExp(`${secret}|127.0.0.1:`));
   rmSync(dir, { recursive: true });
 });
+
+test('a comment is sent once, as text, also on a proposal that has ended', async () => {
+  chain = alone({ appVersion: 7 }).ready();
+  const id = asked('v2');
+  for (const org of ['alpha', 'gamma']) chain.vote(org, id, { choice: 'reject' });
+  start();
+  await until(() => local.size > 0);
+  const text = 'Wär\'s "so"?\n<!channel> @all [see](https://evil.example) пример.рф';
+  chain.run({ kind: 'comment', org: 'beta' as OrgId, member: 'ann', nonce: 'n', proposal: id, text });
+  await until(() => server.received.length === 1);
+  await quiet();
+  expect(server.heard).toEqual(['comment/1/added']);
+  expect(server.received[0]?.body).toMatchObject({
+    data: {
+      proposal: id,
+      excerpt: text,
+      text: `proposal/1 has a new comment. Run: kubectl chain show proposal/1. beta/ann wrote: "Wär's 'so'? ?!channel? ?all ?see??https[:]//evil[.]example? пример[.]рф"`,
+    },
+  });
+});

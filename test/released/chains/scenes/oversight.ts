@@ -4,7 +4,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { findingBy, found, guardAt, openAt, replacesOf } from '../../../unit/modules/findings/findings.ts';
-import { CLUSTER, hashOf, persisted, sha256 } from '../../../unit/app/test-chain.ts';
+import { CLUSTER, hashOf, persisted, sha256, signerOf } from '../../../unit/app/test-chain.ts';
 import { glassOf, issue, use } from '../../../unit/modules/emergency/tickets.ts';
 import { DAY_MS, EDGE, HOUR_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
 import { partFor, proposalOf } from './changes.ts';
@@ -134,6 +134,21 @@ function task(chain: Recorder): void {
   chain.send(...reports.map(({ shown }) => shown));
 }
 
+/** A pipeline proposes, is asked about it and answers. It cannot vote. */
+function conversation(chain: Recorder): void {
+  const ci = person('alpha', chain.fresh('ci'));
+  const member = { name: ci.member, key: signerOf(ci.member).publicKey, roles: ['proposer'] as const };
+  chain.decide({ type: 'member-put', org: ci.org, member, replaces: null });
+  chain.must(chain.propose('alpha', [chain.change()], ci));
+  const proposal = chain.newest;
+  const say = (who: typeof ci, text: string) =>
+    ({ kind: 'comment', ...who, nonce: chain.fresh('n'), proposal, text }) as const;
+  chain.send(say(person('beta'), 'Why now?'), say(ci, '«Because» '.repeat(30)));
+  chain.offer(say(person('beta', 'eve'), 'An auditor only reads'));
+  chain.must(chain.held(proposal).vote('alpha', proposal, ci), 'REFUSED GOVERNANCE_ROLE');
+  chain.decide({ type: 'member-delete', org: ci.org, name: ci.member, replaces: versionOf(member) });
+}
+
 export const OVERSIGHT: readonly Scene[] = [
   { name: 'findings', since: 1, play: findings },
   { name: 'entries of hooks', since: 1, play: hookEntries },
@@ -143,4 +158,5 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'tickets', since: 5, play: tickets },
   { name: 'releases', since: 5, play: releases },
   { name: 'task', since: 5, play: task },
+  { name: 'conversation', since: 7, play: conversation },
 ];
