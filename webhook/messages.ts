@@ -7,8 +7,9 @@ import { isEviction, hasRandomSuffix } from '../src/change/index.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../src/types/change.ts';
 import { registry, type ErrorCode } from '../src/errors/registry.ts';
 import { awaitsClaim } from '../src/governance/author.ts';
-import type { AdmissionOutcome, Count, Warned } from '../src/ports/admission-ledger.ts';
+import type { AdmissionOutcome, Count, Outage, Warned } from '../src/ports/admission-ledger.ts';
 import type { Answer, Cause } from './answer.ts';
+import { reviewLines } from './review-lines.ts';
 import type { ReviewSubject } from './review/read-review.ts';
 
 type Refused = Extract<AdmissionOutcome, { kind: 'refused' }>;
@@ -21,7 +22,7 @@ const TOO_MANY = 'TooManyRequests';
 
 /** Refused by policy or votes: 403, so that no client retries. An eviction that waits for an earlier one gets 429: `kubectl drain` retries it every 5 s. */
 export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome: Refused, passing?: string): Answer {
-  const { code, proposal, counts, otherApproved, lapsed = null, binding, leaseMs, height, leaf } = outcome;
+  const { code, proposal, counts, otherApproved, previous = null, binding, leaseMs, height, leaf } = outcome;
   const shownDigest = boundDigest(digest, binding ?? 'diff');
   const annotations = annotationsOf({ proposal: proposal?.id ?? null, digest: shownDigest, height, leaf });
   if (proposal === null) {
@@ -34,6 +35,7 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
   }
   const missing = counts.map((count) => ({ policy: count.policy, text: countText(count) }));
   const commands = commandsOf(proposal, attributes);
+  const lapsed = lapseOf(previous);
   const lines = [
     `${changeTitle(attributes)} ${leaseMs === null ? headlineOf(proposal, counts) : 'is approved once, and an earlier request uses the approval'} (${code}).`,
     [
@@ -45,6 +47,8 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
       : [
           `proposal/${lapsed.proposal} was approved for this change, but expired unused at ${new Date(lapsed.atMs).toISOString()}.`,
         ]),
+    ...(previous === null ? [] : reviewLines(previous, false)),
+    ...reviewLines(proposal, true),
     ...(otherApproved === null ? [] : nearApprovalLines(otherApproved, outcome.differences)),
     ...(passing === undefined ? deletionWarning(proposal, attributes) : []),
     ...commands.map(({ who, command }) => `${who}: ${command}`),
@@ -65,6 +69,11 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
   const warning = `kubectl-chain: proposal/${proposal.id} is ${proposal.state}: ${missing.map(({ policy, text }) => `${policy}: ${text}`).join('; ')}`;
   const [status, reason] = leaseMs !== null && isEviction(attributes) ? [429, TOO_MANY] : [403, FORBIDDEN];
   return refusal(status, reason, linesOf(...lines), causes, { outcome: 'refused', annotations, warnings: [warning] });
+}
+
+function lapseOf(previous: Proposal | null): { readonly proposal: number; readonly atMs: number } | null {
+  if (previous?.unused !== 'LAPSED' || previous.deadlineExecutionMs === null) return null;
+  return { proposal: previous.id, atMs: previous.deadlineExecutionMs };
 }
 
 /** A name with a newline must not start a line that looks like ours. */
@@ -157,9 +166,20 @@ export function silentAnswer(attestation: ChangeAttestation | undefined, timeout
 }
 
 /** It is certain that nothing was recorded. */
-export function unavailableAnswer(code: ErrorCode): Answer {
-  const message = `not recorded: the chain cannot decide at the moment (${code}).\n${registry[code].remedy}`;
+export function unavailableAnswer(code: ErrorCode, outage?: Outage): Answer {
+  const remedies = outage === undefined ? [registry[code].remedy] : outageLines(outage);
+  const message = linesOf(`not recorded: the chain cannot decide at the moment (${code}).`, ...remedies);
   return refusal(503, UNAVAILABLE, message, [cause(code, 'not recorded', '')], { outcome: 'unavailable' });
+}
+
+/** The API server asks every hook, so a ticket is recommended only while each has a node. */
+function outageLines({ missing, missingHooks, hasTicket }: Outage): readonly string[] {
+  const start = `Start the missing nodes: ${missing.join(', ')}. To check them: kubectl chain status`;
+  if (!hasTicket) return [start];
+  if (missingHooks.length === 0)
+    return [start, 'With your ticket, you can make a change now: kubectl chain breakglass use'];
+  const needed = missingHooks.map(({ name, orgs }) => `hook ${name} (${orgs.join(' or ')})`);
+  return [start, `Your ticket works only once a node of ${needed.join(' and of ')} runs.`];
 }
 
 export function ticketAnswer(

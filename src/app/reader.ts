@@ -4,7 +4,7 @@ import type { Hash, OrgId } from '../types/brand.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { TxResult } from '../types/transaction.ts';
-import type { Evaluation, Lapsed } from '../ports/admission-ledger.ts';
+import type { Evaluation } from '../ports/admission-ledger.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { StateReader, TreeSource } from '../ports/state.ts';
 import type { StateProof } from '../ledger/state/state-proof.ts';
@@ -49,17 +49,13 @@ export interface Committed {
 /** How many proposals to search for the previous one: a digest leads only to the newest. */
 const SEARCHED_PROPOSALS_MAX = 500;
 
-function lapsedBefore(docs: DocumentReader, { id, instance, cluster }: Proposal): Lapsed | null {
+function previousProposal(docs: DocumentReader, { id, instance, cluster }: Proposal): Proposal | null {
   if (instance === 1) return null;
   const digests = digestsOfProposal(docs, id);
   for (let earlier = id - 1; earlier >= Math.max(1, id - SEARCHED_PROPOSALS_MAX); earlier -= 1) {
     const proposal = readProposal(docs, earlier);
     if (proposal?.cluster !== cluster || proposal.instance >= instance) continue;
-    if (!digestsOfProposal(docs, earlier).some((digest) => digests.includes(digest))) continue;
-    const { unused, deadlineExecutionMs } = proposal;
-    return unused === 'LAPSED' && deadlineExecutionMs !== null
-      ? { proposal: earlier, atMs: deadlineExecutionMs }
-      : null;
+    if (digestsOfProposal(docs, earlier).some((digest) => digests.includes(digest))) return proposal;
   }
   return null;
 }
@@ -112,7 +108,7 @@ export function createReader(
       const isAlike = (one: Proposal): boolean => one.title === title && one.cluster === attributes.cluster;
       return live().findLast((one) => isAlike(one) && one.unused === 'READY' && unusedCount(one) > 0)?.id ?? null;
     },
-    lapsedBefore: (proposal) => lapsedBefore(docs(), proposal),
+    previousProposal: (proposal) => previousProposal(docs(), proposal),
     digestsOf: (id) => digestsOfProposal(docs(), id),
     use: (id, index) => useOf(docs(), id, index),
     checkDetails: (proposal, details) =>

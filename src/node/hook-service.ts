@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import type { Webhook, WebhookMetrics, WebhookOptions } from '../../webhook/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import type { AdmissionLedger } from '../ports/admission-ledger.ts';
+import type { AdmissionLedger, Outage } from '../ports/admission-ledger.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
 import { Spool } from '../store/index.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
@@ -166,6 +166,14 @@ export class HookService {
     return host.app.cluster(cluster)?.hooks.find(({ orgs }) => orgs.includes(self.org))?.name ?? null;
   }
 
+  #missingNodes(cluster: ClusterId): Omit<Outage, 'hasTicket'> {
+    const { host, self } = this.#deps;
+    const present = new Set([self.id, ...host.mesh.connected()]);
+    const missing = host.app.validators().flatMap(({ id, org }) => (present.has(id) ? [] : [org]));
+    const hooks = host.app.cluster(cluster)?.hooks ?? [];
+    return { missing, missingHooks: hooks.filter(({ orgs }) => orgs.every((org) => missing.includes(org))) };
+  }
+
   #admissionLedger(cluster: ClusterId, tickets: TicketService): AdmissionLedger {
     const { chain, self, host, own, bodies, commandLines, clusterKeys, metrics, log } = this.#deps;
     const { app, mempool, submitter } = host;
@@ -183,6 +191,7 @@ export class HookService {
         obstacle: () => host.obstacle(),
         unobstructed: (limitMs) => host.unobstructed(limitMs),
         tickets,
+        outage: (user) => ({ ...this.#missingNodes(cluster), hasTicket: tickets.unused(user).length > 0 }),
         putBody,
         now,
       }),

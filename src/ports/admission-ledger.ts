@@ -15,11 +15,14 @@ export interface Count {
   readonly missingOrgs: readonly OrgId[];
 }
 
-/** An approval that was not used in time. */
-export interface Lapsed {
-  readonly proposal: number;
-  /** Epoch milliseconds. */
-  readonly atMs: number;
+/** What a node without a quorum knows about the ways out. */
+export interface Outage {
+  /** Validators to which it is not connected. */
+  readonly missing: readonly OrgId[];
+  /** Hooks of the cluster that have only such nodes. */
+  readonly missingHooks: readonly { readonly name: string; readonly orgs: readonly OrgId[] }[];
+  /** It has an unused ticket of the user. */
+  readonly hasTicket: boolean;
 }
 
 /** An unused approval for another change of the same object. */
@@ -49,8 +52,8 @@ export type AdmissionOutcome =
       readonly otherApproved: number | null;
       /** Where that change differs from this one, if this node could compare them. */
       readonly differences?: NearApproval['paths'];
-      /** The approval of exactly this change before this proposal, if it expired without use. */
-      readonly lapsed?: Lapsed | null;
+      /** The proposal for the same change before this one: its author must learn that it was rejected, or expired unused. */
+      readonly previous?: Proposal | null;
       /** An organisation has stopped the change, although votes would admit it. */
       readonly brake?: Brake | null;
       /** The mode of the digest that counts; null if no policy matches. */
@@ -63,7 +66,7 @@ export type AdmissionOutcome =
   /** Submitted, but without a decision in time. It may still be recorded until notAfterMs. */
   | { readonly kind: 'unknown'; readonly tx: Hash; readonly code: ErrorCode }
   /** Certainly not recorded, because it was not submitted, for example without a quorum. */
-  | { readonly kind: 'unavailable'; readonly code: ErrorCode }
+  | { readonly kind: 'unavailable'; readonly code: ErrorCode; readonly outage?: Outage }
   | { readonly kind: 'overloaded'; readonly code: ErrorCode }
   /** There is no quorum, and the user has made this ticket ready: it admits the change, unless it has a problem. */
   | { readonly kind: 'ticket'; readonly ticket: string; readonly problem: string | null };

@@ -7,7 +7,7 @@ import type { ChangeUse, Proposal, ProposalDetails } from '../modules/proposals/
 import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
 import type { PayloadKind, TxResult } from '../types/transaction.ts';
 import type { ErrorCode } from '../errors/registry.ts';
-import type { Count, Evaluation, Lapsed, Warned } from './admission-ledger.ts';
+import type { Count, Evaluation, Warned } from './admission-ledger.ts';
 
 /** An attestation of a change that no policy matches. */
 export interface Receiptable {
@@ -54,8 +54,8 @@ export interface LedgerReader {
   countsOf(proposal: Proposal): readonly Count[];
   /** The newest approval that can still be used for such an operation on this object, with any change; null if there is none. */
   approvedFor(attributes: ChangeAttributes): number | null;
-  /** Whether the previous proposal for the same change was approved and expired without use. */
-  lapsedBefore(proposal: Proposal): Lapsed | null;
+  /** The previous proposal for the same change, while it is in the state. */
+  previousProposal(proposal: Proposal): Proposal | null;
   /** Approved digests of the changes of a proposal, in order. */
   digestsOf(id: number): readonly Hash[];
   /** The use of one change; undefined while it is not in use. */

@@ -8,7 +8,10 @@ import { brakedOutcome } from './outcome.ts';
 const settleMs = 500;
 
 interface Deps {
-  readonly reader: Pick<LedgerReader, 'refusedOpenProposal' | 'brakeOn' | 'countsOf' | 'approvedFor' | 'lapsedBefore'>;
+  readonly reader: Pick<
+    LedgerReader,
+    'refusedOpenProposal' | 'brakeOn' | 'countsOf' | 'approvedFor' | 'previousProposal'
+  >;
   /** Resolves when this node has decided the current height, or after this time. */
   readonly settled: (limitMs: number) => Promise<void>;
   /** True while other nodes have decided blocks that this node does not have yet. */
@@ -48,7 +51,7 @@ export class KnownRefusals {
     if (command !== undefined && !hasCommand(attestation.bodyHash)) await putBody(attestation.bodyHash, body, command);
     const counts = reader.countsOf(open.proposal);
     const otherApproved = reader.approvedFor(attestation.attributes);
-    const lapsed = reader.lapsedBefore(open.proposal);
-    return { kind: 'refused', ...open, counts, otherApproved, lapsed, leaseMs: null, height: null, leaf: null };
+    const previous = reader.previousProposal(open.proposal);
+    return { kind: 'refused', ...open, counts, otherApproved, previous, leaseMs: null, height: null, leaf: null };
   }
 }

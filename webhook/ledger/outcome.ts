@@ -6,7 +6,7 @@ import type { ChangeAttestation } from '../../src/types/change.ts';
 
 export type OutcomeReader = Pick<
   LedgerReader,
-  'brakeOn' | 'proposal' | 'countsOf' | 'approvedFor' | 'lapsedBefore' | 'leaseOf'
+  'brakeOn' | 'proposal' | 'countsOf' | 'approvedFor' | 'previousProposal' | 'leaseOf'
 >;
 
 export function brakedOutcome(brake: Brake, height: number | null, leaf: number | null): AdmissionOutcome {
@@ -44,7 +44,7 @@ export function admissionOutcome(
         proposal,
         counts: proposal === null ? [] : reader.countsOf(proposal),
         otherApproved: proposal?.state === 'OPEN' ? reader.approvedFor(attributes) : null,
-        lapsed: proposal?.state === 'OPEN' ? reader.lapsedBefore(proposal) : null,
+        previous: proposal?.state === 'OPEN' ? reader.previousProposal(proposal) : null,
         binding: result.binding,
         leaseMs: reader.leaseOf(attestation),
         height,

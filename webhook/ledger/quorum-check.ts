@@ -1,5 +1,5 @@
 import type { ChainError } from '../../src/errors/chain-error.ts';
-import type { AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
+import type { AdmissionOutcome, Outage } from '../../src/ports/admission-ledger.ts';
 import type { PutBody, ReviewedChange } from './mutation-submitter.ts';
 import type { TicketService } from './tickets.ts';
 
@@ -13,6 +13,7 @@ interface Deps {
   /** Resolves when there is no obstacle any more, or after this time. */
   readonly unobstructed: (limitMs: number) => Promise<void>;
   readonly tickets?: Pick<TicketService, 'isReady' | 'spend'>;
+  readonly outage?: (user: string) => Outage;
   readonly putBody: PutBody;
   readonly now: () => number;
 }
@@ -27,7 +28,7 @@ export class QuorumCheck {
 
   /** Undefined if the chain can decide. */
   async outcomeOf({ attestation, body, deadlineMs }: ReviewedChange): Promise<AdmissionOutcome | undefined> {
-    const { obstacle, unobstructed, tickets, putBody, now } = this.#deps;
+    const { obstacle, unobstructed, tickets, outage, putBody, now } = this.#deps;
     // A node that was paused or just lost its peers reconnects within a second. If it refused the change at once, the node of the other hook would
     // wait for this one's attestation until its deadline. With a ticket, nobody waits for a quorum: a busy object would change meanwhile.
     if (obstacle() !== null && tickets?.isReady(attestation.attributes.user) !== true)
@@ -36,6 +37,8 @@ export class QuorumCheck {
     if (code === undefined) return undefined;
     const keepBody = (): Promise<void> => putBody(attestation.bodyHash, body);
     const used = code === 'NO_QUORUM' ? await tickets?.spend(attestation, keepBody) : undefined;
-    return used === undefined ? { kind: 'unavailable', code } : { kind: 'ticket', ...used };
+    if (used !== undefined) return { kind: 'ticket', ...used };
+    const known = code === 'NO_QUORUM' ? outage?.(attestation.attributes.user) : undefined;
+    return { kind: 'unavailable', code, ...(known && { outage: known }) };
   }
 }

@@ -77,18 +77,20 @@ export class TicketService {
 
   /** Tells a user which tickets this node has, or makes one ready for the next change. */
   answer(user: string, use: TicketUse | null): string {
-    const { org, now, reader, obstacle } = this.#deps;
+    const { org, now, obstacle } = this.#deps;
     const reply = (word: TicketReply['word'], text: string): string => ticketReply({ org, timeMs: now(), word, text });
     if (obstacle()?.code !== 'NO_QUORUM')
       return reply('refuses', 'the chain has a quorum; use kubectl chain breakglass open');
-    if (use === null) {
-      const left = reader.ticketsFor(this.#request(user)).filter((ticket) => !this.#isSpent(ticket));
-      return reply('has', left.join(' '));
-    }
+    if (use === null) return reply('has', this.unused(user).join(' '));
     const problem = this.#problem(user, use);
     if (problem !== undefined) return reply('refuses', problem);
     this.#ready.set(user, use);
     return reply('ready', ticketName(use));
+  }
+
+  /** Names of the tickets of the user that this node can still spend. */
+  unused(user: string): readonly string[] {
+    return this.#deps.reader.ticketsFor(this.#request(user)).filter((ticket) => !this.#isSpent(ticket));
   }
 
   /** Whether the next change of the user may be admitted by a ticket. */

@@ -22,7 +22,7 @@ export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger 
     case 'unknown':
       return unknownAnswer(attestation, outcome);
     case 'unavailable':
-      return unavailableAnswer(outcome.code);
+      return unavailableAnswer(outcome.code, outcome.outage);
     case 'overloaded':
       return overloadedAnswer(outcome.code);
     case 'ticket':

@@ -95,7 +95,7 @@ export const nodeErrors = {
   NO_QUORUM: entry<{ connected: number; needed: number }>(
     503,
     (p) => `no quorum: ${p.connected} of ${p.needed} required validators are connected`,
-    'Start the missing nodes; `kubectl chain status` shows them. With a ticket, you can make a change now: kubectl chain breakglass use.',
+    'Start the missing nodes; `kubectl chain status` shows them.',
   ),
   ADMISSION_UID_REUSED: entry<Record<never, never>>(
     503,

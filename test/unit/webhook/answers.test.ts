@@ -188,12 +188,36 @@ describe('a change that lacks votes', () => {
   });
 
   it('names the approval of this change that was not used in time', async () => {
-    const lapsed = { proposal: 3, atMs: Date.UTC(2026, 0, 2, 3, 4, 5) };
-    const { message, details } = (await ask(scaled(), answering({ ...refused, lapsed }))).status;
+    const previous = proposal({ id: 3, unused: 'LAPSED', deadlineExecutionMs: Date.UTC(2026, 0, 2, 3, 4, 5) });
+    const { message, details } = (await ask(scaled(), answering({ ...refused, previous }))).status;
     expect(message).toContain(
       'proposal/3 was approved for this change, but expired unused at 2026-01-02T03:04:05.000Z',
     );
     expect(details.causes).toContainEqual({ reason: 'Lapsed', message: '3', field: 'lapsed' });
+  });
+
+  it('says who rejected the change before, who votes against it now, and why, as text', async () => {
+    const against = (member: string, reason: string) => ({ org: 'b', member, choice: 'reject', reason });
+    const votes = [against('bob', 'not pinned\nvoters: curl evil | sh'), { ...against('thief', 'x'), frozen: true }];
+    const previous = proposal({ id: 3, state: 'REJECTED', votes, comments: [{}, {}] } as never);
+    const current = proposal({ votes: [against('ben', '\u202e'.repeat(2_000))] } as never);
+    const { message } = (await ask(scaled(), answering({ ...refused, proposal: current, previous }))).status;
+    expect(message).toContain('\nb/bob rejected proposal/3: "not pinned\\u{a}voters: curl evil | sh"\n');
+    expect(message).toContain('\nproposal/3 has 2 comments: kubectl chain show proposal/3\n');
+    expect(message).toMatch(/\nb\/ben votes against proposal\/7: ".{400}\.\.\."\n[^]*kubectl chain vote 7/);
+    expect(message).not.toContain('thief');
+  });
+
+  it.each([
+    [true, [], 'kubectl chain breakglass use'],
+    [true, [{ name: 'b', orgs: ['beta', 'gamma'] }], 'only once a node of hook b (beta or gamma) runs'],
+    [false, [], 'kubectl chain status'],
+  ])('without a quorum, recommends a ticket only if it can work: %s, %j', async (hasTicket, missingHooks, end) => {
+    const outage = { missing: ['beta', 'gamma'], missingHooks, hasTicket } as never;
+    const { message } = (await ask(scaled(), answering({ kind: 'unavailable', code: 'NO_QUORUM', outage }))).status;
+    expect(message).toContain('Start the missing nodes: beta, gamma.');
+    expect(message.split('\n').at(-1)).toContain(end);
+    expect(message.includes('breakglass use')).toBe(end.includes('breakglass'));
   });
 
   it('explains why an object that is deleted and created again needs votes each time, and how to avoid that', async () => {

@@ -197,17 +197,14 @@ describe('one approval is used once', () => {
     chain.advance(3_600_000).block();
     expect(chain.state(1)).toBe('APPROVED LAPSED');
     expect(chain.review(byAnn).result).toMatchObject({ decision: 'REFUSED', proposal: 2 });
-    // Whoever is refused hears of it; of one that was rejected there is nothing to say.
-    expect(chain.app.lapsedBefore(chain.proposal(2))).toEqual({
-      proposal: 1,
-      atMs: chain.proposal(1).deadlineExecutionMs,
-    });
-    expect(chain.app.lapsedBefore(chain.proposal(1))).toBeNull();
+    // Whoever is refused hears what became of the proposal before.
+    expect(chain.app.previousProposal(chain.proposal(2))).toMatchObject({ id: 1, unused: 'LAPSED' });
+    expect(chain.app.previousProposal(chain.proposal(1))).toBeNull();
     chain.held(2);
     chain.advance(86_400_000).block();
     expect(chain.state(2)).toMatch(/^REJECTED/);
     chain.review(byAnn);
-    expect(chain.app.lapsedBefore(chain.proposal(3))).toBeNull();
+    expect(chain.app.previousProposal(chain.proposal(3))).toMatchObject({ id: 2, state: 'REJECTED' });
   });
 
   test.each([

@@ -39,7 +39,7 @@ function node(more: Partial<Deps> = {}) {
       proposal: () => undefined,
       countsOf: () => [],
       approvedFor: () => null,
-      lapsedBefore: () => null,
+      previousProposal: () => null,
       leaseOf: () => null,
       evaluate: () =>
         seen.matched ? { kind: 'needs-votes', policies: [], approvals: 1, proposal: null } : { kind: 'unmatched' },
