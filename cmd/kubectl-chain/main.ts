@@ -16,7 +16,8 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
     code = (await handler()) ?? exitCode.ok;
   });
   try {
-    const words = isCompletion ? ['__complete'] : kubectlArguments(args, program);
+    const typed = args[0] === '--version' ? ['version', '--client', ...args.slice(1)] : args;
+    const words = isCompletion ? ['__complete'] : kubectlArguments(typed, program);
     if (words.length === 0) {
       program.outputHelp();
       return exitCode.ok;
@@ -24,7 +25,11 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
     await program.parseAsync(words, { from: 'user' });
     return code;
   } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? exitCode.ok : exitCode.refused;
-    return (await import('./terminal/failure.ts')).reportFailure(terminal, error, args);
+    const isParsing = error instanceof CommanderError;
+    if (isParsing && error.exitCode === 0) return exitCode.ok;
+    code = isParsing ? exitCode.refused : (await import('./terminal/failure.ts')).reportFailure(terminal, error, args);
+    if (isParsing || (error as { readonly code?: unknown }).code === 'CLI_USAGE')
+      terminal.stderr((await import('./shell/near-miss.ts')).nearMissHint(args));
+    return code;
   }
 }

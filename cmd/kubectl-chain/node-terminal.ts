@@ -1,9 +1,23 @@
 import { main } from './main.ts';
+import { Progress } from './terminal/progress.ts';
 import type { Terminal } from './terminal/terminal.ts';
 
 /** Runs the plugin on the terminal of this process; returns its exit code. */
-export function runOnTerminal(args: readonly string[]): Promise<number> {
-  return main(nodeTerminal(), args);
+export async function runOnTerminal(args: readonly string[]): Promise<number> {
+  const stdout = (text: string): void => void process.stdout.write(text);
+  const stderr = (text: string): void => void process.stderr.write(text);
+  if (!showsProgress(args)) return main(nodeTerminal(stdout, stderr), args);
+  const progress = new Progress(stderr);
+  // Also after Ctrl-C.
+  process.once('exit', () => progress.stop());
+  const terminal = nodeTerminal(progress.output(stdout), progress.output(stderr));
+  return main({ ...terminal, ...progress.watch(terminal) }, args).finally(() => progress.stop());
+}
+
+/** A watch is quiet by design, and a completion writes into the line of the shell. */
+function showsProgress(args: readonly string[]): boolean {
+  const quiet = ['-w', '--watch', '--follow', '__complete', ...(args.includes('audit') ? ['-f'] : [])];
+  return process.stderr.isTTY === true && process.env['TERM'] !== 'dumb' && !args.some((arg) => quiet.includes(arg));
 }
 
 /** What a command uses of the machine, in this environment: the clock, kubectl and the network. `show` writes to the user. */
@@ -26,11 +40,10 @@ export function machine(
   };
 }
 
-function nodeTerminal(): Terminal {
-  const stderr = (text: string): void => void process.stderr.write(text);
+function nodeTerminal(stdout: Terminal['stdout'], stderr: Terminal['stderr']): Terminal {
   return {
     ...machine(process.env, stderr),
-    stdout: (text) => void process.stdout.write(text),
+    stdout,
     drained: async () => {
       if (process.stdout.writableNeedDrain) await new Promise((resolve) => process.stdout.once('drain', resolve));
     },

@@ -196,7 +196,7 @@ async function follow(session: Session, query: Query, found: SearchResult, optio
     const next = await poll(() => find(session, query, pageMax, options));
     if (next === undefined) continue;
     const fresh = next.lines.filter(({ index }) => index > newest);
-    if (fresh.length > 0) await printList(session.terminal, { ...options, headers: false }, recordView, fresh);
+    if (fresh.length > 0) await printList(session.terminal, { ...options, isContinued: true }, recordView, fresh);
     if (next.hasMore && fresh.length === pageMax)
       session.terminal.stderr(
         `warning: records between ${newest} and ${fresh.at(-1)?.index} came too fast, and are not shown\n`,

@@ -5,7 +5,7 @@ import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { firstLineOf } from '../../../src/files/text.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { PublicKeyHex } from '../../../src/types/brand.ts';
-import { agentKeys, agentSign, type AgentKey } from './ssh-agent.ts';
+import { agentKeys, agentSign, readPublicKey, type AgentKey } from './ssh-agent.ts';
 import type { KeyOptions } from '../output/options.ts';
 import { readText } from '../terminal/files.ts';
 import { keysFolder } from '../terminal/home.ts';
@@ -23,7 +23,7 @@ const agentPrefix = 'ssh-agent';
 const signatureBytes = 64;
 
 /**
- * The key from --key, KUBECTL_CHAIN_KEY or defaultKey: a file, a name in the keys folder, or `ssh-agent`, `ssh-agent:COMMENT`, `ssh-agent:KEY`.
+ * The key from --key, KUBECTL_CHAIN_KEY or defaultKey: a file, the `.pub` file of a key in ssh-agent, the name of either in the keys folder, or `ssh-agent`, `ssh-agent:COMMENT`, `ssh-agent:KEY`.
  * Throws CLI_NO_KEY, CLI_KEY_UNKNOWN, CLI_PASSPHRASE, CLI_AGENT and PEM errors.
  */
 export async function signingKey(
@@ -37,10 +37,11 @@ export async function signingKey(
   if (named === agentPrefix || named.startsWith(`${agentPrefix}:`)) {
     return agentKey(terminal.env['SSH_AUTH_SOCK'], named.slice(agentPrefix.length + 1));
   }
-  const file = [named, join(keysFolder(home), `${named}.pem`)].find(
+  const file = [named, ...['pem', 'pub'].map((ending) => join(keysFolder(home), `${named}.${ending}`))].find(
     (path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true,
   );
   if (file === undefined) throw new ChainError('CLI_KEY_UNKNOWN', { key: named });
+  if (file.endsWith('.pub')) return keyOfPublicFile(terminal, file);
   const signer = await fileSigner(terminal, file, options);
   return { publicKey: signer.publicKey, origin: file, sign: async (message) => signer.sign(message) };
 }
@@ -54,6 +55,12 @@ async function fileSigner(terminal: Terminal, file: string, options: KeyOptions)
   const mode = statSync(file).mode & 0o777;
   if ((mode & 0o077) !== 0) throw new ChainError('CLI_KEY_PERMISSION', { file, mode: mode.toString(8) });
   const pem = readText(file);
+  if (pem.includes('BEGIN OPENSSH PRIVATE KEY'))
+    throw new ChainError('CLI_SSH_KEY', {
+      file,
+      reason: 'a key of OpenSSH signs through ssh-agent',
+      remedy: 'Add it with ssh-add, and use its .pub file.',
+    });
   const passphraseFile = options.passphraseFile ?? terminal.env['KUBECTL_CHAIN_PASSPHRASE_FILE'];
   if (passphraseFile !== undefined && passphraseFile !== '') return decodePrivateKeyPem(pem, firstLine(passphraseFile));
   try {
@@ -79,6 +86,24 @@ async function agentKey(socket: string | undefined, wanted: string): Promise<Sig
     throw new ChainError('CLI_AGENT', {
       reason: `${fits.length} of the ${keys.length} Ed25519 keys match, not exactly one`,
     });
+  return heldBy(socket, key);
+}
+
+/** The key of ssh-agent that a `.pub` file names. Throws CLI_SSH_KEY, CLI_AGENT. */
+export async function keyOfPublicFile(terminal: Terminal, file: string): Promise<SigningKey> {
+  const socket = terminal.env['SSH_AUTH_SOCK'];
+  const { publicKey } = readPublicKey(file);
+  const key = (await agentKeys(socket)).find((held) => held.publicKey === publicKey);
+  if (key === undefined)
+    throw new ChainError('CLI_AGENT', {
+      reason: `it does not have the key of ${file}`,
+      remedy:
+        'Add the key with ssh-add, or unlock the token or password manager that has it. `ssh-add -L` lists the keys.',
+    });
+  return heldBy(socket, key);
+}
+
+function heldBy(socket: string | undefined, key: AgentKey): SigningKey {
   return {
     publicKey: key.publicKey,
     origin: `${agentPrefix}:${key.comment}`,
@@ -120,11 +145,11 @@ export async function signedWith<T>(key: SigningKey, build: (signer: Signer) => 
   });
 }
 
-/** Names of the key files in the keys folder. */
+/** Names of the keys in the keys folder, generated or imported. */
 export function keyNames(home: string): readonly string[] {
   try {
     return readdirSync(keysFolder(home))
-      .flatMap((file) => (file.endsWith('.pem') ? [file.slice(0, -4)] : []))
+      .flatMap((file) => (/\.(pem|pub)$/.test(file) ? [file.slice(0, -4)] : []))
       .sort();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];

@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 import { publicKeyHex } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { PublicKeyHex } from '../../../src/types/brand.ts';
+import { readText } from '../terminal/files.ts';
 
 /** An Ed25519 key that an agent holds. */
 export interface AgentKey {
@@ -16,6 +17,29 @@ const message = { failure: 5, requestIdentities: 11, identities: 12, signRequest
 const ed25519 = 'ssh-ed25519';
 const answerBytesMax = 1024 * 1024;
 const timeoutMs = 60_000;
+/** OpenSSH closes the connection after a longer request. */
+const opensshRequestBytesMax = 256 * 1024;
+
+/** The key in a `.pub` file of OpenSSH. Throws CLI_FILE, CLI_SSH_KEY. */
+export function readPublicKey(file: string): AgentKey {
+  const refuse = (reason: string): ChainError => new ChainError('CLI_SSH_KEY', { file, reason });
+  const text = readText(file).trim();
+  if (text.includes('PRIVATE KEY-----')) throw refuse('this is a private key, which stays in the agent');
+  const [, type, encoded = '', comment = ''] =
+    /^((?:ssh|sk|ecdsa)-\S{1,60})\s+([\w+/=]+)(?:[ \t]+(.*))?$/.exec(text) ?? [];
+  if (type === undefined) throw refuse('it must have one line, of the form `ssh-ed25519 AAAA... COMMENT`');
+  if (type.startsWith('sk-'))
+    throw refuse(`a FIDO key (${type}) signs a counter with each message, which the chain cannot verify`);
+  if (type !== ed25519) throw refuse(`the chain verifies only ${ed25519}, not ${type}`);
+  const blob = Buffer.from(encoded, 'base64');
+  const key = blob.subarray(-32);
+  if (key.length < 32 || !blob.equals(Buffer.concat([field(Buffer.from(ed25519)), field(key)])))
+    throw refuse('the key is damaged');
+  return { publicKey: publicKeyHex(key), comment, blob };
+}
+
+export const publicKeyLine = ({ blob, comment }: AgentKey): string =>
+  `${`${ed25519} ${blob.toString('base64')} ${comment}`.trimEnd()}\n`;
 
 /** The agent's Ed25519 keys, without other types. Throws CLI_AGENT. */
 export async function agentKeys(socketPath: string | undefined): Promise<readonly AgentKey[]> {
@@ -36,10 +60,14 @@ export async function agentKeys(socketPath: string | undefined): Promise<readonl
 /** 64 bytes of plain Ed25519 over `data`: for this type of key, an agent adds nothing to the data. Throws CLI_AGENT. */
 export async function agentSign(socketPath: string | undefined, key: AgentKey, data: Uint8Array): Promise<Uint8Array> {
   const flags = Buffer.alloc(4);
-  const answer = await ask(
-    socketPath,
-    Buffer.concat([Buffer.from([message.signRequest]), field(key.blob), field(data), flags]),
-  );
+  const request = Buffer.concat([Buffer.from([message.signRequest]), field(key.blob), field(data), flags]);
+  const answer = await ask(socketPath, request).catch((error: unknown) => {
+    if (request.length <= opensshRequestBytesMax) throw error;
+    throw new ChainError('CLI_AGENT', {
+      reason: `it signs at most 256 KiB, and this request has ${Math.ceil(request.length / 1024)} KiB`,
+      remedy: 'Send so large an object with kubectl, and claim the proposal that its refusal opens; or use a key file.',
+    });
+  });
   const reader = new Fields(answer);
   if (reader.byte() !== message.signResponse) throw failure('the agent refused to sign');
   const signature = new Fields(reader.string());

@@ -4,6 +4,7 @@ import { canonicalJson, decodeWith } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { FileDocument } from '../../../src/files/documents.ts';
+import { isProposer } from '../../../src/governance/electors.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { memberSchema } from '../../../src/schema/chain.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
@@ -36,8 +37,15 @@ const printedSchema = z.strictObject({
   frozen: z.boolean().optional(),
 });
 
-export function proposeMember(terminal: Terminal, options: MemberOptions): Promise<void> {
+export async function proposeMember(terminal: Terminal, options: MemberOptions): Promise<void> {
   const { filename = [], delete: removed = [], votesRequired = [] } = options;
+  const sshKey = filename.find((file) => file.endsWith('.pub'));
+  if (sshKey !== undefined)
+    throw new ChainError('CLI_SSH_KEY', {
+      file: sshKey,
+      reason: 'a public key alone does not prove who has it',
+      remedy: 'Its owner makes a descriptor of it: kubectl chain keys import NAME --org ORG --ssh FILE.pub',
+    });
   return proposeConfig(terminal, options, async (session, identity) => {
     if (filename.length + removed.length + votesRequired.length === 0)
       throw new ChainError('CLI_USAGE', { problem: 'give -f DESCRIPTOR, --delete ORG/NAME or --votes-required N' });
@@ -53,6 +61,13 @@ export function proposeMember(terminal: Terminal, options: MemberOptions): Promi
         replaces,
       })),
     );
+    const needsUpgrade =
+      added.some(({ member }) => isProposer(member)) &&
+      (await appVersionInForce(session.reader)) < SINCE_VERSION.proposers;
+    if (needsUpgrade)
+      throw new ChainError('CLI_USAGE', {
+        problem: 'this chain does not have the role proposer: run `kubectl chain propose upgrade` first',
+      });
     const deletions = removed.map((text): ConfigChange => {
       const [org = '', name = ''] = text.split('/');
       const before = memberOf(org, name);

@@ -1,5 +1,11 @@
 import type { CommandDefinition } from '../terminal/command-definition.ts';
-import { collect, outputFlags, signingFlags } from '../terminal/flags.ts';
+import { collect, keyFlags, outputFlags, signingFlags } from '../terminal/flags.ts';
+
+const roleFlag = [
+  '--role <role>',
+  'role of the member: member, proposer (does not vote), operator, auditor or emergency; repeat for several; none for a service broker',
+  collect,
+] as const;
 
 export const keyCommands: readonly CommandDefinition[] = [
   {
@@ -16,19 +22,30 @@ export const keyCommands: readonly CommandDefinition[] = [
     examples: [
       ['Generate a key for the member alice of alpha', 'keys generate alice --org alpha'],
       ['Generate one that may also open break-glass', 'keys generate alice --org alpha --role member --role emergency'],
+      ['Generate one for a pipeline, which cannot vote', 'keys generate ci --org alpha --role proposer --out ci.pem'],
     ],
     flags: (command) =>
       outputFlags(command)
         .requiredOption('--org <org>', 'organisation of the member')
         .option('--out <file>', 'file for the key (default: in the keys folder)')
-        .option(
-          '--role <role>',
-          'role of the member: member, operator, auditor or emergency; repeat for several; none for a service broker',
-          collect,
-        )
+        .option(...roleFlag)
         .option('--passphrase-file <file>', 'encrypt the key with the first line of this file'),
     run: async (terminal, [word = ''], options) =>
       (await import('./key-files.ts')).generateKey(terminal, word, options),
+  },
+  {
+    usage: 'keys import <name>',
+    description: 'use an Ed25519 key in ssh-agent, and write the descriptor that registers it',
+    examples: [
+      ['Sign as alice of alpha with a key in ssh-agent', 'keys import alice --org alpha --ssh id_ed25519.pub'],
+    ],
+    flags: (command) =>
+      outputFlags(command)
+        .requiredOption('--org <org>', 'organisation of the member')
+        .requiredOption('--ssh <file>', 'public key (.pub); the agent must have its private key')
+        .option('--out <file>', 'file for a copy of the public key (default: in the keys folder)')
+        .option(...roleFlag),
+    run: async (terminal, [word = ''], options) => (await import('./key-files.ts')).importKey(terminal, word, options),
   },
   {
     usage: 'keys rotate',
@@ -54,6 +71,13 @@ export const keyCommands: readonly CommandDefinition[] = [
     examples: [['List your keys, and see which is the default', 'keys list']],
     flags: outputFlags,
     run: async (terminal, _words, options) => (await import('./key-files.ts')).listKeys(terminal, options),
+  },
+  {
+    usage: 'whoami',
+    description: 'show as which member your key signs, and with which roles',
+    examples: [['Show the member of your default key', 'whoami']],
+    flags: (command) => keyFlags(outputFlags(command)),
+    run: async (terminal, _words, options) => (await import('./whoami.ts')).whoami(terminal, options),
   },
   {
     usage: 'trust',

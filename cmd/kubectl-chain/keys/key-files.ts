@@ -6,8 +6,8 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile } from '../../../src/files/durable-file.ts';
 import type { OrgId, PublicKeyHex } from '../../../src/types/brand.ts';
 import type { MemberRole } from '../../../src/types/chain.ts';
-import { firstLine, keyNames } from '../chain/signing-key.ts';
-import { agentKeys } from '../chain/ssh-agent.ts';
+import { firstLine, keyNames, keyOfPublicFile, signedWith } from '../chain/signing-key.ts';
+import { agentKeys, publicKeyLine, readPublicKey } from '../chain/ssh-agent.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printList, type View } from '../output/print.ts';
@@ -22,13 +22,39 @@ export interface GenerateOptions extends KeyOptions {
   readonly output?: string;
 }
 
-const roles: readonly MemberRole[] = ['member', 'operator', 'auditor', 'emergency'];
+const roles: readonly MemberRole[] = ['member', 'proposer', 'operator', 'auditor', 'emergency'];
 
 /**
  * Creates a key pair: NAME.pem (encrypted, 0600) and NAME.descriptor.json, which the organisation sends to the others. The key signs the descriptor,
  * so that nobody can register somebody else's key under their own name. Never overwrites a file.
  */
 export async function generateKey(terminal: Terminal, name: string, options: GenerateOptions): Promise<void> {
+  const member = { name, org: options.org, roles: checkedRoles(name, options) };
+  const keyFile = unusedKeyFile(terminal, `${name}.pem`, options);
+  const publicKey = writeMemberKey(keyFile, member, await newPassphrase(terminal, options));
+  await reportNewKey(terminal, options, 'generated', { name, keyFile, publicKey });
+}
+
+/** The same for a key in ssh-agent: NAME.pub says which one it is, and the agent signs the descriptor. */
+export async function importKey(
+  terminal: Terminal,
+  name: string,
+  options: GenerateOptions & { readonly ssh: string },
+): Promise<void> {
+  const wanted = checkedRoles(name, options);
+  if (options.out?.endsWith('.pub') === false)
+    throw new ChainError('CLI_USAGE', { problem: `--out ${options.out}: must end with .pub` });
+  const keyFile = unusedKeyFile(terminal, `${name}.pub`, options);
+  const key = await keyOfPublicFile(terminal, options.ssh);
+  const described = { org: options.org as OrgId, member: { name, key: key.publicKey, roles: wanted } };
+  const descriptor = await signedWith(key, (signer) => signMemberDescriptor(described, signer));
+  writeNew(keyFile, publicKeyLine(readPublicKey(options.ssh)), 0o644);
+  writeNew(descriptorOfKey(keyFile), Buffer.concat([descriptor, Buffer.from('\n')]), 0o644);
+  await reportNewKey(terminal, options, 'imported', { name, keyFile, publicKey: key.publicKey });
+}
+
+/** Also checks the names of the member. Throws CLI_USAGE. */
+function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
     throw new ChainError('CLI_USAGE', {
       problem: `"${name}": a member name may contain only lowercase letters, digits, - and .`,
@@ -41,21 +67,33 @@ export async function generateKey(terminal: Terminal, name: string, options: Gen
     throw new ChainError('CLI_USAGE', {
       problem: `--role ${unknown}: must be one of ${roles.join(', ')}, or only none`,
     });
-  const home = homeFolder(terminal.env);
-  const keyFile = options.out ?? join(keysFolder(home), `${name}.pem`);
-  const descriptorFile = descriptorOfKey(keyFile);
-  const taken = [keyFile, descriptorFile].find((file) => existsSync(file));
+  return roles.filter((role) => wanted.includes(role));
+}
+
+function unusedKeyFile(terminal: Terminal, fileName: string, { out }: GenerateOptions): string {
+  const keyFile = out ?? join(keysFolder(homeFolder(terminal.env)), fileName);
+  const taken = [keyFile, descriptorOfKey(keyFile)].find((file) => existsSync(file));
   if (taken !== undefined)
     throw new ChainError('CLI_FILE', { file: taken, reason: 'the file already exists; nothing was overwritten' });
-  const passphrase = await newPassphrase(terminal, options);
-  const member = { name, org: options.org, roles: roles.filter((role) => wanted.includes(role)) };
-  const publicKey = writeMemberKey(keyFile, member, passphrase);
+  return keyFile;
+}
+
+/** The first key in the keys folder becomes the default. */
+async function reportNewKey(
+  terminal: Terminal,
+  options: GenerateOptions,
+  outcome: string,
+  { name, keyFile, publicKey }: { readonly name: string; readonly keyFile: string; readonly publicKey: PublicKeyHex },
+): Promise<void> {
+  const home = homeFolder(terminal.env);
+  const descriptorFile = descriptorOfKey(keyFile);
   const config = options.out === undefined ? readHomeConfig(home) : undefined;
   if (config !== undefined && config.defaultKey === '') writeHomeConfig(home, { ...config, defaultKey: name });
   terminal.stderr(
-    `key: ${keyFile}\ndescriptor: ${descriptorFile}\nSend the descriptor to the member who creates the genesis, or who proposes you as a member.\n`,
+    `key: ${keyFile}\ndescriptor: ${descriptorFile}\nSend the descriptor to the member who creates the genesis, or who proposes you as a member.\n` +
+      'That member runs: kubectl chain propose member -f DESCRIPTOR. After the votes, check with: kubectl chain whoami\n',
   );
-  await printOutcome(terminal, options, `key/${name}`, 'generated', {
+  await printOutcome(terminal, options, `key/${name}`, outcome, {
     keyFile,
     descriptorFile,
     publicKey,
@@ -63,7 +101,7 @@ export async function generateKey(terminal: Terminal, name: string, options: Gen
   });
 }
 
-const descriptorOfKey = (keyFile: string): string => `${keyFile.replace(/\.pem$/, '')}.descriptor.json`;
+const descriptorOfKey = (keyFile: string): string => `${keyFile.replace(/\.(pem|pub)$/, '')}.descriptor.json`;
 
 /** Writes a new key, and the descriptor for it. Throws CLI_FILE if the key exists. */
 export function writeMemberKey(
@@ -130,7 +168,8 @@ export async function listKeys(terminal: Terminal, options: ListOptions): Promis
   const files: KeyJson[] = [];
   for (const name of keyNames(home)) {
     const { org, keyId } = descriptorOf(join(keysFolder(home), `${name}.descriptor.json`));
-    files.push({ name, org, keyId, source: 'file', isDefault: name === defaultKey });
+    const source = existsSync(join(keysFolder(home), `${name}.pem`)) ? 'file' : 'ssh-agent';
+    files.push({ name, org, keyId, source, isDefault: name === defaultKey });
   }
   const socket = terminal.env['SSH_AUTH_SOCK'];
   const held =
@@ -141,7 +180,8 @@ export async function listKeys(terminal: Terminal, options: ListOptions): Promis
     const name = `ssh-agent:${comment}`;
     return { name, org: '', keyId: keyIdOf(publicKey), source: 'ssh-agent', isDefault: name === defaultKey };
   });
-  await printList(terminal, options, keyView, [...files, ...agent]);
+  const others = agent.filter(({ keyId }) => !files.some((one) => one.source === 'ssh-agent' && one.keyId === keyId));
+  await printList(terminal, options, keyView, [...files, ...others]);
 }
 
 /** Shells that outlive their session name an agent that has ended. */

@@ -25,7 +25,7 @@ export async function rotateKey(terminal: Terminal, options: SigningOptions): Pr
     const file = key.origin;
     if (!existsSync(file))
       throw new ChainError('CLI_USAGE', {
-        problem: `${file} is not a file; to replace a key in ssh-agent, use \`kubectl chain propose member\``,
+        problem: `${file} is not a file; to replace a key in ssh-agent, use \`kubectl chain propose member\` with the descriptor of \`keys import\``,
       });
     const nextFile = `${file}.next`;
     const begun = existsSync(nextFile)

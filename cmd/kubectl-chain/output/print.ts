@@ -2,7 +2,7 @@ import { visibleLines } from '../../../src/codec/visible-text.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { jsonPath, textOf, valuesAt } from './json-path.ts';
 import { jsonText } from './json.ts';
-import { table } from './table.ts';
+import { columnWidths, table } from './table.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -21,6 +21,8 @@ export interface Column<T> {
   readonly cell: (object: T, nowMs: number) => string;
   /** Only with -o wide. */
   readonly isWide?: boolean;
+  /** Room that it keeps with --watch, for the longer cells that usually follow. */
+  readonly watchWidth?: number;
 }
 
 export interface OutputOptions {
@@ -28,7 +30,12 @@ export interface OutputOptions {
   /** False with --no-headers. */
   readonly headers?: boolean;
   readonly sortBy?: string;
+  readonly watch?: boolean;
+  /** The rows belong to the table that was printed last. */
+  readonly isContinued?: boolean;
 }
+
+const lastWidths = new WeakMap<Terminal, readonly number[]>();
 
 const plain = ['table', 'wide', 'json', 'yaml', 'name'] as const;
 
@@ -104,9 +111,19 @@ async function printRows<T extends object>(
   view: View<T>,
   items: readonly T[],
 ): Promise<boolean> {
-  const show = (columns: readonly { readonly header: string }[], rows: readonly (readonly string[])[]): true => {
+  const show = (
+    columns: readonly Pick<Column<T>, 'header' | 'watchWidth'>[],
+    rows: readonly (readonly string[])[],
+  ): true => {
     const headers = columns.map(({ header }) => header);
-    terminal.stdout(table(headers, rows, options.headers !== false));
+    const hasHeaders = options.headers !== false;
+    const before = options.isContinued === true ? lastWidths.get(terminal) : undefined;
+    const least = before ?? columns.map(({ watchWidth = 0 }) => (options.watch === true ? watchWidth : 0));
+    const widths = columnWidths(headers, rows, hasHeaders).map((width, i) => Math.max(width, least[i] ?? 0));
+    // If a row does not fit, a person gets the headers again. A script gets them once.
+    const hasMoved = terminal.isStdoutTerminal && widths.slice(0, -1).some((width, i) => width !== least[i]);
+    lastWidths.set(terminal, widths);
+    terminal.stdout(table(headers, rows, hasHeaders && (before === undefined || hasMoved), widths));
     return true;
   };
   switch (format.kind) {

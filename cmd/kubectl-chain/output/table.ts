@@ -2,12 +2,26 @@ import { printable } from '../terminal/printable.ts';
 
 const gap = '   ';
 
-/** Columns as wide as their longest cell, three spaces apart, no spaces at the end of a line: kubectl's tables. */
-export function table(headers: readonly string[], rows: readonly (readonly string[])[], withHeaders: boolean): string {
+type Rows = readonly (readonly string[])[];
+
+function cellsOf(headers: readonly string[], rows: Rows, withHeaders: boolean): Rows {
   const cells = rows.map((row) => row.map((cell) => (cell === '' ? '<none>' : printable(cell))));
-  const all = withHeaders ? [headers, ...cells] : cells;
-  const widths = headers.map((_, i) => Math.max(0, ...all.map((row) => (row[i] ?? '').length)));
-  return all
+  return withHeaders ? [headers, ...cells] : cells;
+}
+
+export function columnWidths(headers: readonly string[], rows: Rows, withHeaders: boolean): readonly number[] {
+  const all = cellsOf(headers, rows, withHeaders);
+  return headers.map((_, i) => Math.max(0, ...all.map((row) => (row[i] ?? '').length)));
+}
+
+/** Columns as wide as their longest cell, three spaces apart, no spaces at the end of a line: kubectl's tables. */
+export function table(
+  headers: readonly string[],
+  rows: Rows,
+  withHeaders: boolean,
+  widths = columnWidths(headers, rows, withHeaders),
+): string {
+  return cellsOf(headers, rows, withHeaders)
     .map(
       (row) =>
         `${row

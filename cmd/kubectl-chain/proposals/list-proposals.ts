@@ -119,7 +119,7 @@ async function filterOf(session: Session, options: ProposalsOptions): Promise<(l
     (options.mine !== true || me === undefined || isMine(proposal, me)) &&
     (options.awaitingMe !== true ||
       me === undefined ||
-      awaitsVoteOf(proposal, { org: me.org, member: me.member.name }));
+      (me.member.roles.includes('member') && awaitsVoteOf(proposal, { org: me.org, member: me.member.name })));
 }
 
 function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member }: Identity): boolean {
@@ -141,7 +141,7 @@ async function watch(
     const changed = (loaded ?? []).map(describeProposal).filter((item) => shown.get(item.id) !== JSON.stringify(item));
     for (const item of changed) shown.set(item.id, JSON.stringify(item));
     if (!isFirst && changed.length > 0)
-      await printList(session.terminal, { ...options, headers: false }, proposalView, changed);
+      await printList(session.terminal, { ...options, isContinued: true }, proposalView, changed);
     if (loaded !== undefined) isFirst = false;
     await session.terminal.sleep(watchEveryMs);
   }

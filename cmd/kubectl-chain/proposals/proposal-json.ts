@@ -7,6 +7,7 @@ import { unusedCount } from '../../../src/governance/transitions.ts';
 import { changesOf, digestsOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal, Requirement } from '../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
+import { describeComments, type CommentJson } from './comments.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { Subject } from '../records/transaction-views.ts';
 
@@ -57,6 +58,8 @@ export interface ProposalJson {
     /** True if its key was frozen afterwards, or lost its vote: then it does not count. */
     readonly frozen: boolean;
   }[];
+  /** Oldest first. */
+  readonly comments: readonly CommentJson[];
   readonly missing: {
     /** Missing approvals for the policy that needs the most. */
     readonly approvals: number;
@@ -163,6 +166,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
       sequence,
       frozen,
     })),
+    comments: describeComments(proposal, loaded.commentTexts),
     missing: {
       approvals: Math.max(
         0,

@@ -1,5 +1,6 @@
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { exactDuration, humanDuration } from '../output/age.ts';
+import { commentsText } from './comments.ts';
 import type { ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
 import { printable } from '../terminal/printable.ts';
@@ -80,7 +81,8 @@ export function proposalReview(
     proposal.changes.length === 0 && proposal.changeCount > 0
       ? [`\n${printable(proposal.title)}${proposal.changeCount > 1 ? ` and ${proposal.changeCount - 1} more` : ''}\n`]
       : [];
-  return [head, ...changes, ...unnamed].join('');
+  // Before the diffs: no comment can push them off the screen.
+  return [head, commentsText(proposal.comments), ...changes, ...unnamed].join('');
 }
 
 /** When an approval takes effect, or how long and for what it holds. */

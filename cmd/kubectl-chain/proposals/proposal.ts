@@ -12,6 +12,7 @@ import type { Hash } from '../../../src/types/brand.ts';
 import type { Organisation } from '../../../src/types/chain.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { archivedUses, type Use } from './archived-uses.ts';
+import { commentTexts } from './comments.ts';
 
 export const terminalStates: ReadonlySet<string> = new Set([
   'REJECTED',
@@ -31,6 +32,8 @@ export interface LoadedProposal {
   readonly details: ProposalDetails | undefined;
   /** By index; undefined if a change is not in use, or was not requested. */
   readonly uses: readonly (Use | undefined)[];
+  /** By the index of their record; undefined if they were not requested. */
+  readonly commentTexts?: ReadonlyMap<number, string>;
   /** Its last state, if it has left the state of the chain. */
   readonly lastInState: { readonly height: number; readonly timeMs: number } | null;
 }
@@ -71,7 +74,13 @@ export async function loadProposals(
   return Promise.all(
     found.map(async ({ proposal, lastInState }) => {
       const details = inFull && proposal.details !== '' ? await reader.details(proposal.details) : undefined;
-      const loaded = { proposal, orgs, lastInState, details };
+      const loaded = {
+        proposal,
+        orgs,
+        lastInState,
+        details,
+        ...(inFull && { commentTexts: await commentTexts(reader, proposal) }),
+      };
       if (!inFull || unusedCount(proposal) === proposal.changeCount) return { ...loaded, uses: [] };
       if (lastInState === null) return { ...loaded, uses: await usesOf(reader, proposal) };
       return { ...loaded, uses: details === undefined ? [] : await archivedUses(reader, proposal, details) };

@@ -9,7 +9,7 @@ export const shellCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'version',
-    description: 'print the version of the client and of the nodes',
+    description: 'print the version of the client and of the nodes; --version prints that of the client',
     examples: [
       ['Print the versions of the client and of all nodes', 'version'],
       ['Ask no node', 'version --client'],

@@ -61,11 +61,11 @@ const choices: Readonly<Record<string, readonly string[]>> = {
   ],
   '--for': ['approved', 'executed', 'rejected'],
   '--wait-for': ['healthy'],
-  '--role': ['member', 'operator', 'auditor', 'emergency'],
+  '--role': ['member', 'proposer', 'operator', 'auditor', 'emergency'],
 };
 const shells = Object.keys(scripts);
 
-/** Candidates for the last of `words`, one per line, and cobra's directive. Does not contact a node. */
+/** Candidates for the last of `words`, one per line, and cobra's directive. */
 export async function complete(terminal: Terminal, program: Command, words: readonly string[]): Promise<void> {
   const typed = words.at(-1) ?? '';
   const before = words.slice(0, -1);
@@ -76,11 +76,16 @@ export async function complete(terminal: Terminal, program: Command, words: read
   const last = before.at(-1) ?? '';
   const pending = options.find((option) => option.required && (option.short === last || option.long === last));
   let candidates: readonly string[];
-  if (pending !== undefined) candidates = choices[last] ?? [];
+  const path = [command.parent?.parent ? command.parent.name() : [], command.name()].flat().join(' ');
+  const names = async (place: string): Promise<readonly string[]> =>
+    (await import('./completion-names.ts')).namesAt(terminal, place, before, typed);
+  if (pending !== undefined) candidates = choices[last] ?? (await names(`${path} ${pending.long}`));
   else if (typed.startsWith('-')) candidates = options.flatMap(({ long, short }) => long ?? short ?? []);
   else if (command.name() === 'completion') candidates = shells;
+  else if (command.registeredArguments.length > 0) candidates = await names(path);
   else candidates = command.commands.map((sub) => sub.name()).filter((name) => !name.startsWith('__'));
   const fits = candidates.filter((candidate) => candidate.startsWith(typed));
-  const wantsFile = pending !== undefined && /<(file|folder)>/.test(pending.flags);
+  const wantsFile =
+    pending !== undefined && (/<(file|folder)>/.test(pending.flags) || (last === '--key' && fits.length === 0));
   terminal.stdout([...fits, wantsFile ? filesToo : noFiles, ''].join('\n'));
 }

@@ -16,7 +16,7 @@ export async function version(terminal: Terminal, options: VersionOptions): Prom
     const { ChainError } = await import('../../../src/errors/chain-error.ts');
     throw new ChainError('CLI_USAGE', { problem: `-o ${options.output}: must be json or yaml` });
   }
-  const nodes = options.client === true ? undefined : await nodeVersions(terminal, options);
+  const nodes = options.client === true ? undefined : await nodeVersions(terminal, options).catch(withoutChain);
   const document = { clientVersion: own, ...(nodes === undefined ? {} : { nodes }) };
   if (options.output === 'json') return terminal.stdout(`${jsonText(document, 2)}\n`);
   if (options.output === 'yaml') return terminal.stdout((await import('../output/yaml.ts')).stringify(document));
@@ -25,6 +25,12 @@ export async function version(terminal: Terminal, options: VersionOptions): Prom
     terminal.stdout(
       `Node Version: ${theirs === '' ? 'unreachable' : printable(theirs)} (${org === '' ? endpoint : printable(org)})\n`,
     );
+}
+
+/** Right after the installation no chain is trusted, and that is no error. */
+function withoutChain(error: unknown): undefined {
+  if ((error as { readonly code?: unknown }).code !== 'CLIENT_NO_TRUST') throw error;
+  return undefined;
 }
 
 async function nodeVersions(

@@ -49,6 +49,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly appVersion: number;
   readonly validators: number;
   readonly quorum: number;
+  /** Organisations whose node neither answers nor is connected to one that does. */
+  readonly missing: readonly string[];
   /** Those that wait for votes. */
   readonly openProposals: number;
   /** Changes around the log that are neither repaired nor ratified. */
@@ -118,7 +120,7 @@ export async function checkHealth(
   const { genesis } = await reader.genesis();
   const quorum = quorumOf(validators.length);
   const base = { chain: chain.name, genesisHash: chain.genesisHash, validators: validators.length, quorum };
-  const { nodes, unasked, ...committee } = committeeHealth(
+  const { nodes, unasked, missing, ...committee } = committeeHealth(
     validators,
     answers,
     session.options.endpoint ?? chain.endpoints,
@@ -152,6 +154,7 @@ export async function checkHealth(
     liars,
     nodes,
     unasked,
+    missing,
   };
   return { found, isSettling };
 }
@@ -368,6 +371,8 @@ function describeEquivocations(all: EquivocationSummary): StatusJson['doubleSign
   }));
 }
 
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
 /** With no more than f hooks or observers, f lying nodes can admit a change or hide a bypass. */
 function clusterWarnings({ name, hooks, observers, namespaces }: ClusterRecord, validators: number): readonly string[] {
   const needed = faultyMax(validators) + 1;
@@ -378,11 +383,13 @@ function clusterWarnings({ name, hooks, observers, namespaces }: ClusterRecord, 
           `the gate of cluster ${name} covers only the namespaces ${namespaces.join(', ')}: nothing else there is guarded`,
         ]),
     ...(hooks.length < needed
-      ? [`cluster ${name} has ${hooks.length} hooks; with ${needed} no ${needed - 1} lying nodes could admit a change`]
+      ? [
+          `cluster ${name} has only ${counted(hooks.length, 'hook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${needed} hooks to prevent that`,
+        ]
       : []),
     ...(observers.length < needed
       ? [
-          `cluster ${name} has ${observers.length} observers; with ${needed} a bypass would be found although ${needed - 1} of them lie`,
+          `cluster ${name} has ${counted(observers.length, 'observer')}: a change that bypasses the log could stay hidden. This committee needs ${counted(needed, 'observer')} to prevent that`,
         ]
       : []),
   ];

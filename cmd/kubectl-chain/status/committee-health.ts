@@ -15,6 +15,8 @@ export interface UnaskedJson {
 interface CommitteeHealth {
   readonly nodes: readonly NodeJson[];
   readonly unasked: readonly UnaskedJson[];
+  /** Organisations whose node neither answers nor is connected to one that does. */
+  readonly missing: readonly string[];
   /** Why the chain is not healthy. */
   readonly reasons: readonly string[];
   readonly warnings: readonly string[];
@@ -37,9 +39,15 @@ export function committeeHealth(
   const hidden = nodes.filter(
     ({ endpoint, org, reachable }) => !reachable && !chosen.includes(endpoint) && isConnected(answers, org) === true,
   );
+  const isMissing = (org: string): boolean => {
+    const own = nodes.filter((node) => node.org === org);
+    if (own.some(({ reachable }) => reachable)) return false;
+    return !(isConnected(answers, org) ?? own.length === 0);
+  };
   return {
     nodes,
     unasked,
+    missing: validators.map(({ org }) => org).filter(isMissing),
     reasons: [
       ...nodes.filter((node) => !hidden.includes(node)).flatMap(notReadyReasons),
       ...unasked.flatMap(({ org, connected }) =>

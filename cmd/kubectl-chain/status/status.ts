@@ -1,6 +1,7 @@
-import { ChainError } from '../../../src/errors/chain-error.ts';
+import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { isUnavailable } from '../chain/poll.ts';
-import { durationOption, openSession } from '../chain/session.ts';
+import { isSameAddress } from '../chain/published-nodes.ts';
+import { durationOption, openSession, type Session } from '../chain/session.ts';
 import { emergencyLines, ticketLines } from '../emergency/emergencies.ts';
 import { humanDuration } from '../output/age.ts';
 import type { ListOptions } from '../output/options.ts';
@@ -35,7 +36,8 @@ const view: View<StatusJson> = {
       cell: ({ time }, nowMs) => (time === null ? '' : humanDuration(Math.max(0, nowMs - Date.parse(time)))),
     },
     { header: 'FRESH', cell: ({ fresh }) => String(fresh) },
-    { header: 'QUORUM', cell: ({ quorum, validators }) => `${quorum}/${validators}` },
+    { header: 'UP', cell: ({ missing, validators }) => `${validators - missing.length}/${validators}` },
+    { header: 'QUORUM', cell: ({ quorum }) => String(quorum) },
     { header: 'OPEN', cell: ({ openProposals }) => String(openProposals) },
     { header: 'FINDINGS', cell: ({ findings }) => String(findings.length) },
     { header: 'RULES', cell: ({ appVersion }) => String(appVersion) },
@@ -51,10 +53,11 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     // A new session each time: a node that lied or was unreachable before may have recovered.
     const session = await openSession(terminal, options);
     const checked = await checkHealth(session, terminal.nowMs())
-      .catch((error: unknown) => {
+      .catch(async (error: unknown) => {
         // With --wait-for, unreachable nodes are not an error until the timeout.
-        if (options.waitFor === undefined || !isUnavailable(error) || terminal.nowMs() >= deadline) throw error;
-        return undefined;
+        if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
+        if (isChainError(error, 'CLIENT_UNREACHABLE')) terminal.stderr(await unreachableLine(session));
+        throw error;
       })
       .finally(() => session.reader.close());
     const isEarly = options.waitFor !== undefined && terminal.nowMs() < deadline;
@@ -75,9 +78,26 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
   }
 }
 
+function missingLine({ missing, validators, quorum }: StatusJson): string {
+  const up = validators - missing.length;
+  const effect = up < quorum ? `no quorum: start at least ${quorum - up} of them` : `a quorum is ${quorum}`;
+  return `warning: missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})\n`;
+}
+
+/** If no node answers, only the stored genesis says whose they are. */
+async function unreachableLine({ reader }: Session): Promise<string> {
+  const validators = await reader.genesis().then(
+    ({ genesis }) => genesis.validators,
+    () => [],
+  );
+  const asked = validators.filter(({ apiUrl }) => reader.endpoints.some((url) => isSameAddress(url, apiUrl)));
+  return asked.length === 0 ? '' : `warning: missing: ${asked.map(({ org }) => org).join(', ')} (no node answers)\n`;
+}
+
 async function show(terminal: Terminal, options: StatusOptions, found: StatusJson): Promise<void> {
   if (isTable(options)) for (const line of emergencyLines(found)) terminal.stderr(`${printable(line)}\n`);
   if (isTable(options)) for (const alarm of found.alarms) terminal.stderr(`warning: ${printable(alarm)}\n`);
+  if (isTable(options) && found.missing.length > 0) terminal.stderr(missingLine(found));
   for (const { endpoint, code } of found.liars)
     terminal.stderr(`warning: ${endpoint} gave an answer that failed verification [${code}]\n`);
   if (!isTable(options)) return printOne(terminal, options, view, found);

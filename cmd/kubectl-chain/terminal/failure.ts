@@ -4,6 +4,11 @@ import { UsageProblem } from './arguments.ts';
 import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
 
+const HOOK_DOWN =
+  'The API server reaches no node of this hook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: kubectl chain status names the missing nodes.';
+
+const isHookDown = (error: Error): boolean => /failed calling webhook "[^"]*\.kubectl-chain\.dev"/.test(error.message);
+
 /** Prints the error to stderr, and returns the exit code. */
 export function reportFailure(terminal: Terminal, failure: unknown, args: readonly string[]): number {
   const error = failure instanceof UsageProblem ? new ChainError('CLI_USAGE', { problem: failure.message }) : failure;
@@ -13,7 +18,7 @@ export function reportFailure(terminal: Terminal, failure: unknown, args: readon
       ((argument === '-v' || argument === '--v') && /^[4-9]/.test(args[i + 1] ?? '')),
   );
   if (isChainError(error)) {
-    const { remedy: own = '' } = error.payload as { readonly remedy?: string };
+    const { remedy: own = isHookDown(error) ? HOOK_DOWN : '' } = error.payload as { readonly remedy?: string };
     // A message with several lines comes from another command (kubectl): it is shown unchanged, but without control characters.
     const [message, remedy] = [error.message, own === '' ? error.remedy : own].map(visibleLines);
     const code = isChainError(error, 'CLIENT_REFUSED') ? '' : ` [${error.code}]`;

@@ -39,7 +39,10 @@ async function claimOne(session: Session, identity: Identity, id: number, option
   const isClaim = options.withdraw !== true;
   const what = `${isClaim ? 'claim' : 'withdraw the claim on'} proposal/${id} as ${org}/${member.name}`;
   // Then the claim is consent, so the member must see what a voter sees.
-  const isConsent = isClaim && proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
+  const isConsent =
+    isClaim &&
+    member.roles.includes('member') &&
+    proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
   const reviewed = isConsent ? await review(session, identity, id, 'approve', options.full === true) : undefined;
   if (reviewed !== undefined) {
     await printPaged(terminal, options, 'stderr', reviewed.text);

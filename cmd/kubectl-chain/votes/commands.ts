@@ -1,11 +1,24 @@
-import type { CommandDefinition } from '../terminal/command-definition.ts';
+import type { CommandDefinition, Example } from '../terminal/command-definition.ts';
 import { reviewFlags, signingFlags } from '../terminal/flags.ts';
+
+const reasonFlag = ['-m, --reason <text>', 'reason for your vote, stored in the log'] as const;
+
+const ballotCommand = (choice: 'approve' | 'reject', example: Example): CommandDefinition => ({
+  usage: `${choice} <proposal...>`,
+  description: `review proposals and ${choice} them; the same as vote --${choice}`,
+  examples: [example],
+  flags: (command) => reviewFlags(signingFlags(command).option(...reasonFlag)),
+  run: async (terminal, words, options: object) =>
+    (await import('./vote.ts')).vote(terminal, words, { ...options, [choice]: true }),
+});
 
 export const voteCommands: readonly CommandDefinition[] = [
   {
-    usage: 'vote <proposal...>',
-    description: 'review proposals and vote on them with --approve, --reject or --abstain',
+    usage: 'vote [proposal...]',
+    description:
+      'review and vote: on all that waits for you, or on these proposals with --approve, --reject or --abstain',
     examples: [
+      ['Go through the proposals that wait for your vote', 'vote'],
       ['Review proposal 7 and approve it', 'vote 7 --approve'],
       ['Reject two proposals, and say why', 'vote 7 8 --reject --reason "the image is not pinned"'],
     ],
@@ -15,9 +28,22 @@ export const voteCommands: readonly CommandDefinition[] = [
           .option('--approve', 'vote for the proposal')
           .option('--reject', 'vote against the proposal')
           .option('--abstain', 'vote neither for nor against')
-          .option('--reason <text>', 'reason for your vote, stored in the log'),
+          .option(...reasonFlag),
       ),
-    run: async (terminal, words, options) => (await import('./vote.ts')).vote(terminal, words, options),
+    run: async (terminal, words, options) =>
+      words.length === 0
+        ? (await import('./vote-in-turn.ts')).voteInTurn(terminal, options)
+        : (await import('./vote.ts')).vote(terminal, words, options),
+  },
+  ballotCommand('approve', ['Review proposal 7 and approve it', 'approve 7']),
+  ballotCommand('reject', ['Reject proposal 7, and tell its author why', 'reject 7 -m "the image is not pinned"']),
+  {
+    usage: 'comment <proposal>',
+    description: 'ask or answer a question about a proposal; signed, and stored in the log for good',
+    examples: [['Ask the author of proposal 7', 'comment 7 -m "Why two replicas?"']],
+    flags: (command) =>
+      signingFlags(command).requiredOption('-m, --message <text>', 'the comment, up to 2,000 characters'),
+    run: async (terminal, [word = ''], options) => (await import('./comment.ts')).comment(terminal, word, options),
   },
   {
     usage: 'claim <proposal...>',

@@ -4,6 +4,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { changesOf, checkDetails, digestsOf } from '../../../src/modules/proposals/details.ts';
 import type { BallotChoice, Proposal } from '../../../src/modules/proposals/types.ts';
+import { REASON_MAX } from '../../../src/schema/limits.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
@@ -34,7 +35,7 @@ export interface VoteOptions extends SigningOptions, PagerOptions {
 }
 
 /** A proposal whose content was read and verified. */
-interface Reviewed {
+export interface Reviewed {
   readonly proposal: Proposal;
   readonly termsHash: Hash;
   readonly text: string;
@@ -47,6 +48,8 @@ interface Reviewed {
  */
 export async function vote(terminal: Terminal, words: readonly string[], options: VoteOptions): Promise<void> {
   const choice = choiceOf(options);
+  if ((options.reason?.length ?? 0) > REASON_MAX)
+    throw new ChainError('CLI_USAGE', { problem: `--reason: at most ${REASON_MAX} characters` });
   const ids = new Set(words.map((word) => Number(proposalNumber(word))));
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
@@ -124,9 +127,7 @@ async function voteOn(
 ): Promise<void> {
   const { terminal } = session;
   const { org, member } = identity;
-  await printPaged(terminal, options, 'stderr', reviewed.map(({ text }) => text).join(''));
-  // After the pager, so that they are on the screen with the question.
-  terminal.stderr(reviewed.map(({ note }) => note).join(''));
+  await showReviews(terminal, reviewed, options);
   const names = reviewed.map(({ proposal }) => `proposal/${proposal.id}`);
   if (options.dryRun === true) {
     const outcome = `would be voted ${choice} as ${org}/${member.name} (dry run)`;
@@ -134,6 +135,28 @@ async function voteOn(
     return;
   }
   await confirm(terminal, options, `${choice} ${names.join(', ')} as ${org}/${member.name}`);
+  await castBallots(session, identity, reviewed, choice, options);
+}
+
+export async function showReviews(
+  terminal: Terminal,
+  reviewed: readonly Reviewed[],
+  options: PagerOptions,
+): Promise<void> {
+  await printPaged(terminal, options, 'stderr', reviewed.map(({ text }) => text).join(''));
+  // After the pager, so that they are on the screen with the question.
+  terminal.stderr(reviewed.map(({ note }) => note).join(''));
+}
+
+export async function castBallots(
+  session: Session,
+  identity: Identity,
+  reviewed: readonly Reviewed[],
+  choice: BallotChoice,
+  options: VoteOptions,
+): Promise<void> {
+  const { terminal } = session;
+  const { org, member } = identity;
   for (const [i, { proposal, termsHash }] of reviewed.entries()) {
     const { id, votes } = proposal;
     const mine = votes.find((ballot) => ballot.org === org && ballot.member === member.name);

@@ -85,7 +85,12 @@ export const cliErrors = {
     (p) => `other users can read ${p.file} (mode ${p.mode})`,
     'Run chmod 600 on the file. If somebody may have read it, replace the key.',
   ),
-  CLI_AGENT: entry<{ reason: string }>(
+  CLI_SSH_KEY: entry<{ file: string; reason: string; remedy?: string }>(
+    400,
+    (p) => `${p.file}: ${p.reason}`,
+    'Use the .pub file of an Ed25519 key. To make one: ssh-keygen -t ed25519, then ssh-add.',
+  ),
+  CLI_AGENT: entry<{ reason: string; remedy?: string }>(
     502,
     (p) => `ssh-agent: ${p.reason}`,
     'Start ssh-agent, add the Ed25519 key with ssh-add, and check SSH_AUTH_SOCK.',

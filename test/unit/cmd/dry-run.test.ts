@@ -19,6 +19,7 @@ cleanUp();
 /** Every command with --dry-run, as it would succeed. HOME is the folder of the user, RECORD a change. */
 const commands = [
   'apply 2',
+  'approve 1',
   'brake deploy --reason=odd',
   'breakglass close',
   'breakglass open deploy -n=prod-web --incident=INC-7',
@@ -45,6 +46,7 @@ const commands = [
   'propose task -f=- --cluster-name=depot',
   'propose upgrade',
   'propose validator --remove=delta',
+  'reject 1',
   'trial --delete',
   'trial --namespace=other',
   'uninstall',
@@ -193,6 +195,14 @@ test('no other command has --dry-run', () => {
     '',
   );
   // These need the newest rules, on which there is no upgrade; the tests of their subjects have their dry runs.
-  const tested = [...commands, 'propose receipts', 'propose tariff', 'propose correction', 'dispute', 'invite'];
+  const tested = [
+    ...commands,
+    'propose receipts',
+    'propose tariff',
+    'propose correction',
+    'dispute',
+    'invite',
+    'comment',
+  ];
   expect(found.filter((path) => !tested.some((line) => `${line} `.startsWith(`${path} `)))).toEqual([]);
 });

@@ -39,7 +39,7 @@ test.each(commands.map((command) => [pathOf(command), command] as const))(
   },
 );
 
-test.each(['vote 7 --aprove', 'vote --approve', 'wait 7', 'apply 7 8'])('an example such as %s would fail', (words) =>
+test.each(['vote 7 --aprove', 'approve', 'wait 7', 'apply 7 8'])('an example such as %s would fail', (words) =>
   expect(commandOf(`kubectl chain ${words}`)).rejects.toThrow(/^error: /),
 );
 

@@ -9,6 +9,7 @@ import { readRequest, requestText } from '../../../cmd/kubectl-chain/founding/ex
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
 import { caBundleOf } from '../../../cmd/kubectl-chain/chain/session.ts';
 import { firstLine } from '../../../cmd/kubectl-chain/chain/signing-key.ts';
+import { readPublicKey } from '../../../cmd/kubectl-chain/chain/ssh-agent.ts';
 import type { Terminal } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
 import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { readBrokerConfig } from '../../../src/broker/config.ts';
@@ -171,6 +172,11 @@ const kinds: Readonly<Record<string, Kind>> = {
     flags: [],
     sample: readFileSync(key, 'utf8'),
     read: async (file) => (await world.run('propose', 'params', '-f', paramsFile, '--dry-run', '--key', file)).out,
+  },
+  'a public key of OpenSSH': {
+    flags: ['--ssh'],
+    sample: 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl zoë\n',
+    read: (file) => readPublicKey(file).publicKey,
   },
   'a passphrase': {
     flags: ['--passphrase-file', '--broker-password-file'],

@@ -91,6 +91,16 @@ describe('P4 status of a cluster', () => {
   });
 });
 
+test('in an outage, status names the missing organisations, and counts the nodes that are up', async () => {
+  const status = made.node.status.bind(made.node);
+  const peers = ['beta', 'gamma', 'delta'].map((id) => ({ id, address: '', connected: id === 'delta' }));
+  made.node.status = () => ({ ...status(), peers, quorumReachable: false }) as NodeStatus;
+  const { code, out, err } = await world.run('status');
+  expect([code, out]).toEqual([3, expect.stringMatching(/ UP +QUORUM .*\n.* 2\/4 +3 /) as string]);
+  expect(err).toContain('missing: beta, gamma (2 of 4 nodes are up; no quorum: start at least 1 of them)');
+  expect(await json()).toMatchObject({ missing: ['beta', 'gamma'] });
+});
+
 describe('status of the votes', () => {
   const HOUR_MS = 3_600_000;
   const day = { configPolicy: { votingMs: 100 * HOUR_MS } };
