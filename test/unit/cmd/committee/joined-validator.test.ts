@@ -57,7 +57,7 @@ describe('after a fifth organisation has joined', () => {
     grow();
     serve(FIVE);
     const { out } = await world.run('status');
-    expect(out).toMatch(/ healthy .* 4\/5 /);
+    expect(out).toMatch(/ healthy .* 5\/5 +4 /);
     expect(out).toMatch(/https:\/\/e\.example +epsilon +true/);
     expect(await waitCode()).toBe(0);
   });
