@@ -5,6 +5,7 @@ import { clusterRecordCommands } from './cluster-records/commands.ts';
 import { committeeCommands } from './committee/commands.ts';
 import { emergencyCommands } from './emergency/commands.ts';
 import { evidenceCommands } from './evidence/commands.ts';
+import { feedCommands } from './feed/commands.ts';
 import { findingCommands } from './findings/commands.ts';
 import { foundingCommands } from './founding/commands.ts';
 import { gateCommands } from './gate/commands.ts';
@@ -34,7 +35,7 @@ interface Flags {
 /** The commands of each subject, under the headings of the help. */
 const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>> = {
   'Change Commands:': [changeCommands, proposalCommands, voteCommands],
-  'Audit Commands:': [auditCommands, findingCommands, evidenceCommands, notaryCommands],
+  'Audit Commands:': [auditCommands, findingCommands, evidenceCommands, feedCommands, notaryCommands],
   'Configuration Commands:': [policyCommands, clusterRecordCommands, committeeCommands, parameterCommands],
   'Application Commands:': [serviceBindingCommands],
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],

@@ -86,12 +86,14 @@ export interface Proven {
   /** Entries of the state at `atMs`; undefined if proven absent. */
   readonly values: ReadonlyMap<string, Uint8Array | undefined>;
   readonly atMs: number;
+  /** The log of the checkpoint. */
+  readonly log: Pick<Included, 'size' | 'root'>;
   readonly body: VerifiedBody | undefined;
   /** Only in the bundle of a statement of who owes whom, which has no record. Its arithmetic was repeated. */
   readonly settlement?: Statement;
 }
 
-interface ValidatorSet {
+export interface ValidatorSet {
   readonly fromHeight: number;
   readonly validators: readonly Validator[];
 }
@@ -136,12 +138,12 @@ export function proofsIn(files: BundleFiles, trusted: Hash): Proven {
     const extra = [BUNDLE.block, BUNDLE.statement, BUNDLE.signer, BUNDLE.body].find((name) => files.has(name));
     const settlement = extra === undefined ? settlementIn(values) : undefined;
     if (settlement !== undefined)
-      return { genesis, validators, record: undefined, values, atMs, body: undefined, settlement };
+      return { genesis, validators, record: undefined, values, atMs, log: state, body: undefined, settlement };
     const [key = '', ...others] = values.keys();
     const isAboutFile = key.startsWith(fileKey('' as Hash)) && others.length === 0;
     if (extra !== undefined || !isAboutFile || values.get(key) !== undefined)
       throw wrong(BUNDLE.record, 'it is missing');
-    return { genesis, validators, record: undefined, values, atMs, body: undefined };
+    return { genesis, validators, record: undefined, values, atMs, log: state, body: undefined };
   }
   const found = proofIn(files, BUNDLE.record, genesis, validators);
   const block = proofIn(files, BUNDLE.block, genesis, validators);
@@ -153,9 +155,9 @@ export function proofsIn(files: BundleFiles, trusted: Hash): Proven {
   const record = at(BUNDLE.record, () => recordIn(found, block, sets, genesis, values));
   // Another state could hide that the committee erased the content.
   const expected = entriesFor(record.transaction.payload);
-  const isOwn = values.size === expected.length && expected.every((key) => values.has(key));
+  const isOwn = values.size === expected.length && [...values.keys()].every((key, i) => key === expected[i]);
   if (!isOwn || state.index < block.index) throw wrong(BUNDLE.entries, 'it does not belong to this record');
-  return { genesis, validators, record, values, atMs, body: at(BUNDLE.body, () => bodyIn(files, record)) };
+  return { genesis, validators, record, values, atMs, log: state, body: at(BUNDLE.body, () => bodyIn(files, record)) };
 }
 
 /** Undefined unless the entries are exactly one statement and its remarks: without those, a bundle could hide a dispute. */
@@ -174,7 +176,7 @@ function settlementIn(values: Proven['values']): Statement | undefined {
   return statement;
 }
 
-function genesisIn(files: BundleFiles, trusted: Hash): LoadedGenesis {
+export function genesisIn(files: BundleFiles, trusted: Hash): LoadedGenesis {
   return at(BUNDLE.genesis, () => {
     const bytes = fileIn(files, BUNDLE.genesis);
     const genesis = openGenesis(bytes, sha256);
@@ -186,7 +188,7 @@ function genesisIn(files: BundleFiles, trusted: Hash): LoadedGenesis {
 }
 
 /** The validator sets from the genesis on. Each is in the leaf of a block, in a log that a quorum of the previous set has signed. */
-function setsIn(files: BundleFiles, genesis: LoadedGenesis): readonly ValidatorSet[] {
+export function setsIn(files: BundleFiles, genesis: LoadedGenesis): readonly ValidatorSet[] {
   const sets: ValidatorSet[] = [{ fromHeight: 1, validators: genesis.genesis.validators }];
   for (let n = 1; files.has(handoverFile(n)); n += 1) {
     const name = handoverFile(n);
@@ -194,20 +196,32 @@ function setsIn(files: BundleFiles, genesis: LoadedGenesis): readonly ValidatorS
     if (leaf.kind !== 'block' || leaf.leaf.block.nextValidators === undefined || index !== size - 1)
       throw wrong(name, 'it contains no change of the validators');
     const { height, nextValidators } = leaf.leaf.block;
+    if (height < (sets.at(-1) as ValidatorSet).fromHeight)
+      throw wrong(name, 'it is not later than the handover before');
     sets.push({ fromHeight: height + 1, validators: nextValidators });
   }
   return sets;
 }
 
-interface Included {
+export interface Included {
   readonly index: number;
   readonly size: number;
   readonly leaf: DecodedLeaf;
   readonly checkpoint: string;
+  readonly root: Hash;
+  readonly bytes: Uint8Array;
+  readonly path: readonly Uint8Array[];
+  /** The oldest signature of the checkpoint. */
+  readonly signedMs: number;
 }
 
 /** A leaf in a log that a quorum of these validators has signed. */
-function proofIn(files: BundleFiles, name: string, genesis: LoadedGenesis, validators: readonly Validator[]): Included {
+export function proofIn(
+  files: BundleFiles,
+  name: string,
+  genesis: LoadedGenesis,
+  validators: readonly Validator[],
+): Included {
   return at(name, () => {
     const text = utf8Decode(fileIn(files, name));
     const parsed = parseTlogProof(text);
@@ -219,7 +233,9 @@ function proofIn(files: BundleFiles, name: string, genesis: LoadedGenesis, valid
     const isExact = times.length === quorumOf(validators.length) && parseNote(note).signatures.length === times.length;
     if (!isExact) throw wrong(name, 'its signatures are not those of exactly one quorum');
     verifyInclusion(sha256, index, checkpoint.size, leafHash(sha256, extra), proof, fromHex(checkpoint.root));
-    return { index, size: checkpoint.size, leaf: decodeLeaf(extra), checkpoint: note };
+    const signedMs = Math.min(...times.map(({ timeSeconds }) => timeSeconds)) * 1_000;
+    const { size, root } = checkpoint;
+    return { index, size, root, leaf: decodeLeaf(extra), bytes: extra, path: proof, checkpoint: note, signedMs };
   });
 }
 
@@ -234,6 +250,8 @@ function stateIn(
     throw wrong(BUNDLE.entries, 'it is not in its canonical form');
   if (leaf.kind !== 'block' || archived.leaf !== index)
     throw wrong(BUNDLE.entries, `it does not belong to ${BUNDLE.state}`);
+  if (new Set(archived.entries.map(({ key }) => key)).size < archived.entries.length)
+    throw wrong(BUNDLE.entries, 'it has an entry twice');
   const { height, timeMs, nextValidatorsHash } = leaf.leaf.block;
   if (validatorsHashOf(setAt(sets, height + 1), sha256) !== nextValidatorsHash)
     throw wrong(handoverFile(sets.length), 'it is missing');
@@ -241,7 +259,7 @@ function stateIn(
 }
 
 /** The validators of a height. */
-function setAt(sets: readonly ValidatorSet[], height: number): readonly Validator[] {
+export function setAt(sets: readonly ValidatorSet[], height: number): readonly Validator[] {
   return (sets.findLast(({ fromHeight }) => fromHeight <= height) as ValidatorSet).validators;
 }
 
@@ -311,7 +329,7 @@ function fileIn(files: BundleFiles, name: string): Uint8Array {
 }
 
 /** Names the file in every error of `body`. */
-function at<T>(name: string, body: () => T): T {
+export function at<T>(name: string, body: () => T): T {
   try {
     return body();
   } catch (error) {
@@ -320,6 +338,6 @@ function at<T>(name: string, body: () => T): T {
   }
 }
 
-function wrong(file: string, problem: string): ChainError<'CLIENT_BUNDLE'> {
+export function wrong(file: string, problem: string): ChainError<'CLIENT_BUNDLE'> {
   return new ChainError('CLIENT_BUNDLE', { file, problem });
 }

@@ -1,18 +1,22 @@
 import { fromBase64, utf8Decode, utf8Encode } from '../codec/index.ts';
+import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { encodeArchived } from '../ledger/archive.ts';
 import {
   decodeMerkleProofJson,
   formatTlogProof,
+  originOf,
   parseCheckpointText,
   parseNote,
   stateProofFromJson,
   stateProofToJson,
+  verifyCheckpoint,
 } from '../ledger/index.ts';
+import type { Hash } from '../types/brand.ts';
 import type { JsonObject } from '../types/json.ts';
 import { listOf, malformed, objectOf } from './answer.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
-import { BUNDLE, derivedFiles, handoverFile, proofsIn, type BundleFiles } from './bundle.ts';
+import { BUNDLE, derivedFiles, handoverFile, proofsIn, setAt, setsIn, type BundleFiles } from './bundle.ts';
 import type { Heads } from './heads.ts';
 import { statePath } from './state-values.ts';
 
@@ -67,6 +71,32 @@ export async function gatherBundle(
   });
 }
 
+export interface Checkpointed {
+  readonly checkpoint: string;
+  readonly size: number;
+  readonly root: Hash;
+  readonly handovers: BundleFiles;
+}
+
+/** A checkpoint that contains every head seen so far, with the handovers that lead to its signers. */
+export async function gatherCheckpoint(pool: EndpointPool, heads: Heads, sizeMin: number): Promise<Checkpointed> {
+  const genesis = await heads.genesis();
+  return pool.ask('/v1/checkpoint?fresh=1', async (answer, endpoint) => {
+    const checkpoint = utf8Decode(answer.body);
+    const { size, root } = parseCheckpointText(parseNote(checkpoint).text);
+    if (size < sizeMin)
+      throw new ChainError('CLIENT_REFUSED', {
+        code: 'NODE_NOT_READY',
+        message: 'no quorum has signed the newest log yet',
+        remedy: 'Try again in some seconds.',
+      });
+    const handovers = await handoversUpTo(pool, endpoint, size);
+    const origin = originOf(genesis.genesis.chainName, genesis.hash);
+    verifyCheckpoint(checkpoint, origin, setAt(setsIn(handovers, genesis), Number.POSITIVE_INFINITY), nativeBackend);
+    return { checkpoint, size, root, handovers };
+  });
+}
+
 /** The changes of the validators in a log of `size` leaves. */
 async function handoversUpTo(pool: EndpointPool, endpoint: string, size: number): Promise<BundleFiles> {
   const files = new Map<string, Uint8Array>();
@@ -89,7 +119,7 @@ async function handoversUpTo(pool: EndpointPool, endpoint: string, size: number)
   }
 }
 
-function proofFile({ index, leaf, proof }: JsonObject, checkpoint: string): Uint8Array {
+export function proofFile({ index, leaf, proof }: JsonObject, checkpoint: string): Uint8Array {
   if (typeof index !== 'number' || typeof leaf !== 'string') throw malformed('leaf', 'index or leaf is missing');
   return utf8Encode(
     formatTlogProof({ extra: fromBase64(leaf), index, proof: decodeMerkleProofJson(proof ?? null), checkpoint }),

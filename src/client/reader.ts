@@ -2,7 +2,7 @@ import { fromBase64, parseJson, utf8Decode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { isLive } from '../governance/transitions.ts';
-import { decodeArchived, verifyArchived } from '../ledger/archive.ts';
+import { decodeArchived, verifyArchived, type Archived } from '../ledger/archive.ts';
 import { decodeDetails, hashOfDetails } from '../modules/proposals/details.ts';
 import { parseDocument } from '../machine/documents.ts';
 import { proposalKey } from '../modules/proposals/state-keys.ts';
@@ -21,8 +21,9 @@ import type { Proposal, ProposalDetails } from '../modules/proposals/types.ts';
 import type { TxResult } from '../types/transaction.ts';
 import { isLie, isRefusal, jsonOf, listOf, malformed, objectOf, recordOf, verifiedLeaf } from './answer.ts';
 import { EndpointPool, type Liar, type SignedPath } from './endpoint-pool.ts';
+import { ApprovalExporter } from './approvals/exporter.ts';
 import type { BundleFiles } from './bundle.ts';
-import { gatherBundle, type Exported } from './evidence.ts';
+import { gatherBundle, gatherCheckpoint, type Checkpointed, type Exported } from './evidence.ts';
 import { Heads, type HeadsOptions } from './heads.ts';
 import { LogReader } from './log-reader.ts';
 import { statePath, stateValues, type StateValues } from './state-values.ts';
@@ -49,6 +50,8 @@ export interface NodeAnswer {
 
 /** An earlier state, proven against the leaf of its block. */
 export interface ArchivedState {
+  /** With its proofs. */
+  readonly archived: Archived;
   readonly proposal: number;
   readonly height: number;
   readonly timeMs: number;
@@ -239,13 +242,22 @@ export class ChainReader extends LogReader {
       if (isLive(parseDocument<Proposal>(values.get(proposalKey(proposal)) as Uint8Array)))
         throw malformed(path, `proposal ${proposal} had not ended yet in this state`);
       const { height, timeMs } = leaf.decoded.leaf.block;
-      return { proposal, height, timeMs, values };
+      return { proposal, height, timeMs, values, archived: archived as Archived };
     });
   }
 
   /** The files of a bundle, which anybody can verify offline; see `bundle.ts`. */
   bundle(keys: readonly string[], record?: Exported): Promise<BundleFiles> {
     return gatherBundle(this.pool, this.heads, keys, record);
+  }
+
+  approvals(): ApprovalExporter {
+    return new ApprovalExporter(this, this.pool, this.heads);
+  }
+
+  /** The newest log that a quorum has signed. It contains everything that this reader has seen. */
+  async signedLog(): Promise<Checkpointed> {
+    return gatherCheckpoint(this.pool, this.heads, (await this.head())?.state.logSize ?? 0);
   }
 
   /** The validator sets up to the newest head seen. */

@@ -3,6 +3,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import type { Owner } from '../../../src/modules/admission/types.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
+import { emergencyUseOf, type EmergencyUse } from './emergency-use.ts';
 import { originOf, originText } from './origin.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { identityIfAny, type Identity } from '../chain/identity.ts';
@@ -84,6 +85,7 @@ async function showRecord(session: Session, reference: RecordReference, options:
     return;
   }
   const impersonation = await impersonationOf(session.reader, described);
+  const emergency = await emergencyUseOf(session, record);
   const { payload } = record.transaction;
   const identity = await identityIfAny(session, options);
   const origin = await originOf(session.reader, described, ({ index }) => ownersInBody(session, identity, index));
@@ -94,13 +96,14 @@ async function showRecord(session: Session, reference: RecordReference, options:
       ...described,
       payload,
       origin,
+      ...(emergency && { emergency }),
       diff: diff?.diff ?? null,
       diffUnavailable: diff?.reason ?? '',
       impersonation: impersonation ?? null,
     } as RecordJson);
   const { diff: text = null, reason = '' } = diff ?? {};
   const shown = text === null ? '' : `Diff:\n${paintDiff(terminal, text)}`;
-  await printPaged(terminal, options, 'stdout', recordText(described) + originText(origin) + shown);
+  await printPaged(terminal, options, 'stdout', recordText(described, emergency) + originText(origin) + shown);
   if (impersonation !== undefined) {
     const { id, state, detail } = impersonation;
     terminal.stderr(
@@ -181,7 +184,7 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
   terminal.stderr(note + (terminalStates.has(proposal.state) ? '' : await upgradeNote(session, proposal.config)));
 }
 
-function recordText(record: RecordJson): string {
+function recordText(record: RecordJson, emergency: EmergencyUse | null): string {
   const { witnesses, proof, persistedBy, notPersistedBy } = record;
   const fields: readonly (readonly [string, string])[] = [
     ['Index', referenceText(record)],
@@ -196,6 +199,8 @@ function recordText(record: RecordJson): string {
     ['UID', record.uid],
     ['Decision', `${record.decision} ${record.code}`],
     ['Proposal', record.proposal === null ? '' : `proposal/${record.proposal}`],
+    ['Incident', emergency?.incident ?? ''],
+    ['Ratification', emergency?.ratification ?? ''],
     ['Reason', record.reason],
     ['Amendment', amendmentText(record)],
     ['Digest', record.digest],

@@ -20,6 +20,9 @@ export const evidenceCommands: readonly CommandDefinition[] = [
           'since when, and by whom, this file is notarised; with --bundle: compare it with the record',
         )
         .option('--bundle <folder>', 'verify what `kubectl chain export` wrote')
+        .option('--since <time>', 'with the --bundle of a period: it must cover the time from here on')
+        .option('--until <time>', 'with the --bundle of a period: it must cover the time up to here')
+        .option('--lines', 'with the --bundle of a period: print each approval, then the outcome, as JSON Lines')
         .option('--offline', 'with --bundle: ask no node')
         .option(
           '--genesis <hash>',
@@ -30,15 +33,29 @@ export const evidenceCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'export [index]',
-    description: 'write a record with all that somebody needs to verify it offline',
+    description: 'write a record or a period with all that somebody needs to verify it offline',
     examples: [
       ['Write record 42 and its proofs into ./evidence', 'export 42 --out evidence'],
-      ['The same for a notarised file', 'export --file contract.pdf --out evidence'],
+      ['The same with the proof of who approved it', 'export 42 --approvals --out evidence'],
+      ['Write all records of a quarter, with their approvals', 'export --since 2026-01-01 --until 2026-03-31 --out q1'],
+      ['Write the record of a notarised file', 'export --file contract.pdf --out evidence'],
     ],
     flags: (command) =>
       keyFlags(command)
         .requiredOption('--out <folder>', 'new folder for the files')
         .option('--file <file>', 'instead of INDEX: the record of this notarised file, or the proof that there is none')
+        .option(
+          '--approvals',
+          'add the terms, ballots, keys and policies; the bundle is then the folder `record` in --out',
+        )
+        .option(
+          '--since <time>',
+          'instead of INDEX: all records since a duration ago (7d), a day (UTC) or an RFC 3339 time',
+        )
+        .option(
+          '--until <time>',
+          'instead of INDEX: all records until a duration ago, the end of a day (UTC) or an RFC 3339 time',
+        )
         .option('--no-body', 'leave out the content of the change, which only members may read')
         .option('-o, --output <format>', 'output format: name, json, yaml or jsonpath=TEMPLATE'),
     run: async (terminal, [word], options) => (await import('./export.ts')).exportBundle(terminal, word, options),

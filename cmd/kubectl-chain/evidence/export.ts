@@ -1,5 +1,7 @@
+import { basename, join } from 'node:path';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
-import { BUNDLE, entriesFor } from '../../../src/client/bundle.ts';
+import { APPROVALS_FOLDER, approvalFileOf } from '../../../src/client/approvals/approval-file.ts';
+import { BUNDLE, entriesFor, proofsIn } from '../../../src/client/bundle.ts';
 import type { Exported } from '../../../src/client/evidence.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
@@ -13,8 +15,13 @@ import { parseReference, recordByIndex } from '../records/record-reference.ts';
 import { checkEmptyFolder, digestOf, writeFolder } from '../terminal/files.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { exportPeriod, type PeriodOptions } from './export-period.ts';
 
-export interface ExportOptions extends KeyOptions {
+/** With approvals, the bundle is in this folder, unchanged for verifiers that know nothing else. */
+export const RECORD_FOLDER = 'record';
+
+export interface ExportOptions extends KeyOptions, PeriodOptions {
+  readonly approvals?: boolean;
   readonly out: string;
   readonly file?: string;
   /** False with --no-body. */
@@ -30,9 +37,21 @@ export async function exportBundle(
 ): Promise<void> {
   const { out, file } = options;
   const reference = parseReference((word ?? '').replace(/^records?\//, ''));
-  if ((word === undefined) === (file === undefined) || (word !== undefined && reference === null))
-    throw new ChainError('CLI_USAGE', { problem: 'specify the INDEX of a record, or --file FILE' });
+  const isPeriod = (options.since ?? options.until) !== undefined;
+  if (
+    [word !== undefined, file !== undefined, isPeriod].filter(Boolean).length !== 1 ||
+    (word !== undefined && reference === null)
+  )
+    throw new ChainError('CLI_USAGE', {
+      problem: 'specify the INDEX of a record, or --file FILE, or a period with --since and --until',
+    });
   checkEmptyFolder(out);
+  const hint = ({ chain }: Session): void =>
+    terminal.stderr(
+      `verify it anywhere: kubectl chain verify --bundle ${out} --offline --genesis ${chain.genesisHash}\n`,
+    );
+  if (isPeriod)
+    return withSession(terminal, options, (session) => exportPeriod(session, options).then(() => hint(session)));
   const content = file === undefined ? undefined : await digestOf(file);
   await withSession(terminal, options, async (session) => {
     const { reader, chain } = session;
@@ -43,10 +62,19 @@ export async function exportBundle(
         : notarisedIn((await reader.state([key])).values, content.sha256)[0]?.record;
     const record = index === undefined ? undefined : await recordByIndex(session, index);
     const keys = record === undefined ? [key ?? ''] : entriesFor(record.transaction.payload);
+    const name = record && approvalFileOf(record);
+    const exporter = reader.approvals();
+    // Before the bundle, whose checkpoint must contain this state.
+    const draft = record && name !== undefined && options.approvals === true ? await exporter.draft(record) : undefined;
     const files = new Map(await reader.bundle(keys, record && (await placesOf(session, record))));
     const body = record === undefined || options.body === false ? undefined : await bodyOf(session, record, options);
     if (body !== undefined) files.set(BUNDLE.body, body);
-    writeFolder(out, files);
+    const votes = draft && (await exporter.file(draft, proofsIn(files, chain.genesisHash).log));
+    writeFolder(options.approvals === true ? join(out, RECORD_FOLDER) : out, files);
+    if (votes !== undefined) writeFolder(join(out, APPROVALS_FOLDER), new Map([[basename(name ?? ''), votes]]));
+    else if (name !== undefined)
+      terminal.stderr('note: the bundle does not show the votes on this record; --approvals adds them\n');
+    else if (options.approvals === true) terminal.stderr('note: no vote belongs to this record\n');
     const subject = record === undefined ? `file/${printable(content?.name ?? '')}` : `record/${record.index}`;
     const outcome = record === undefined ? `is not notarised; the proof is in ${out}` : `exported to ${out}`;
     await printOutcome(terminal, options, subject, outcome, {
@@ -54,9 +82,7 @@ export async function exportBundle(
       genesis: chain.genesisHash,
       files: [...files.keys()],
     });
-    terminal.stderr(
-      `verify it anywhere: kubectl chain verify --bundle ${out} --offline --genesis ${chain.genesisHash}\n`,
-    );
+    hint(session);
   });
 }
 

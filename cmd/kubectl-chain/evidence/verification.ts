@@ -1,3 +1,4 @@
+import type { ProvenApproval } from '../../../src/client/approvals/approval.ts';
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
 import type { NotarisedFile } from '../../../src/modules/notary/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
@@ -6,7 +7,17 @@ import { notarisedIn, notarisedText, type Notarised } from '../notary/notarised.
 import type { View } from '../output/print.ts';
 import { exitCode } from '../terminal/exit-code.ts';
 
-type Outcome = 'VALID' | 'MATCH' | 'DRIFT' | 'STALE' | 'BODY_ERASED' | 'BODY_UNAVAILABLE' | 'NOT_LOGGED' | 'TAMPERED';
+type Outcome =
+  | 'VALID'
+  | 'MATCH'
+  | 'DRIFT'
+  | 'STALE'
+  | 'BODY_ERASED'
+  | 'BODY_UNAVAILABLE'
+  | 'NOT_LOGGED'
+  | 'TAMPERED'
+  | 'UNPROVEN'
+  | 'INCOMPLETE';
 
 export interface Verification {
   readonly subject: string;
@@ -30,11 +41,16 @@ export interface Verification {
     readonly actor: string | null;
     readonly decision: string | null;
   };
+  /** Only for an export with approvals; null if no vote belongs to the record. */
+  readonly approval?: ProvenApproval | null;
+  /** Only for the export of a period: its chain, its ends, and numbers of records. */
+  readonly period?: Readonly<Record<string, string | number>>;
   readonly reason: string;
 }
 
 export const outcomeCode: Readonly<Record<Outcome, number>> = {
   VALID: exitCode.ok, MATCH: exitCode.ok, TAMPERED: exitCode.refused, DRIFT: exitCode.refused, NOT_LOGGED: exitCode.refused,
+  UNPROVEN: exitCode.couldNot, INCOMPLETE: exitCode.couldNot,
   STALE: exitCode.couldNot, BODY_ERASED: exitCode.couldNot, BODY_UNAVAILABLE: exitCode.couldNot,
 }; // prettier-ignore
 

@@ -1,5 +1,17 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { WholeChange } from '../../../src/change/index.ts';
-import { BUNDLE, verifyBundle, type BundleFiles, type Proven, type ProvenRecord } from '../../../src/client/bundle.ts';
+import { APPROVALS_FOLDER } from '../../../src/client/approvals/approval-file.ts';
+import { PERIOD, periodIn } from '../../../src/client/approvals/period.ts';
+import {
+  BUNDLE,
+  verifyBundle,
+  wrong,
+  type BundleFiles,
+  type Proven,
+  type ProvenRecord,
+} from '../../../src/client/bundle.ts';
+import { configTitle } from '../../../src/client/config-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../src/files/documents.ts';
@@ -14,8 +26,13 @@ import type { Remarks, Statement } from '../../../src/modules/metering/types.ts'
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import type { Payload } from '../../../src/types/transaction.ts';
 import { durationOption, withSession } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
+import { approvalText } from './approval-text.ts';
+import { RECORD_FOLDER } from './export.ts';
+import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
+import { Approvals, verifyPeriod } from './verify-approvals.ts';
 import { reviewOf, withoutControllers } from './as-recorded.ts';
 import type { Verification } from './verification.ts';
 import { counted } from '../config/change-review.ts';
@@ -26,7 +43,9 @@ import { contentError, homeFolder, readHomeConfig, type PinnedChain } from '../t
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
-export interface BundleOptions extends GlobalOptions {
+export interface BundleOptions extends GlobalOptions, PeriodOptions {
+  readonly lines?: boolean;
+  readonly output?: string;
   readonly genesis?: readonly string[];
   readonly file?: string;
   readonly offline?: boolean;
@@ -34,24 +53,49 @@ export interface BundleOptions extends GlobalOptions {
 
 type Verdict = Pick<Verification, 'outcome' | 'reason'>;
 
+export const isPeriod = (folder: string): boolean =>
+  Object.values(PERIOD).some((name) => existsSync(join(folder, name)));
+
 /** Verifies a bundle of `kubectl chain export`. With --offline, it uses nothing but the files and the trusted genesis. */
 export async function verifyBundleIn(
   terminal: Terminal,
   folder: string,
   options: BundleOptions,
 ): Promise<Verification> {
-  const files = filesIn(folder);
   const pinned = readHomeConfig(homeFolder(terminal.env)).chains;
+  const maxAgeMs = durationOption('--max-age', options.maxAge, Number.POSITIVE_INFINITY);
+  if (isPeriod(folder)) {
+    if (options.file !== undefined) throw new ChainError('CLI_USAGE', { problem: '--file: a period is about no file' });
+    if (!existsSync(join(folder, PERIOD.log))) throw wrong(PERIOD.log, 'it is missing');
+    if (existsSync(join(folder, UNFINISHED_FOLDER)))
+      throw new ChainError('CLI_FILE', { file: folder, reason: 'its export was interrupted: export it again' });
+    const ends = filesIn(folder, [PERIOD.log, APPROVALS_FOLDER]);
+    const period = periodIn(ends, trustedHash(ends, pinned, options));
+    const found = await verifyPeriod(terminal, folder, period, options);
+    const isStale = found.outcome === 'MATCH' && terminal.nowMs() - period.untilMs > maxAgeMs;
+    return isStale ? { ...found, outcome: 'STALE' } : found;
+  }
+  const hasApprovals = existsSync(join(folder, RECORD_FOLDER, BUNDLE.genesis));
+  const [foreign] = hasApprovals ? filesIn(folder, [RECORD_FOLDER, APPROVALS_FOLDER]).keys() : [];
+  if (foreign !== undefined) throw wrong(foreign, 'nothing proves this file: remove it from the bundle');
+  const files = filesIn(hasApprovals ? join(folder, RECORD_FOLDER) : folder);
   const proven = verifyBundle(files, trustedHash(files, pinned, options));
   const { record, atMs } = proven;
-  const maxAgeMs = durationOption('--max-age', options.maxAge, Number.POSITIVE_INFINITY);
+  const approvals = hasApprovals ? new Approvals(folder, proven) : undefined;
+  const approval = record && approvals?.of(record);
+  await approvals?.checkAllUsed();
   const isOld = terminal.nowMs() - atMs > maxAgeMs;
-  const verdict =
+  const content =
     proven.settlement !== undefined
       ? settled(proven, proven.settlement, options)
       : record === undefined
         ? await verifyAbsence(proven, options)
         : await verifyPresence(proven, record, options);
+  const isUnproven = approval?.status === 'UNPROVEN' && !['DRIFT', 'NOT_LOGGED'].includes(content.outcome);
+  const verdict: Verdict =
+    approval === undefined
+      ? content
+      : { outcome: isUnproven ? 'UNPROVEN' : content.outcome, reason: `${content.reason}; ${approvalText(approval)}` };
   const chain = pinned.find(({ genesisHash }) => genesisHash === proven.genesis.hash);
   if (record !== undefined && options.offline !== true && chain !== undefined)
     await checkStillThere(terminal, record, { ...options, chain: chain.name }).catch((error: unknown) => {
@@ -64,6 +108,7 @@ export async function verifyBundleIn(
     subject: record === undefined ? folder : `record/${record.index}`,
     record: record?.index ?? null,
     ...(isOld && ['MATCH', 'NOT_LOGGED'].includes(verdict.outcome) ? stale : verdict),
+    ...(hasApprovals && { approval: approval ?? null }),
     proven: {
       chain: proven.genesis.hash,
       asOf: timeText(atMs),
@@ -80,8 +125,8 @@ function trustedHash(files: BundleFiles, pinned: readonly PinnedChain[], options
   if (more.length > 0)
     throw new ChainError('CLI_USAGE', { problem: '--genesis: a bundle belongs to one chain, so give one genesis' });
   if (given !== undefined)
-    return /^[0-9a-f]{64}$/.test(given)
-      ? (given as Hash)
+    return /^[0-9a-f]{64}$/i.test(given)
+      ? (given.toLowerCase() as Hash)
       : hashOfGenesis(given, new TextEncoder().encode(readText(given)));
   const bytes = files.get(BUNDLE.genesis);
   if (bytes === undefined) throw new ChainError('CLIENT_BUNDLE', { file: BUNDLE.genesis, problem: 'it is missing' });
@@ -125,7 +170,7 @@ async function verifyPresence(proven: Proven, record: ProvenRecord, { file }: Bu
       throw new ChainError('CLI_USAGE', {
         problem: `--file: this record is a ${payload.kind}, which is about no file`,
       });
-    return { outcome: 'MATCH', reason: `${payload.kind} by ${by}: ${decisionText(record)}` };
+    return { outcome: 'MATCH', reason: `${actText(payload)} by ${by}: ${decisionText(record)}` };
   }
   const { name, sha256 } = payload.file;
   if (file !== undefined && (await digestOf(file)).sha256 !== sha256)
@@ -210,6 +255,15 @@ function settled({ values, atMs }: Proven, statement: Statement, { file }: Bundl
     outcome: 'MATCH',
     reason: `statement ${period} of cluster ${cluster} adds up: ${payments.join(', ') || 'nobody pays'}; ${remarks}`,
   };
+}
+
+function actText(payload: Payload): string {
+  if (payload.kind === 'ballot') return `ballot to ${payload.choice} proposal/${payload.proposal}`;
+  if (payload.kind === 'breakglass' && payload.open !== null)
+    return `break-glass for incident "${payload.open.incident}"`;
+  if (payload.kind === 'proposal')
+    return `proposal of ${[payload.title, ...payload.config.map(configTitle)].filter(Boolean).join(', ')}`;
+  return 'proposal' in payload ? `${payload.kind} on proposal/${payload.proposal}` : payload.kind;
 }
 
 const timeText = (ms: number): string => new Date(ms).toISOString();

@@ -23,7 +23,8 @@ import { approvalOf } from './approval.ts';
 import { reviewOf, withoutControllers } from './as-recorded.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, type Verification } from './verification.ts';
-import { verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
+import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
+import { jsonText } from '../output/json.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { printOne } from '../output/print.ts';
 import { canonicalise, canonicaliseLocally } from '../prediction/canonical.ts';
@@ -67,7 +68,8 @@ export async function verify(terminal: Terminal, words: readonly string[], optio
     }
     found = { subject, outcome: 'TAMPERED', record: null, reason: error.message };
   }
-  await printOne(terminal, options, verificationView, found);
+  if (options.lines === true) terminal.stdout(`${jsonText(found)}\n`);
+  else await printOne(terminal, options, verificationView, found);
   return outcomeCode[found.outcome];
 }
 
@@ -89,6 +91,10 @@ async function verificationOf(
   if (given.filter(Boolean).length !== 1)
     throw new ChainError('CLI_USAGE', {
       problem: 'specify one of TYPE/NAME, --record INDEX, --file FILE and --bundle DIR',
+    });
+  if ((options.since ?? options.until ?? options.lines) !== undefined && (bundle === undefined || !isPeriod(bundle)))
+    throw new ChainError('CLI_USAGE', {
+      problem: '--since, --until and --lines are for --bundle DIR with the export of a period',
     });
   if (bundle !== undefined) return verifyBundleIn(terminal, bundle, options);
   if (options.offline === true || options.genesis !== undefined)

@@ -54,10 +54,14 @@ export async function digestOf(file: string): Promise<NotarisedFile> {
   return { name: basename(file), sha256: hash.digest('hex') as Hash, size };
 }
 
-/** All files of a folder, by name. Hidden ones belong to the file manager. Throws CLI_FILE. */
-export function filesIn(folder: string): ReadonlyMap<string, Uint8Array> {
+/** Added by an operating system, a file manager or an archiver. */
+export const isSystemFile = (name: string): boolean =>
+  /^\.|^(?:thumbs\.db|ehthumbs\.db|desktop\.ini|__macosx)$|:zone\.identifier$/i.test(name);
+
+/** All files of a folder, by name, without those of the system. Throws CLI_FILE. */
+export function filesIn(folder: string, except: readonly string[] = []): ReadonlyMap<string, Uint8Array> {
   return attempt(folder, () => {
-    const names = readdirSync(folder).filter((name) => !name.startsWith('.'));
+    const names = readdirSync(folder).filter((name) => !isSystemFile(name) && !except.includes(name));
     return new Map(names.map((name) => [name, readFileSync(join(folder, name))]));
   });
 }

@@ -73,6 +73,7 @@ const pluginFolders = [
     'service-bindings',
     'audit',
     'evidence',
+    'feed',
     'status',
     'founding',
     'trial',

@@ -1,0 +1,45 @@
+import type { ProvenApproval } from '../../../src/client/approvals/approval.ts';
+
+const list = new Intl.ListFormat('en-GB');
+
+const COVERS = {
+  digest: '',
+  result: '; it leads to the object that they approved',
+  difference: '; it makes the difference that they approved',
+  validators: '; they did not see this request: the validators found that their approval covers it, as for a rollback',
+} as const;
+
+/** `approved by beta/bob and gamma/carol, as policy production required`, and whatever weakens that. */
+export function approvalText(approval: ProvenApproval): string {
+  const { status, proposal, state, approvers, requirements, ballots, covers, incident, asOfMs } = approval;
+  const policies = `${requirements.length === 1 ? 'policy' : 'policies'} ${list.format(requirements.map(({ policy }) => policy))}`;
+  const by = `by ${list.format(approvers)}, as ${policies} required (proposal/${proposal})`;
+  const asOf = new Date(asOfMs).toISOString();
+  const emergency =
+    incident === null ? '' : `made without votes${incident === '' ? '' : ` for incident "${incident}"`}; `;
+  const remarks = ballots.flatMap(({ org, member, choice, status: counts }) => {
+    const verb = { approve: 'approved', reject: 'rejected', abstain: 'abstained' }[choice];
+    if (counts === 'void') return `; ${org}/${member} ${verb} with a key or role that is void by now`;
+    if (counts === 'replaced') return `; ${org}/${member} had ${verb}, and voted again after this record`;
+    return choice === 'approve' ? [] : `; ${org}/${member} ${verb}`;
+  });
+  const silent = [...new Set(requirements.flatMap(({ requiredOrgs }) => requiredOrgs))].filter(
+    (org) => !approvers.some((name) => name.startsWith(`${org}/`)),
+  );
+  const consent = silent.length === 0 ? '' : `; ${list.format(silent)} consented as the author, without a ballot`;
+  const rest = `${consent}${remarks.join('')}${covers === null ? '' : COVERS[covers]}`;
+  switch (status) {
+    case 'APPROVED':
+      return `approved ${by}${rest}`;
+    case 'APPROVED_THEN':
+      return `approved at the time ${by}; these signatures would not be enough any more${rest}`;
+    case 'RATIFIED':
+      return `${emergency}ratified ${by}${rest}`;
+    case 'NOT_RATIFIED':
+      return `${emergency}no ratification up to ${asOf}`;
+    case 'NOT_APPROVED':
+      return `proposal/${proposal} was ${state} on ${asOf}${remarks.join('')}`;
+    case 'UNPROVEN':
+      return `${emergency}the ballots that are proven for proposal/${proposal} do not meet ${policies}${remarks.join('')}`;
+  }
+}

@@ -1,0 +1,250 @@
+import { boundDigest, resultDigest } from '../../codec/change-digest.ts';
+import { ticketName } from '../../modules/emergency/tickets.ts';
+import { canonicalText } from '../../codec/index.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import { isBallotExcluded } from '../../governance/author.ts';
+import type { PolicySpec } from '../../governance/policy.ts';
+import { requirementsOf } from '../../governance/requirement.ts';
+import { countRequirement, tally, type VotesRequired } from '../../governance/tally.ts';
+import { isLive } from '../../governance/transitions.ts';
+import type { LoadedGenesis } from '../../ledger/index.ts';
+import { policyDigest } from '../../ledger/version-hash.ts';
+import { parseDocument } from '../../machine/documents.ts';
+import { orgKey } from '../../machine/state-keys.ts';
+import type { BreakGlass, OpenBreakGlass, Unratified } from '../../modules/emergency/types.ts';
+import { changesOf, decodeDetails, hashOfDetails } from '../../modules/proposals/details.ts';
+import { objectHash } from '../../modules/proposals/review-hashes.ts';
+import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-keys.ts';
+import { termsHashOf } from '../../modules/proposals/terms.ts';
+import type { Proposal, ProposalDetails, Requirement, Vote } from '../../modules/proposals/types.ts';
+import type { Hash } from '../../types/brand.ts';
+import type { Organisation } from '../../types/chain.ts';
+import { wrong } from '../bundle.ts';
+import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts';
+
+const { sha256 } = nativeBackend;
+
+/** A member's last ballot before the record. `void`: its key was frozen or its role taken; `replaced`: the member voted again after the record. */
+export interface ProvenBallot extends Vote {
+  readonly key: string;
+  readonly status: 'valid' | 'void' | 'replaced';
+}
+
+/** What the votes say about one record. It is printed as JSON: fields may be added, never removed. docs/evidence-approvals.md explains the values. */
+export interface ProvenApproval {
+  readonly status: 'APPROVED' | 'APPROVED_THEN' | 'NOT_APPROVED' | 'UNPROVEN' | 'RATIFIED' | 'NOT_RATIFIED';
+  readonly proposal: number | null;
+  readonly state: Proposal['state'] | null;
+  /** The requester in the terms, and the members who signed as authors. */
+  readonly authors: readonly string[];
+  readonly reason: string;
+  readonly requirements: readonly Requirement[];
+  /** `ORG/MEMBER` of the ballots that met the requirements. */
+  readonly approvers: readonly string[];
+  readonly ballots: readonly Omit<ProvenBallot, 'atMs' | 'frozen'>[];
+  /** How a change is tied to what the voters signed. */
+  readonly covers: 'digest' | 'result' | 'difference' | 'validators' | null;
+  /** Only for a change without votes; empty if the file does not show it. */
+  readonly incident: string | null;
+  /** Time of the state that lists the ballots. */
+  readonly asOfMs: number;
+}
+
+interface Terms {
+  readonly proposal: Proposal;
+  readonly digests: readonly Hash[];
+  readonly details: ProposalDetails | undefined;
+  /** All in the file, ascending. */
+  readonly ballots: readonly ProvenBallot[];
+  readonly votesRequired: VotesRequired;
+  readonly leaf: number;
+  readonly asOfMs: number;
+}
+
+const nameOf = ({ org, member }: Pick<Vote, 'org' | 'member'>): string => `${org}/${member}`;
+
+function documentIn<T>({ entries }: ApprovalFile, key: string): T | undefined {
+  const bytes = entries.get(key)?.value;
+  return bytes === undefined ? undefined : parseDocument<T>(bytes);
+}
+
+/** Counts the votes on a record again, with the code of the chain. Throws CLIENT_BUNDLE. */
+export function approvalOf(record: Subject, file: ApprovalFile, genesis: LoadedGenesis): ProvenApproval {
+  if (isEmergency(record)) return ratificationOf(record, file, genesis);
+  const terms = termsIn(file, record.leaf.result.proposal ?? 0, genesis);
+  // Ballots could have been cast between an earlier state and the record.
+  if (terms.leaf < record.index && isLive(terms.proposal)) throw wrong(file.name, 'its state is older than the record');
+  return record.transaction.payload.kind === 'mutation'
+    ? { ...counted(terms, record.index), covers: coverOf(record, terms) }
+    : decided(terms);
+}
+
+/** The proposal as a quorum stored it, with every ballot that it lists: the state is what proves that none was left out. */
+function termsIn(file: ApprovalFile, id: number, { genesis, hash }: LoadedGenesis): Terms {
+  const refuse = (problem: string): Error => wrong(file.name, problem);
+  const proposal = documentIn<Proposal>(file, proposalKey(id));
+  const entry = file.entries.get(proposalKey(id));
+  if (proposal === undefined || entry === undefined) throw refuse(`it does not have proposal/${id}`);
+  const { digests = [] } = documentIn<{ digests: readonly Hash[] }>(file, proposalDigestsKey(id)) ?? {};
+  if (termsHashOf(sha256, hash, proposal, digests) !== proposal.termsHash)
+    throw refuse('its terms are not those that were voted on');
+  const ballots = file.records.flatMap(({ index, leaf, transaction: { payload }, key }): ProvenBallot[] => {
+    if (payload.kind === 'breakglass') return [];
+    if (
+      payload.kind !== 'ballot' ||
+      payload.termsHash !== proposal.termsHash ||
+      payload.proposal !== id ||
+      leaf.result.decision !== 'DONE'
+    )
+      throw refuse(`record ${index} is no accepted ballot on proposal/${id}`);
+    const { org, member, choice, sequence, reason } = payload;
+    return [{ org, member, choice, sequence, reason, leaf: index as Vote['leaf'], atMs: 0, key, status: 'valid' }];
+  });
+  const missing = proposal.votes.find((vote) => !ballots.some(({ leaf }) => leaf === vote.leaf));
+  if (missing !== undefined) throw refuse(`the ballot of ${nameOf(missing)} is missing`);
+  const policies = file.policies.map(({ name, spec }) => ({
+    name,
+    spec: spec as PolicySpec,
+    digest: policyDigest(sha256, name, spec as PolicySpec),
+  }));
+  const required = proposal.kind === 'change' ? proposal.requirements : [];
+  const isNamed =
+    policies.length === required.length && policies.every(({ digest }, i) => digest === required[i]?.policyDigest);
+  if (!isNamed || canonicalText(requirementsOf(policies)) !== canonicalText(required))
+    throw refuse('its policies are not those of the terms');
+  if (file.details !== undefined && hashOfDetails(file.details, sha256) !== proposal.details)
+    throw refuse('its details are not those of the terms');
+  // Before version 7 of the rules, a proposal does not store this number, and no vote could change it.
+  const votesRequired: VotesRequired = (org) => {
+    const founder = genesis.orgs.find(({ name }) => name === org);
+    if (founder !== undefined || !ballots.some((ballot) => ballot.org === org)) return founder?.votesRequired ?? 1;
+    if ((file.entries.get(orgKey(org))?.leaf ?? -1) < entry.leaf) throw refuse(`the entry ${orgKey(org)} is missing`);
+    return documentIn<Organisation>(file, orgKey(org))?.votesRequired ?? 1;
+  };
+  const details = file.details && decodeDetails(file.details);
+  return { proposal, digests, details, ballots, votesRequired, leaf: entry.leaf, asOfMs: entry.timeMs };
+}
+
+/** The state has only the last ballot of a member. An earlier one is proven by sequence numbers without a gap, which leave no room for another. */
+function ballotsBefore({ proposal, ballots }: Terms, index: number): readonly ProvenBallot[] {
+  return proposal.votes.flatMap((vote): ProvenBallot[] => {
+    const own = ballots.filter((one) => nameOf(one) === nameOf(vote) && one.leaf <= vote.leaf);
+    const at = own.findLastIndex(({ leaf }) => leaf < index);
+    const last = own[at];
+    if (last === undefined || own[at + 1]?.sequence !== (last.leaf === vote.leaf ? undefined : last.sequence + 1))
+      return [];
+    return [{ ...last, status: last.leaf !== vote.leaf ? 'replaced' : vote.frozen === true ? 'void' : 'valid' }];
+  });
+}
+
+function counted(terms: Terms, index: number): ProvenApproval {
+  const { proposal, votesRequired, asOfMs } = terms;
+  const ballots = ballotsBefore(terms, index).toSorted((a, b) => a.leaf - b.leaf);
+  const standing = { ...proposal, votes: ballots.filter(({ status }) => status === 'valid') };
+  const then = { ...proposal, votes: ballots, claims: proposal.claims.map(({ frozen: _frozen, ...claim }) => claim) };
+  const met = [standing, then].find((one) => tally(one, votesRequired).kind === 'approved');
+  const counts = (vote: Vote): boolean =>
+    met !== undefined &&
+    vote.choice === 'approve' &&
+    met.requirements.some(
+      (one) =>
+        one.requiredOrgs.includes(vote.org) ||
+        (!isBallotExcluded(met, one, vote) && countRequirement(met, one, votesRequired).approvedBy.includes(vote.org)),
+    );
+  return {
+    status: met === undefined ? 'UNPROVEN' : met === standing ? 'APPROVED' : 'APPROVED_THEN',
+    proposal: proposal.id,
+    state: proposal.state,
+    authors: [...new Set([proposal.requester.user, ...proposal.claims.map(nameOf)])],
+    reason: proposal.reason,
+    requirements: proposal.requirements,
+    approvers: met?.votes.filter(counts).map(nameOf) ?? [],
+    ballots: ballots.map(({ atMs: _atMs, ...ballot }) => ballot),
+    covers: null,
+    incident: null,
+    asOfMs,
+  };
+}
+
+/** A proposal about the configuration, with all its ballots so far. */
+function decided(terms: Terms): ProvenApproval {
+  const found = counted(terms, Number.POSITIVE_INFINITY);
+  return ['APPROVED', 'EXECUTED'].includes(terms.proposal.state)
+    ? found
+    : { ...found, status: 'NOT_APPROVED', approvers: [] };
+}
+
+/** `validators`: only their result says so, for example if a request takes back an approved difference, or deletes an approved hook. */
+function coverOf({ leaf, transaction: { payload } }: Subject, { digests, details }: Terms): ProvenApproval['covers'] {
+  if (payload.kind !== 'mutation') return null;
+  const { attributes, commitment, digest } = payload.attestation;
+  if (digests.includes(boundDigest(digest, leaf.result.binding ?? 'diff'))) return 'digest';
+  if (leaf.result.binding !== 'result' || attributes.operation === 'DELETE') return 'validators';
+  const results = [commitment.result, commitment.exact].filter((one) => one !== undefined);
+  const replicas = commitment.replicas && { replicas: { ...commitment.replicas, was: null } };
+  if (results.some((result) => digests.includes(resultDigest(sha256, { ...attributes, result, ...replicas }))))
+    return 'result';
+  const shown = (details === undefined ? [] : changesOf(details, sha256))
+    .filter((one) => one.binding === 'result' && objectHash(sha256, one.attributes) === objectHash(sha256, attributes))
+    .map((one) => one.commitment);
+  if (shown.some(({ result }) => result !== undefined && results.includes(result))) return 'result';
+  return shown.some(({ delta }) => delta !== undefined && delta === commitment.delta) ? 'difference' : 'validators';
+}
+
+/** The records that a ratification may name for a change without votes: with a ticket, it names that of the first node. */
+export const usesOf = ({ index, leaf }: Subject): readonly number[] => [index, ...leaf.result.witnesses];
+
+/** The record that opened the break-glass, if the proposal accepts one of these uses. */
+export function ratifiedBy({ config }: Proposal, uses: readonly number[]): number | undefined {
+  return config.flatMap((one) =>
+    one.type === 'breakglass-ratify' && one.uses.some((use) => uses.includes(use)) ? [one.id] : [],
+  )[0];
+}
+
+export function waitingIn(
+  { open, unratified }: BreakGlass,
+  uses: readonly number[],
+): OpenBreakGlass | Unratified | undefined {
+  return [...(open === null ? [] : [open]), ...unratified].find((one) => one.uses.some((use) => uses.includes(use)));
+}
+
+function ratificationOf(record: Subject, file: ApprovalFile, genesis: LoadedGenesis): ProvenApproval {
+  const uses = usesOf(record);
+  const keys = [...file.entries.keys()];
+  const id = keys.map((key) => /^proposal\/(\d+)$/.exec(key)?.[1]).find((one) => one !== undefined);
+  if (id !== undefined) {
+    const terms = termsIn(file, Number(id), genesis);
+    const opened = ratifiedBy(terms.proposal, uses);
+    if (opened === undefined || terms.proposal.state !== 'EXECUTED')
+      throw wrong(file.name, `proposal/${id} has not accepted this record`);
+    const found = decided(terms);
+    return {
+      ...found,
+      status: found.status === 'UNPROVEN' ? 'UNPROVEN' : 'RATIFIED',
+      incident: incidentOf(record, opened, file),
+    };
+  }
+  const [entry] = file.entries.values();
+  if (entry === undefined || entry.leaf < record.index) throw wrong(file.name, 'its state is older than the record');
+  const glasses = keys.flatMap((key) => (key.startsWith('breakglass/') && documentIn<BreakGlass>(file, key)) || []);
+  const incident = glasses.map((glass) => waitingIn(glass, uses)?.incident).find((one) => one !== undefined) ?? '';
+  const none = {
+    proposal: null,
+    state: null,
+    authors: [],
+    reason: '',
+    requirements: [],
+    approvers: [],
+    ballots: [],
+    covers: null,
+  };
+  return { status: 'NOT_RATIFIED', ...none, incident, asOfMs: entry.timeMs };
+}
+
+/** As the person signed it who opened the break-glass. The reason of a later proposal is anybody's text. */
+function incidentOf({ transaction: { payload } }: Subject, opened: number, file: ApprovalFile): string {
+  if (payload.kind === 'mutation' && payload.ticket !== undefined) return `ticket ${ticketName(payload.ticket)}`;
+  const opening = file.records.find(({ index }) => index === opened)?.transaction.payload;
+  if (opening?.kind !== 'breakglass' || opening.open === null) throw wrong(file.name, `record ${opened} is missing`);
+  return opening.open.incident;
+}
