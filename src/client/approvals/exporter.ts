@@ -1,8 +1,8 @@
 import { canonicalJson, fromBase64, fromHex, toBase64 } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { ChainError } from '../../errors/chain-error.ts';
+import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { parsePolicySpec } from '../../governance/policy-parse.ts';
-import type { Policy, PolicySpec } from '../../governance/policy.ts';
+import type { Policy } from '../../governance/policy.ts';
 import type { Archived } from '../../ledger/archive.ts';
 import {
   APP_VERSION_NEWEST,
@@ -175,7 +175,7 @@ export class ApprovalExporter {
       const now = documentOf<Organisation | Policy>((await this.#reader.state([stateKey])).values, stateKey);
       for (const one of [...orgs, ...policies, ...(now === undefined ? [] : [now])])
         if ('members' in one) this.#noteKeys(one.members);
-        else this.#notePolicy(one.name, one.spec as PolicySpec);
+        else this.#notePolicy(one.name, one.spec);
     }
     for (const kind of ['member-key', 'proposal'])
       if (!known.has(hash))
@@ -193,14 +193,7 @@ export class ApprovalExporter {
     for (const change of payload.kind === 'proposal' ? payload.config : []) {
       if (change.type === 'member-put') this.#noteKeys([change.member]);
       if ('descriptor' in change) this.#noteKeys(descriptorIn(change.descriptor)?.members ?? []);
-      if (change.type !== 'policy-put') continue;
-      // The state has it with the defaults of the rules that executed it.
-      for (let version = 1; version <= APP_VERSION_NEWEST; version += 1)
-        try {
-          this.#notePolicy(change.name, parsePolicySpec(change.spec, version));
-        } catch (error) {
-          if (!(error instanceof ChainError)) throw error;
-        }
+      if (change.type === 'policy-put') this.#notePolicy(change.name, change.spec);
     }
   }
 
@@ -208,8 +201,15 @@ export class ApprovalExporter {
     for (const { key } of members) this.#keys.set(keyIdOfPublicKey(key, sha256), key);
   }
 
-  #notePolicy(name: string, spec: PolicySpec): void {
-    this.#policies.set(policyDigest(sha256, name, spec), { name, spec });
+  /** Its digest covers it with the defaults of the rules that executed it. */
+  #notePolicy(name: string, written: unknown): void {
+    for (let version = 1; version <= APP_VERSION_NEWEST; version += 1)
+      try {
+        const spec = parsePolicySpec(written, version);
+        this.#policies.set(policyDigest(sha256, name, spec), { name, spec });
+      } catch (error) {
+        if (!isChainError(error)) throw error;
+      }
   }
 
   async *#records(query: RecordQuery): AsyncGenerator<VerifiedRecord> {

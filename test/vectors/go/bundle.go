@@ -25,8 +25,9 @@ type validator struct {
 }
 
 type organisation struct {
-	Name    string `json:"name"`
-	Members []struct {
+	Name          string `json:"name"`
+	VotesRequired int64  `json:"votesRequired"`
+	Members       []struct {
 		Name string `json:"name"`
 		Key  string `json:"key"`
 	} `json:"members"`
@@ -90,18 +91,19 @@ type statement struct {
 
 // finding is what a bundle proves. The last fields are the values of the page's example.
 type finding struct {
-	Outcome   string `json:"outcome"`
-	Reason    string `json:"reason,omitempty"`
-	Index     int64  `json:"index"`
-	Decision  string `json:"decision,omitempty"`
-	Subject   string `json:"subject,omitempty"`
-	TimeMs    int64  `json:"timeMs"`
-	Origin    string `json:"origin,omitempty"`
-	KeyID     string `json:"keyId,omitempty"`
-	LeafHash  string `json:"leafHash,omitempty"`
-	Root      string `json:"root,omitempty"`
-	StateRoot string `json:"stateRoot,omitempty"`
-	Signer    string `json:"signer,omitempty"`
+	Outcome   string    `json:"outcome"`
+	Reason    string    `json:"reason,omitempty"`
+	Approval  *approval `json:"approval,omitempty"`
+	Index     int64     `json:"index"`
+	Decision  string    `json:"decision,omitempty"`
+	Subject   string    `json:"subject,omitempty"`
+	TimeMs    int64     `json:"timeMs"`
+	Origin    string    `json:"origin,omitempty"`
+	KeyID     string    `json:"keyId,omitempty"`
+	LeafHash  string    `json:"leafHash,omitempty"`
+	Root      string    `json:"root,omitempty"`
+	StateRoot string    `json:"stateRoot,omitempty"`
+	Signer    string    `json:"signer,omitempty"`
 }
 
 func domain(what string, parts ...[]byte) []byte {
@@ -126,25 +128,21 @@ type bundle struct {
 
 func (b *bundle) read(name string) ([]byte, error) { return os.ReadFile(filepath.Join(b.folder, name)) }
 
-func verifyBundle(folder, trusted string) (finding, error) {
-	b := &bundle{folder: folder}
-	f := finding{Index: -1}
-	// 1
+// 1 and 3
+func (b *bundle) open(trusted string) error {
 	file, err := b.read("genesis.json")
 	if err != nil {
-		return f, err
+		return err
 	}
 	if hex.EncodeToString(domain("genesis", file)) != trusted {
-		return f, errors.New("genesis.json: another chain")
+		return errors.New("genesis.json: another chain")
 	}
 	if err := json.Unmarshal(file, &b.genesis); err != nil {
-		return f, err
+		return err
 	}
 	b.origin = "kubectl-chain.dev/" + b.genesis.ChainName + "/" + trusted[:16]
-	f.Origin = b.origin
-	// 3
 	if err := b.add(1, b.genesis.Validators); err != nil {
-		return f, err
+		return err
 	}
 	for n := 1; ; n++ {
 		name := fmt.Sprintf("handover-%d.tlog-proof", n)
@@ -153,16 +151,24 @@ func verifyBundle(folder, trusted string) (finding, error) {
 		}
 		p, err := b.proof(name)
 		if err != nil {
-			return f, err
+			return err
 		}
 		end := blockEnd{}
-		if err := json.Unmarshal(p.leaf, &end); err != nil || end.Block == nil || end.Block.NextValidators == nil || p.index != p.size-1 {
-			return f, fmt.Errorf("%s: no change of the validators", name)
+		if err := json.Unmarshal(p.leaf, &end); err != nil || end.Block == nil || end.Block.NextValidators == nil || p.index != p.size-1 || end.Block.Height < b.sets[n-1].from {
+			return fmt.Errorf("%s: no change of the validators", name)
 		}
 		if err := b.add(end.Block.Height+1, end.Block.NextValidators); err != nil {
-			return f, err
+			return err
 		}
 	}
+	return nil
+}
+
+func (b *bundle) verify(trusted string) (finding, error) {
+	if err := b.open(trusted); err != nil {
+		return finding{}, err
+	}
+	f := finding{Index: -1, Origin: b.origin}
 	last := b.sets[len(b.sets)-1]
 	key, _ := hex.DecodeString(last.validators[0].CheckpointKey)
 	f.KeyID = hex.EncodeToString(keyID(b.origin+"/"+last.validators[0].ID, key))
@@ -212,6 +218,7 @@ type included struct {
 	leaf, root  []byte
 	index, size int64
 	checkpoint  string
+	left        [][]byte
 }
 
 // 2
@@ -248,17 +255,25 @@ func (b *bundle) proof(name string) (included, error) {
 	if err := b.signed(text+"\n", strings.Split(strings.TrimSuffix(signatures, "\n"), "\n")); err != nil {
 		return refuse(err.Error())
 	}
-	if p.index < 0 || p.index >= p.size {
-		return refuse("the index is not below the size")
-	}
-	hash, i, last := digest([]byte{0}, p.leaf), p.index, p.size-1
+	path := [][]byte{}
 	for _, line := range lines[3:] {
-		sibling, err := base64.StdEncoding.Strict().DecodeString(line)
-		if err != nil || last == 0 {
-			return refuse("wrong path")
+		path = append(path, decoded(line))
+	}
+	if !p.follow(path) {
+		return refuse("the path leads to another root")
+	}
+	return p, nil
+}
+
+// follow says whether the path leads to the root, and notes its left siblings.
+func (p *included) follow(path [][]byte) bool {
+	hash, i, last := digest([]byte{0}, p.leaf), p.index, p.size-1
+	for _, sibling := range path {
+		if last == 0 {
+			return false
 		}
 		if i%2 == 1 || i == last {
-			hash = digest([]byte{1}, sibling, hash)
+			hash, p.left = digest([]byte{1}, sibling, hash), append([][]byte{sibling}, p.left...)
 			for i%2 == 0 && i != 0 {
 				i, last = i/2, last/2
 			}
@@ -267,10 +282,7 @@ func (b *bundle) proof(name string) (included, error) {
 		}
 		i, last = i/2, last/2
 	}
-	if last != 0 || !bytes.Equal(hash, p.root) {
-		return refuse("the path leads to another root")
-	}
-	return p, nil
+	return p.index >= 0 && p.index < p.size && last == 0 && bytes.Equal(hash, p.root)
 }
 
 func keyID(name string, key []byte) []byte { return digest([]byte(name+"\n\x04"), key)[:4] }
@@ -314,13 +326,6 @@ func (b *bundle) state(p included) (map[string][]byte, blockEnd, error) {
 	}
 	var state struct {
 		Leaf, Height int64
-		Entries      []struct {
-			Key   string
-			Proof struct {
-				Bucket   []byte
-				Siblings []string
-			}
-		}
 	}
 	if err := json.Unmarshal(file, &state); err != nil {
 		return nil, end, err
@@ -332,39 +337,40 @@ func (b *bundle) state(p included) (map[string][]byte, blockEnd, error) {
 		return nil, end, errors.New("a handover is missing")
 	}
 	values := map[string][]byte{}
-	for _, e := range state.Entries {
-		hash := make([]byte, 32)
-		if len(e.Proof.Bucket) > 0 {
-			hash = domain("state-bucket", e.Proof.Bucket)
-		}
-		at := binary.BigEndian.Uint16(digest([]byte(e.Key)))
-		for _, text := range e.Proof.Siblings {
-			sibling, err := hex.DecodeString(text)
-			if err != nil {
-				return nil, end, err
-			}
-			if at%2 == 0 {
-				hash = domain("state-node", hash, sibling)
-			} else {
-				hash = domain("state-node", sibling, hash)
-			}
-			at /= 2
-		}
-		if len(e.Proof.Siblings) != 16 || hex.EncodeToString(hash) != end.Block.StateRoot {
-			return nil, end, errors.New("state.json: another state")
-		}
-		values[e.Key] = nil
-		for rest := e.Proof.Bucket; len(rest) > 0; {
-			key := rest[2 : 2+binary.BigEndian.Uint16(rest)]
-			rest = rest[2+len(key):]
-			value := rest[4 : 4+binary.BigEndian.Uint32(rest)]
-			rest = rest[4+len(value):]
-			if string(key) == e.Key {
-				values[e.Key] = value
-			}
-		}
+	for _, entry := range list(parse(file), "entries") {
+		_, isRepeated := values[text(entry, "key")]
+		must(!isRepeated, "state.json: an entry is repeated")
+		values[text(entry, "key")] = valueOf(entry, end.Block.StateRoot)
 	}
 	return values, end, nil
+}
+
+// valueOf returns nil for an entry that does not exist.
+func valueOf(entry any, root string) (found []byte) {
+	bucket, siblings, hash := decoded(text(entry, "proof", "bucket")), list(entry, "proof", "siblings"), make([]byte, 32)
+	if len(bucket) > 0 {
+		hash = domain("state-bucket", bucket)
+	}
+	place := binary.BigEndian.Uint16(digest([]byte(text(entry, "key"))))
+	for _, sibling := range siblings {
+		if place%2 == 0 {
+			hash = domain("state-node", hash, unhex(sibling))
+		} else {
+			hash = domain("state-node", unhex(sibling), hash)
+		}
+		place /= 2
+	}
+	must(len(siblings) == 16 && hex.EncodeToString(hash) == root, "another state")
+	for rest := bucket; len(rest) > 0; {
+		key := rest[2 : 2+binary.BigEndian.Uint16(rest)]
+		rest = rest[2+len(key):]
+		value := rest[4 : 4+binary.BigEndian.Uint32(rest)]
+		rest = rest[4+len(value):]
+		if string(key) == text(entry, "key") {
+			found = value
+		}
+	}
+	return found
 }
 
 // 4 and 5
@@ -432,6 +438,9 @@ func (b *bundle) record(f *finding, checkpoint string, entries map[string][]byte
 		f.Outcome = "BODY_ERASED"
 	case err != nil:
 		f.Outcome = "BODY_UNAVAILABLE"
+	}
+	if err == nil {
+		checkContent(parse(body), at(parse(e.Payload), "predicate", "attestation"))
 	}
 	return nil
 }

@@ -3,7 +3,10 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { verifyBody, type Attested } from '../../../src/change/body.ts';
 import { verifyBundle } from '../../../src/client/bundle.ts';
+import { canonicalJson } from '../../../src/codec/index.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { verifier } from './verifier.ts';
 
@@ -38,6 +41,16 @@ describe('a verifier that was written from docs/evidence.md alone', { timeout: 3
     const { record, atMs } = verifyBundle(files, genesis);
     const [found = {}] = verdicts(folder);
     expect([record?.index ?? -1, record?.timeMs ?? atMs, record?.signer ?? undefined]).toEqual([found['index'], found['timeMs'], found['signer']]); // prettier-ignore
+  });
+
+  test('accepts the examples of approvals, and derives every commitment and digest of the contents', () => {
+    const hash = /`([0-9a-f]{64})`/.exec(readFileSync(resolve(import.meta.dirname, '../../../docs/evidence-approvals.md'), 'utf8'))?.[1] ?? '';
+    const found = execFileSync(program, [hash, join(examples, 'approved'), join(examples, 'period')]).toString().trimEnd().split('\n');
+    expect(found.map((line) => JSON.parse(line) as Found)).toMatchObject([{ outcome: 'MATCH', approval: { approvers: ['beta/bob', 'gamma/ann'] } }, { outcome: 'MATCH' }]);
+    const contents = join(examples, 'contents.json');
+    const cases = JSON.parse(readFileSync(contents, 'utf8')) as { name: string; body: unknown; attestation: Attested }[];
+    expect(execFileSync(program, [contents]).toString()).toBe(cases.map(({ name }) => `${name}: <nil>\n`).join(''));
+    for (const { body, attestation } of cases) verifyBody(canonicalJson(body), attestation, nativeBackend.sha256);
   });
 
   test('refuses every changed file', () => {

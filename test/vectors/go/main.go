@@ -1,6 +1,6 @@
 // Command verify reads one JSON document with a log and what was claimed about it from standard input, and checks every claim with
 // golang.org/x/mod/sumdb/note and tlog. It prints one JSON line a claim. It shares no code with the program that made them.
-// With arguments, it verifies bundles: verify GENESIS-HASH FOLDER...
+// With arguments, it verifies bundles: verify GENESIS-HASH FOLDER..., or contents: verify FILE
 package main
 
 import (
@@ -76,6 +76,11 @@ func main() {
 		bundles(os.Args[1], os.Args[2:])
 		return
 	}
+	if len(os.Args) == 2 {
+		file, _ := os.ReadFile(os.Args[1])
+		verifyContents(list(parse(file)))
+		return
+	}
 	var doc document
 	decoder := json.NewDecoder(os.Stdin)
 	decoder.DisallowUnknownFields()
@@ -100,7 +105,7 @@ func main() {
 func bundles(genesis string, folders []string) {
 	out := json.NewEncoder(os.Stdout)
 	for _, folder := range folders {
-		found, err := verifyBundle(folder, genesis)
+		found, err := verify(folder, genesis)
 		if err != nil {
 			found.Outcome, found.Reason = "TAMPERED", err.Error()
 		}

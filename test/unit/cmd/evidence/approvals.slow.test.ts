@@ -305,3 +305,10 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     expect((await verified(folder)).outcome).toBe('TAMPERED');
   });
 });
+
+test.each(['approved', 'period'])('P9 the example `%s` stays valid', async (name) => {
+  const folder = join(import.meta.dirname, '../../../vectors/evidence', name);
+  const genesis = '149D213FC81BE3A101DEF4903D4603DE6C23C3FBF5827EFB7A9CCF10BBD94FDD';
+  const { code, out } = await newWorld().run('verify', '--bundle', folder, '--offline', '--genesis', genesis);
+  expect([code, out]).toEqual([0, expect.stringContaining(APPROVED)]);
+});
