@@ -3,6 +3,8 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import type { Owner } from '../../../src/modules/admission/types.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
+import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { auditKey } from '../../../src/schema/audit-keys.ts';
 import { emergencyUseOf, type EmergencyUse } from './emergency-use.ts';
 import { originOf, originText } from './origin.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
@@ -148,9 +150,11 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
           read.map(({ body }) => body),
         );
   const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
+  const appliedBy = await otherAppliers(session, loaded, attested);
   if (!isTable(options)) {
     const changes = described.changes.map((change, i) => ({
       ...change,
+      ...(appliedBy[i]?.length && { appliedBy: appliedBy[i] }),
       diff: diffs[i]?.diff ?? null,
       diffUnavailable: diffs[i]?.reason ?? '',
     }));
@@ -159,11 +163,31 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const isFull = options.full === true;
   const texts = diffs.map(({ diff, reason }) => diff ?? [`(${printable(reason)})`]);
   const folded = foldDiffs(texts, isFull);
-  await printPaged(terminal, options, 'stdout', proposalReview(terminal, described, folded.diffs));
+  const changes = described.changes.map((change, i) =>
+    appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
+  );
+  await printPaged(terminal, options, 'stdout', proposalReview(terminal, { ...described, changes }, folded.diffs));
   terminal.stderr(folded.note + baseWarnings(loaded, bases));
   terminal.stderr(outdatedNote(await outdatedChanges(session.reader, loaded, bases)));
   if (loaded.proposal.kind === 'change' && loaded.details === undefined)
     terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');
+}
+
+/** For each change, the users who applied it in place of the one it was proposed for: an approval is not bound to a user. */
+async function otherAppliers(
+  { reader }: Session,
+  { proposal }: LoadedProposal,
+  changes: readonly ProposedChange[],
+): Promise<readonly (readonly string[])[]> {
+  if (proposal.reserved.length + proposal.executed + proposal.uncertain === 0) return [];
+  const { records } = await reader.records({ proposal: String(proposal.id), limit: '500' });
+  const admitted = records.flatMap(({ leaf, transaction: { payload } }) =>
+    payload.kind === 'mutation' && leaf.result.decision === 'ADMITTED' ? [payload.attestation.attributes] : [],
+  );
+  return changes.map(({ attributes }) => {
+    const own = admitted.filter((one) => auditKey.object(one) === auditKey.object(attributes));
+    return [...new Set(own.map(({ user }) => user))].filter((user) => user !== attributes.user);
+  });
 }
 
 async function showConfig(session: Session, loaded: LoadedProposal, options: ShowOptions): Promise<void> {

@@ -107,7 +107,7 @@ func bundles(genesis string, folders []string) {
 	for _, folder := range folders {
 		found, err := verify(folder, genesis)
 		if err != nil {
-			found.Outcome, found.Reason = "TAMPERED", err.Error()
+			found.Outcome, found.Reason, found.Approval = "TAMPERED", err.Error(), nil
 		}
 		dsse := "valid"
 		if err := verifyStatement(folder); err != nil {

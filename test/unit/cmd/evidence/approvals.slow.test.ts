@@ -209,6 +209,14 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     });
   });
 
+  test('show names who applied a change that was proposed for somebody else', async () => {
+    const { chain, world, opened } = scene(7);
+    const id = opened('v1', 'v2');
+    for (const org of ['beta', 'gamma']) chain.vote(org, id);
+    chain.review(attested(updateRequest('v1', 'v2', 'ci'), 7).change);
+    expect((await world.run('show', `proposal/${id}`)).out).toContain('as ann@alpha, applied by ci [');
+  });
+
   test('break-glass names its incident and its ratification', async () => {
     const { chain, world, request, proven } = scene(7);
     const open = {
