@@ -16,6 +16,7 @@ import { parameterCommands } from './parameters/commands.ts';
 import { policyCommands } from './policies/commands.ts';
 import { proposalCommands } from './proposals/commands.ts';
 import { releaseCommands } from './releases/commands.ts';
+import { reportCommands } from './report/commands.ts';
 import { serviceBindingCommands } from './service-bindings/commands.ts';
 import { shellCommands } from './shell/commands.ts';
 import { statusCommands } from './status/commands.ts';
@@ -35,7 +36,7 @@ interface Flags {
 /** The commands of each subject, under the headings of the help. */
 const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>> = {
   'Change Commands:': [changeCommands, proposalCommands, voteCommands],
-  'Audit Commands:': [auditCommands, findingCommands, evidenceCommands, feedCommands, notaryCommands],
+  'Audit Commands:': [auditCommands, reportCommands, findingCommands, evidenceCommands, feedCommands, notaryCommands],
   'Configuration Commands:': [policyCommands, clusterRecordCommands, committeeCommands, parameterCommands],
   'Application Commands:': [serviceBindingCommands],
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],
@@ -64,7 +65,11 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
     .exitOverride();
   for (const option of globalOptions()) program.addOption(option);
 
-  const setAction = (command: Command, body: NonNullable<CommandDefinition['run']>, ownOutput?: string): void => {
+  const setAction = (
+    command: Command,
+    body: NonNullable<CommandDefinition['run']>,
+    { ownOutput, checksOutput }: Partial<CommandDefinition> = {},
+  ): void => {
     command.action(async (...given: unknown[]) => {
       const words = given
         .slice(0, -2)
@@ -74,7 +79,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
       // Commands for one cluster use the last one, like other flags that are repeated.
       const options = { ...others, ...(clusterNames && { clusterNames, clusterName: clusterNames.at(-1) }) };
       await run(async () => {
-        if (options.output !== undefined && options.output !== ownOutput)
+        if (options.output !== undefined && options.output !== ownOutput && checksOutput !== true)
           (await import('./output/print.ts')).checkOutput(options.output);
         return body(terminal, words, options as never);
       });
@@ -86,7 +91,7 @@ export function buildProgram(terminal: Terminal, run: (handler: Handler) => Prom
     for (const definition of subjects.flat()) {
       const command = addCommand(program, definition);
       examples.set(command, definition.examples);
-      if (definition.run !== undefined) setAction(command, definition.run, definition.ownOutput);
+      if (definition.run !== undefined) setAction(command, definition.run, definition);
     }
   }
 

@@ -61,7 +61,7 @@ export async function benchAudit(args: readonly string[]): Promise<void> {
 /** Calls `measure` with the first node of a committee, started on a log of each size; its other nodes do not run. `--records N`, several times. */
 export async function atEachSize(
   args: readonly string[],
-  measure: (records: number, node: FaultNode) => Promise<void>,
+  measure: (records: number, node: FaultNode, committee: Committee) => Promise<void>,
 ): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
@@ -82,7 +82,7 @@ export async function atEachSize(
       made = size;
       await node.start();
       await node.answering();
-      await measure(size, node);
+      await measure(size, node, committee);
       await node.stop();
     }
   } finally {

@@ -4,6 +4,7 @@ const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) =
   admission: async () => (await import('./admission.ts')).benchAdmission,
   distant: async () => (await import('./distant.ts')).benchDistant,
   audit: async () => (await import('./audit.ts')).benchAudit,
+  report: async () => (await import('./report.ts')).benchReport,
   disk: async () => (await import('./disk.ts')).benchDisk,
   recovery: async () => (await import('./recovery.ts')).benchRecovery,
   metering: async () => (await import('./metering/metering.ts')).benchMetering,

@@ -86,7 +86,8 @@ export function periodOf(
   return { sinceMs, untilMs };
 }
 
-function spanOf(flag: string, text: string, nowMs: number): TimeSpan {
+/** The value of a flag that takes a time. Throws CLI_USAGE. */
+export function spanOf(flag: string, text: string, nowMs: number): TimeSpan {
   const refuse = (problem: string): ChainError =>
     new ChainError('CLI_USAGE', { problem: `${flag} ${text}: ${problem}` });
   if (AMBIGUOUS.test(text)) throw refuse(`ambiguous: write a day such as 2026-01-01, or ${text}s for seconds`);

@@ -27,13 +27,15 @@ export async function reviewCluster(
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'cluster-put') yield stored(earlier.cluster);
     },
-    effects: (before) => ({
-      weakenings: [
-        ...(before === undefined ? [] : lostProtection(before, cluster)),
-        ...(cluster.operators ?? []).filter((writes) => !isExempt(writes, before)).map(exemption),
-      ],
-    }),
+    effects: (before) => ({ weakenings: clusterWeakenings(before, cluster) }),
   });
+}
+
+export function clusterWeakenings(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
+  return [
+    ...(before === undefined ? [] : lostProtection(before, after)),
+    ...(after.operators ?? []).filter((writes) => !isExempt(writes, before)).map(exemption),
+  ];
 }
 
 function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly string[] {

@@ -27,21 +27,23 @@ export async function reviewParams(
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'params-put') yield earlier.params;
     },
     shown: (document) => Object.fromEntries(Object.entries(document).map(shown)),
-    effects: (before = params) => ({
-      weakenings: [
-        ...when(
-          params.bodyRetentionMs < before.bodyRetentionMs,
-          `nodes delete the contents of changes sooner: ${fromTo(before.bodyRetentionMs, params.bodyRetentionMs)}`,
-        ),
-        ...(['precisionMs', 'messageDelayMs'] as const).flatMap((name) =>
-          when(
-            params[name] > before[name],
-            `the time of a block may be further from the truth: ${name} ${fromTo(before[name], params[name])}`,
-          ),
-        ),
-      ],
-    }),
+    effects: (before = params) => ({ weakenings: paramsWeakenings(before, params) }),
   });
+}
+
+export function paramsWeakenings(before: ChainParams, params: ChainParams): readonly string[] {
+  return [
+    ...when(
+      params.bodyRetentionMs < before.bodyRetentionMs,
+      `nodes delete the contents of changes sooner: ${fromTo(before.bodyRetentionMs, params.bodyRetentionMs)}`,
+    ),
+    ...(['precisionMs', 'messageDelayMs'] as const).flatMap((name) =>
+      when(
+        params[name] > before[name],
+        `the time of a block may be further from the truth: ${name} ${fromTo(before[name], params[name])}`,
+      ),
+    ),
+  ];
 }
 
 /** From the weakest to the strictest. */
@@ -70,12 +72,18 @@ export async function reviewConfigPolicy(
       delay: exactDuration(delayMs),
       voting: exactDuration(votingMs),
     }),
-    effects: (before = after) => ({
-      weakenings: [
-        ...when(RULES.indexOf(after.rule) < RULES.indexOf(before.rule), `${ruleText(before)} -> ${ruleText(after)}`),
-        ...when(after.delayMs < before.delayMs, `shorter delay after a vote: ${fromTo(before.delayMs, after.delayMs)}`),
-        ...when(after.votingMs > before.votingMs, `longer voting: ${fromTo(before.votingMs, after.votingMs)}`),
-      ],
-    }),
+    effects: (before = after) => ({ weakenings: configPolicyWeakenings(before, after, ruleText) }),
   });
+}
+
+export function configPolicyWeakenings(
+  before: ConfigPolicy,
+  after: ConfigPolicy,
+  ruleText = ({ rule }: ConfigPolicy): string => rule,
+): readonly string[] {
+  return [
+    ...when(RULES.indexOf(after.rule) < RULES.indexOf(before.rule), `${ruleText(before)} -> ${ruleText(after)}`),
+    ...when(after.delayMs < before.delayMs, `shorter delay after a vote: ${fromTo(before.delayMs, after.delayMs)}`),
+    ...when(after.votingMs > before.votingMs, `longer voting: ${fromTo(before.votingMs, after.votingMs)}`),
+  ];
 }

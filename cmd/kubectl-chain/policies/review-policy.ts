@@ -41,7 +41,7 @@ export async function reviewPolicy(
 }
 
 /** The spec as the chain stores it, with every default; nothing if it is invalid. Later rules refuse some specs that earlier ones took. */
-function canonical(spec: unknown): readonly PolicySpec[] {
+export function canonical(spec: unknown): readonly PolicySpec[] {
   for (let version = APP_VERSION_NEWEST; version >= 1; version--) {
     try {
       return [parsePolicySpec(spec, version)];

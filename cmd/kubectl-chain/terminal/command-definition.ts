@@ -13,6 +13,8 @@ export interface CommandDefinition {
   readonly examples: readonly [Example, ...Example[]];
   /** A value of --output that only this command has. */
   readonly ownOutput?: string;
+  /** It has other output formats than the rest, and checks --output itself. */
+  readonly checksOutput?: true;
   readonly flags?: (command: Command) => Command;
   /**
    * Imports the code only now, so that help and completion are fast, and returns the exit code if it is not 0. Absent for a command that only has

@@ -247,6 +247,8 @@ test('no flag reads another kind of file', () => {
   const written = ['--out', '--static-guard'];
   /** Anything that somebody notarised. */
   const ofAnyKind = ['--file'];
+  /** A report is compared as the plugin wrote it. */
+  const compared = ['--verify'];
   const readByKubectl = [
     ...['propose change --filename', 'propose task --filename', 'propose delete --filename', '--previous'],
     '--rendered-again',
@@ -255,6 +257,7 @@ test('no flag reads another kind of file', () => {
   const known = new Set([
     ...written,
     ...ofAnyKind,
+    ...compared,
     ...readByKubectl,
     ...Object.values(kinds).flatMap(({ flags }) => flags),
   ]);

@@ -76,6 +76,7 @@ const pluginFolders = [
     'feed',
     'status',
     'founding',
+    'report',
     'trial',
     'shell',
   ],

@@ -1,0 +1,68 @@
+import type { Report } from './collect.ts';
+import { numberText } from './progress.ts';
+import { timeOf } from './row.ts';
+
+const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
+const STEPS = [
+  [MINUTE_MS, 'minute'],
+  [10 * MINUTE_MS, '10 minutes'],
+  [HOUR_MS, 'hour'],
+  [DAY_MS, 'day'],
+  [7 * DAY_MS, 'week'],
+  [30 * DAY_MS, '30 days'],
+  [365 * DAY_MS, '365 days'],
+] as const;
+const BARS_MAX = 100;
+const [WIDTH, HEIGHT, LEFT, TOP, BOTTOM] = [1000, 190, 56, 10, 24];
+/** From the bottom of a bar upwards. */
+const SERIES = [
+  ['approved', 'approved by vote'],
+  ['free', 'needed no vote'],
+  ['exception', 'exceptions'],
+] as const;
+
+/** Changes over time as stacked bars. It contains no text of users. */
+export function chartOf(report: Report): string {
+  const { sinceMs, untilMs } = report.scope;
+  const [stepMs, unit] = STEPS.find(([ms]) => (untilMs - sinceMs) / ms < BARS_MAX) ?? STEPS[6];
+  const startMs = sinceMs - (sinceMs % Math.min(stepMs, DAY_MS));
+  const length = Math.floor((untilMs - startMs) / stepMs) + 1;
+  const bars = Array.from({ length }, () => ({ approved: 0, free: 0, exception: 0 }));
+  for (const { type, time, exception, proposal } of report.rows()) {
+    const bar = type === 'change' ? bars[Math.floor((Date.parse(time) - startMs) / stepMs)] : undefined;
+    if (bar !== undefined) bar[exception !== null ? 'exception' : proposal === null ? 'free' : 'approved'] += 1;
+  }
+  const highest = Math.max(2, ...bars.map(({ approved, free, exception }) => approved + free + exception));
+  const magnitude = 10 ** Math.floor(Math.log10(highest / 2));
+  const top = 2 * magnitude * Math.ceil(highest / 2 / magnitude);
+  const [slot, floor] = [(WIDTH - LEFT) / length, HEIGHT - BOTTOM];
+  const width = Math.min(slot * 0.8, 48);
+  const heightOf = (count: number): number => (count / top) * (floor - TOP);
+  const labelOf = (bar: number): string =>
+    timeOf(startMs + bar * stepMs)
+      .slice(0, stepMs < DAY_MS ? 16 : 10)
+      .replace('T', ' ');
+  const grid = [0, top / 2, top].map((count) => {
+    const y = floor - heightOf(count);
+    return `<line x1="${LEFT}" x2="${WIDTH}" y1="${y}" y2="${y}"/><text x="${LEFT - 8}" y="${y + 4}" text-anchor="end">${numberText(count)}</text>`;
+  });
+  const drawn = bars.map((bar, i) => {
+    const middle = LEFT + (i + 0.5) * slot;
+    let y = floor;
+    const parts = SERIES.filter(([name]) => bar[name] > 0).map(([name]) => {
+      // One exception among thousands of changes must still be visible.
+      const height = Math.max(2, heightOf(bar[name]));
+      y -= height;
+      return `<rect class="${name}" x="${(middle - width / 2).toFixed(1)}" y="${y.toFixed(1)}" width="${width.toFixed(1)}" height="${height.toFixed(1)}"/>`;
+    });
+    const title = SERIES.map(([name, words]) => `${numberText(bar[name])} ${words}`).join(', ');
+    const isLabelled = i % Math.ceil(length / 6) === 0 && middle < WIDTH - 55;
+    const label = isLabelled
+      ? `<text x="${middle.toFixed(1)}" y="${HEIGHT - 6}" text-anchor="middle">${labelOf(i)}</text>`
+      : '';
+    return `<g><title>${labelOf(i)}: ${title}</title>${parts.join('')}</g>${label}`;
+  });
+  const legend = SERIES.map(([name, words]) => `<span><i class="${name}"></i>${words}</span>`).join(' ');
+  return `<figure><figcaption><b>Changes per ${unit}</b> ${legend}</figcaption>
+<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Bar chart of the changes per ${unit}">${grid.join('')}${drawn.join('')}</svg></figure>`;
+}

@@ -1,0 +1,114 @@
+/** Runs in the reader's browser. It creates nodes and sets their text, and never parses HTML. `shownRow` of page.ts makes its data. */
+export const SCRIPT = String.raw`
+'use strict';
+const PAGE_ROWS = 100;
+const PRINTED_ROWS_MAX = 5000;
+const FIELDS = 'kind label time title place author approvers reason policy appliedBy stored reference details diff hasContent'.split(' ');
+const ORDINARY = ['approved', 'free', 'rules'];
+const byId = (id) => document.getElementById(id);
+const number = (count) => count.toLocaleString('en-US');
+
+const rows = [];
+for (let element = byId('data').firstElementChild; element !== null; element = element.nextElementSibling) {
+  const values = JSON.parse(element.textContent);
+  if (element.className === 'diff') {
+    rows.at(-1).diff = values.join('\n');
+    continue;
+  }
+  const row = { isOpen: false, text: undefined };
+  FIELDS.forEach((name, i) => (row[name] = values[i]));
+  rows.push(row);
+}
+let matching = rows;
+let first = 0;
+
+function add(parent, tag, text = '', className = '') {
+  const element = parent.appendChild(document.createElement(tag));
+  element.textContent = text;
+  element.className = className;
+  return element;
+}
+
+function addDetails(line, row) {
+  const details = document.createElement('tr');
+  const cell = add(details, 'td', '', 'details');
+  cell.colSpan = 8;
+  add(cell, 'div', row.details);
+  if (row.diff !== '') {
+    const diff = add(cell, 'pre');
+    for (const text of row.diff.split('\n')) add(diff, 'div', text, { '+': 'added', '-': 'removed' }[text[0]] ?? '');
+  } else if (row.hasContent) add(cell, 'div', 'This page does not contain the diff. Members can read it while the nodes keep it.', 'quiet');
+  if (row.reference !== '') add(cell, 'div', 'In the log: kubectl chain show ' + row.reference, 'quiet');
+  line.after(details);
+}
+
+function addRow(body, row) {
+  const line = add(body, 'tr');
+  add(line, 'td', row.time);
+  const what = add(line, 'td');
+  if (row.label !== '') add(what, 'span', row.label, ORDINARY.includes(row.kind) ? 'badge' : 'badge exception');
+  const button = add(what, 'button', row.title, 'title');
+  add(what, 'small', row.place);
+  add(line, 'td', row.author);
+  const approvers = add(line, 'td', row.kind === 'free' ? 'no vote needed' : '', row.kind === 'free' ? 'quiet' : '');
+  for (const [, member, time] of row.approvers.matchAll(/^(.*) \((.*)\)$/gm)) add(add(approvers, 'div', member), 'small', time);
+  for (const text of [row.reason, row.policy, row.appliedBy]) add(line, 'td', text);
+  add(line, 'td', row.stored, { no: 'open', unknown: 'quiet' }[row.stored] ?? '');
+  button.setAttribute('aria-expanded', row.isOpen);
+  if (row.isOpen) addDetails(line, row);
+  button.addEventListener('click', () => {
+    row.isOpen = !row.isOpen;
+    button.setAttribute('aria-expanded', row.isOpen);
+    if (row.isOpen) addDetails(line, row);
+    else line.nextElementSibling.remove();
+  });
+}
+
+function show(from, count) {
+  const shown = matching.slice(from, from + count);
+  const body = document.createDocumentFragment();
+  for (const row of shown) addRow(body, row);
+  byId('rows').replaceChildren(body);
+  const range = 'Rows ' + number(from + 1) + ' to ' + number(from + shown.length) + ' of ' + number(matching.length);
+  const filters = ['search', 'kind', 'from', 'to'].filter((id) => byId(id).value !== '').map((id) => id + ': ' + byId(id).value);
+  const filtered = filters.length === 0 ? '' : ', filtered from ' + number(rows.length) + ' (' + filters.join(', ') + ')';
+  byId('count').textContent = (shown.length === 0 ? 'No rows' : range) + filtered + '.';
+  byId('previous').disabled = from === 0;
+  byId('next').disabled = from + count >= matching.length;
+}
+
+function turn(to) {
+  first = to;
+  show(first, PAGE_ROWS);
+}
+
+function filter() {
+  const [search, kind, from, to] = ['search', 'kind', 'from', 'to'].map((id) => byId(id).value);
+  const words = search.toLowerCase().split(/\s+/).filter((word) => word !== '');
+  const textOf = (row) => (row.text ??= FIELDS.slice(1, 13).map((name) => row[name]).join('\n').toLowerCase());
+  matching = rows.filter(
+    (row) =>
+      (kind === '' || kind === row.kind || (kind === 'exception' && !ORDINARY.includes(row.kind))) &&
+      row.time >= from &&
+      (to === '' || row.time.slice(0, 10) <= to) &&
+      words.every((word) => textOf(row).includes(word)),
+  );
+  turn(0);
+}
+
+for (const id of ['search', 'kind', 'from', 'to']) byId(id).addEventListener('input', filter);
+byId('previous').addEventListener('click', () => turn(first - PAGE_ROWS));
+byId('next').addEventListener('click', () => turn(first + PAGE_ROWS));
+for (const link of document.querySelectorAll('a[data-kind]'))
+  link.addEventListener('click', () => {
+    for (const id of ['search', 'from', 'to']) byId(id).value = '';
+    byId('kind').value = link.dataset.kind;
+    filter();
+  });
+addEventListener('beforeprint', () => {
+  show(0, PRINTED_ROWS_MAX);
+  if (matching.length > PRINTED_ROWS_MAX) byId('count').append(' THE OTHER ROWS ARE NOT PRINTED: filter by date to print them in parts.');
+});
+addEventListener('afterprint', () => turn(first));
+filter();
+`;

@@ -1,0 +1,149 @@
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { identityIfAny, type Identity } from '../chain/identity.ts';
+import { followCommittee, withSession, type Session } from '../chain/session.ts';
+import { counted } from '../config/change-review.ts';
+import type { KeyOptions } from '../output/options.ts';
+import { exitCode } from '../terminal/exit-code.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { Report } from './collect.ts';
+import { diffsOf, hasContent } from './diffs.ts';
+import { diffLine, pagePieces, type Piece } from './page.ts';
+import { Progress } from './progress.ts';
+import type { Row } from './row.ts';
+import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';
+import { csvLines, jsonLines, tableLines } from './text-formats.ts';
+import { compareReport } from './verify-report.ts';
+
+export interface ReportOptions extends ScopeOptions, KeyOptions {
+  readonly maxDiffs?: string;
+  readonly verify?: string;
+}
+
+const FORMATS: Readonly<Record<string, (report: Report, withHeaders: boolean) => Iterable<Piece>>> = {
+  table: tableLines,
+  csv: csvLines,
+  html: pagePieces,
+  jsonl: jsonLines,
+};
+/** A node hands out about 150 contents a second. */
+const DIFFS_DEFAULT_MAX = 2_000;
+const PIECES_PER_WRITE = 100;
+
+/** Returns 2 for a report that is not proven complete, and 1 for a file that differs from it. */
+export async function report(terminal: Terminal, options: ReportOptions): Promise<number> {
+  const { output = 'table', maxDiffs = String(DIFFS_DEFAULT_MAX), verify: file } = options;
+  const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+  const format = Object.hasOwn(FORMATS, output) ? FORMATS[output] : undefined;
+  if (format === undefined) throw usage(`unknown output format "${output}": use table, csv, html or jsonl`);
+  if (!/^\d{1,9}$/.test(maxDiffs)) throw usage(`--max-diffs ${maxDiffs}: must be a whole number, or 0 for none`);
+  if (file !== undefined && options.asOf === undefined)
+    throw usage('--verify needs the flags that were printed with the report, among them --as-of');
+  return withSession(terminal, options, async (session) => {
+    const scope = await scopeOf(session, options);
+    await followCommittee(session);
+    const identity = output === 'html' && Number(maxDiffs) > 0 ? await identityIfAny(session, options) : undefined;
+    const progress = new Progress(terminal);
+    return Report.with(session.reader, scope, progress, async (made) => {
+      const pieces = format(made, options.headers !== false);
+      if (file === undefined) {
+        await print(session, identity, pieces, identity ? rowsWithDiff(made, Number(maxDiffs)) : new Set(), progress);
+        const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
+        terminal.stderr(summaryNote(made));
+        if (output !== 'table') terminal.stderr(`note: to verify it: kubectl chain report ${flags} --verify FILE\n`);
+        if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
+          terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
+      } else if (!(await verify(session, identity, pieces, file))) return exitCode.refused;
+      for (const problem of made.summary.problems) terminal.stderr(`warning: NOT PROVEN COMPLETE: ${problem}\n`);
+      return made.summary.provenComplete ? exitCode.ok : exitCode.couldNot;
+    });
+  });
+}
+
+/** Records of the first `max` changes with a content: those that needed votes before all others. */
+function rowsWithDiff(made: Report, max: number): ReadonlySet<number | null> {
+  const [first, others]: [Row['record'][], Row['record'][]] = [[], []];
+  for (const row of made.rows()) {
+    const isFirst = row.proposal !== null || (row.exception !== null && row.exception !== 'warned');
+    const list = isFirst ? first : others;
+    if (hasContent(row) && list.length < max) list.push(row.record);
+  }
+  return new Set([...first, ...others].slice(0, max));
+}
+
+async function print(
+  session: Session,
+  identity: Identity | undefined,
+  pieces: Iterable<Piece>,
+  withDiff: ReadonlySet<number | null>,
+  progress: Progress,
+): Promise<void> {
+  const { terminal } = session;
+  const batch: Piece[] = [];
+  let [asked, unavailable] = [0, 0];
+  const write = async (): Promise<void> => {
+    const isWanted = (row: Row): boolean => hasContent(row) && withDiff.has(row.record);
+    const rows = batch.flatMap((piece) => (typeof piece !== 'string' && isWanted(piece.row) ? [piece.row] : []));
+    const diffs = identity === undefined ? [] : await diffsOf(session, identity, rows);
+    const textOf = (piece: Piece): string => {
+      if (typeof piece === 'string') return piece;
+      const diff = diffs[rows.indexOf(piece.row)] ?? null;
+      return diff === null ? piece.text : `${piece.text}${diffLine(diff)}\n`;
+    };
+    terminal.stdout(batch.splice(0).map(textOf).join(''));
+    asked += rows.length;
+    unavailable += diffs.filter((diff) => diff === null).length;
+    if (rows.length > 0) progress.show('diffs', asked, withDiff.size);
+    await terminal.drained?.();
+  };
+  for (const piece of pieces) if (batch.push(piece) === PIECES_PER_WRITE) await write();
+  await write();
+  progress.clear();
+  if (unavailable > 0)
+    terminal.stderr(
+      `note: no node gave the content of ${counted(unavailable, 'change')}: it has expired, or this key may not read it\n`,
+    );
+}
+
+function summaryNote({ summary }: Report): string {
+  const { changes, approved, exceptions, since, until, namespace, provenComplete, controlPlaneWrites } = summary;
+  const total = Object.values(exceptions).reduce((sum, count) => sum + count);
+  const where = `${namespace === null ? 'all namespaces' : `namespace ${namespace}`} of ${summary.clusters.join(', ')}`;
+  const counts = `${counted(changes, 'change')} (${approved} approved by vote) and ${counted(total, 'exception')}`;
+  const gates = Object.entries(summary.gates).map(
+    ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
+  );
+  return [
+    `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? ': proven complete' : ''}\n`,
+    controlPlaneWrites === 0
+      ? ''
+      : `note: the control plane wrote ${counted(controlPlaneWrites, 'time')}; only --all lists that\n`,
+    ...gates,
+  ].join('');
+}
+
+async function verify(
+  session: Session,
+  identity: Identity | undefined,
+  pieces: Iterable<Piece>,
+  file: string,
+): Promise<boolean> {
+  const { terminal, chain } = session;
+  const result = await compareReport(session, identity, pieces, file);
+  if (result.differsAt === null) {
+    terminal.stdout(`MATCH: ${printable(file)} is the report that the log of chain ${chain.genesisHash} gives\n`);
+    if (result.uncheckedDiffs > 0) {
+      const why = identity === undefined ? 'only members may read contents; use --key' : 'no node gave their contents';
+      terminal.stderr(`warning: ${counted(result.uncheckedDiffs, 'diff')} in it could not be checked: ${why}\n`);
+    }
+    return true;
+  }
+  const { differsAt, expected, found } = result;
+  const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
+  const excerpt = (text: string): string => printable(text.slice(from, from + 200));
+  terminal.stdout(
+    `DIFFERENT: line ${differsAt} of ${printable(file)}\n  file: ${excerpt(found)}\n  log:  ${excerpt(expected)}\n`,
+  );
+  terminal.stderr('note: the flags and the version of kubectl chain must be those with which the report was made\n');
+  return false;
+}

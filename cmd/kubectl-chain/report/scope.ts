@@ -1,0 +1,84 @@
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { CertifiedHead } from '../../../src/ledger/index.ts';
+import { periodOf, spanOf } from '../audit/audit-filters.ts';
+import { clusterNameOf, type Session } from '../chain/session.ts';
+import { checkNamespace } from '../cluster/resource-types.ts';
+import type { ListOptions } from '../output/options.ts';
+import { timeOf } from './row.ts';
+
+/** A block that a quorum is still deciding may have a time shortly before its confirmation of the previous one. */
+const UNDECIDED_MS = 5_000;
+
+export interface ScopeOptions extends ListOptions {
+  readonly since?: string;
+  readonly until?: string;
+  readonly asOf?: string;
+  readonly all?: boolean;
+}
+
+/** What a report is about. The same scope gives the same report, however the log has grown since. */
+export interface Scope {
+  /** Both inclusive. */
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  /** Up to this time, the log is proven to have no block after `head`. */
+  readonly asOfMs: number;
+  readonly head: CertifiedHead;
+  /** Null for all. */
+  readonly cluster: string | null;
+  readonly namespace: string | null;
+  readonly withControlPlane: boolean;
+}
+
+/** Throws CLI_USAGE, CLI_CLUSTER. */
+export async function scopeOf(session: Session, options: ScopeOptions): Promise<Scope> {
+  const { reader, terminal } = session;
+  const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+  const nowMs = terminal.nowMs();
+  const asked = periodOf(options, nowMs);
+  checkNamespace(options.namespace);
+  const { genesis } = await reader.genesis();
+  const { isFresh, timeMs: confirmedMs } = await reader.freshness();
+  if ((await reader.head()) === undefined) throw usage('the chain has no block yet, so there is nothing to report');
+  // This request waits for changes that the node has just admitted.
+  const { head: newest } = await reader.records({ limit: '1' });
+  const provenMs = Math.max(newest.header.timeMs, isFresh ? (confirmedMs ?? 0) - UNDECIDED_MS : 0);
+  const asOfMs = options.asOf === undefined ? provenMs : spanOf('--as-of', options.asOf, nowMs).lastMs;
+  // Two confirmations of the same log may differ by some seconds, in either direction.
+  if (asOfMs > Math.max(provenMs, isFresh ? (confirmedMs ?? 0) : 0))
+    throw usage(`--as-of ${options.asOf}: the nodes prove the log only until ${timeOf(provenMs)}`);
+  const head = await reader.blockAt(newest, asOfMs);
+  if (head === undefined) throw usage(`--as-of ${options.asOf}: the chain had no block yet`);
+  const sinceMs = Math.max(0, asked.sinceMs ?? Math.min(genesis.createdMs, asked.untilMs ?? Infinity, asOfMs));
+  if (sinceMs > Math.max(nowMs, asOfMs)) throw usage(`--since ${options.since}: this is in the future`);
+  const isCurrent = isFresh && options.asOf === undefined && sinceMs <= asOfMs;
+  const untilMs = asked.untilMs ?? Math.max(sinceMs, asOfMs, options.asOf === undefined ? nowMs : 0);
+  if (isCurrent && asked.untilMs !== null && untilMs > asOfMs)
+    terminal.stderr(`note: the period has not ended yet, so the report ends at ${timeOf(asOfMs)}\n`);
+  return {
+    sinceMs,
+    untilMs: Math.max(sinceMs, isCurrent ? Math.min(untilMs, asOfMs) : untilMs),
+    asOfMs,
+    head,
+    cluster: options.clusterName === undefined ? null : await clusterNameOf(session),
+    namespace: options.allNamespaces === true ? null : (options.namespace ?? null),
+    withControlPlane: options.all === true,
+  };
+}
+
+export const isInPeriod = ({ sinceMs, untilMs }: Scope, ms: number): boolean => ms >= sinceMs && ms <= untilMs;
+
+export const overlapsPeriod = ({ sinceMs, untilMs }: Scope, fromMs: number, toMs: number): boolean =>
+  fromMs <= untilMs && toMs >= sinceMs;
+
+export const coversCluster = ({ cluster }: Scope, name: string): boolean => cluster === null || cluster === name;
+
+/** The flags that give this scope again. */
+export function flagsOf({ sinceMs, untilMs, asOfMs, cluster, namespace, withControlPlane }: Scope): string {
+  return [
+    `--since ${timeOf(sinceMs)} --until ${timeOf(untilMs)} --as-of ${timeOf(asOfMs)}`,
+    namespace === null ? '-A' : `-n ${namespace}`,
+    ...(cluster === null ? [] : [`--cluster-name ${cluster}`]),
+    ...(withControlPlane ? ['--all'] : []),
+  ].join(' ');
+}
