@@ -18,7 +18,7 @@ const [WIDTH, HEIGHT, LEFT, TOP, BOTTOM] = [1000, 190, 56, 10, 24];
 const SERIES = [
   ['approved', 'approved by vote'],
   ['free', 'needed no vote'],
-  ['exception', 'exceptions'],
+  ['exception', 'without the usual approval'],
 ] as const;
 
 /** Changes over time as stacked bars. It contains no text of users. */

@@ -49,7 +49,7 @@ article th:nth-child(4) { width: 20%; }
 pre { margin: 8px 0; padding: 10px 12px; border: 1px solid var(--line); border-radius: 4px; background: #fff; font: 0.9em/1.45 ui-monospace, monospace; white-space: pre-wrap; overflow-wrap: anywhere; }
 .added { background: #dff3e5; }
 .removed { background: #fbe3e1; }
-.controls { display: flex; flex-wrap: wrap; gap: 8px 18px; margin: 12px 0; }
+.controls { display: flex; align-items: center; flex-wrap: wrap; gap: 8px 18px; margin: 12px 0; }
 input, select, button { padding: 4px 8px; font: inherit; }
 #search { width: 20em; max-width: 70vw; }
 .paging { display: flex; align-items: center; gap: 8px; break-after: avoid; }

@@ -128,8 +128,10 @@ function summarySection(summary: Summary): string {
 <p class="quiet">Admitted but never stored: ${numberText(summary.notStored)}. Changes of the rules, each by vote: ${numberText(summary.configurationChanges)}. Refused attempts, which changed nothing: ${numberText(summary.refused)}. Routine writes of Kubernetes itself: ${numberText(summary.controlPlaneWrites)}.${html(limits.join(''))}</p>`;
 }
 
-const titleOf = ({ operation, object }: Row): string => `${VERBS[operation] ?? ''} ${object}`.trim();
-const placeOf = ({ cluster, namespace }: Row): string => [cluster, namespace].filter((part) => part !== '').join(' / ');
+const titleOf = ({ operation, object }: Row): string =>
+  `${VERBS[operation] ?? ''} ${object}`.trim().replace(/^./, (first) => first.toUpperCase());
+const placeOf = ({ cluster, namespace }: Row): string =>
+  [cluster === '*' ? 'all clusters' : cluster, namespace].filter((part) => part !== '').join(' / ');
 
 function exceptionSection(report: Report, kind: Exception): string {
   const [[title, meaning], count] = [EXPLAINED[kind], report.summary.exceptions[kind]];
@@ -145,7 +147,7 @@ function exceptionSection(report: Report, kind: Exception): string {
       ];
       const style = ratification?.state === 'ratified' ? 'good' : 'open';
       const vote = ratification === null ? '' : `<div class="${style}">${html(ratificationText(row))}</div>`;
-      return `<tr><td>${shortTime(time)}<td>${html(titleOf(row))}<small>${html(placeOf(row))}</small><td>${html(author)}<td>${html(reason)}<td>${vote}${facts.map((fact) => `<div>${html(fact)}</div>`).join('')}`;
+      return `<tr><td>${shortTime(time)}<td>${html(titleOf(row))}<small>${html(placeOf(row))}</small><td>${html(author)}<td>${html(reason)}<td>${vote}${facts.map((fact) => `<div>${html(fact)}</div>`).join('')}</tr>`;
     });
   const more = `<p class="quiet">These are the first ${EXCEPTIONS_SHOWN_MAX}. <a href="#changes" data-kind="${kind}">The table has all ${numberText(count)}.</a></p>`;
   return `<article><h3>${title} <span class="badge exception">${numberText(count)}</span></h3><p>${meaning}</p>

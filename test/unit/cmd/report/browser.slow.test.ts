@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chromium, type Browser, type Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { ensurePackages } from '../../../install/machine/packages.ts';
 import { cleanUp, keyFile } from '../fake-terminal.ts';
 import { eventfulPeriod, MARKUP } from './quarter.ts';
@@ -23,6 +23,7 @@ beforeAll(async () => {
   html = (await world.run('report', '-o=html', '--key', keyFile(world, 'eve of beta'))).out;
   rowCount = (await audited.report()).rows.length;
 });
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 afterAll(() => browser.close());
 
 /** `events`: requests for anything but the file, errors, and violations of the content security policy. */
@@ -55,6 +56,7 @@ test('the page loads nothing, pages and filters its rows, and shows diffs; text 
   expect(await lines(page)).toBe(5);
   await page.locator('#rows button').first().click();
   expect(await page.locator('#rows .added').allTextContents()).toContainEqual(expect.stringContaining('web:7'));
+  await page.locator('#rows button').first().click();
   await page.selectOption('#kind', '');
   await page.fill('#search', 'ONERROR dev');
   await page.click('#rows button');
