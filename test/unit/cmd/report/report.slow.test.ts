@@ -253,6 +253,22 @@ describe('the command on the page', async () => {
     });
   });
 
+  test('has two more for a reader without a node, which prove who approved', async () => {
+    const lines = /<pre>(kubectl chain export .*)\n(.*)<\/pre>/.exec(page)?.slice(1) ?? [];
+    const folder = join(world.home, 'evidence');
+    const ran: Ran[] = [];
+    for (const line of lines)
+      ran.push(
+        await world.run(
+          ...line
+            .split(' ')
+            .slice(2)
+            .map((word) => (word === 'evidence' ? folder : word)),
+        ),
+      );
+    expect(ran).toMatchObject([{ code: 0 }, { code: 0, out: expect.stringContaining('beta/bob') as string }]);
+  });
+
   test('is also printed for a CSV file, and names a file that does not exist', async () => {
     const words = (/to verify it: kubectl chain (.*) FILE/.exec(csv.err)?.[1] ?? '').split(' ');
     writeFileSync(file, csv.out);
