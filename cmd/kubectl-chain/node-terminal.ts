@@ -47,6 +47,7 @@ function nodeTerminal(stdout: Terminal['stdout'], stderr: Terminal['stderr']): T
     drained: async () => {
       if (process.stdout.writableNeedDrain) await new Promise((resolve) => process.stdout.once('drain', resolve));
     },
+    limitHeapGrowth: async () => (await import('../../src/heap.ts')).limitHeapGrowth(),
     stderr,
     // Node.js opens a stream when it is first read, and few commands need standard input.
     get isInteractive() {

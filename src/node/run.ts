@@ -5,7 +5,7 @@ import { pino, type Logger } from 'pino';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { readGenesis } from '../operate/genesis-command.ts';
-import { limitHeapGrowth } from './heap.ts';
+import { limitHeapGrowth } from '../heap.ts';
 import { ChainNode } from './node.ts';
 import { realPorts } from './ports.ts';
 

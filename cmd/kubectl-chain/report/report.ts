@@ -39,6 +39,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
   if (!/^\d{1,9}$/.test(maxDiffs)) throw usage(`--max-diffs ${maxDiffs}: must be a whole number, or 0 for none`);
   if (file !== undefined && options.asOf === undefined)
     throw usage('--verify needs the flags that were printed with the report, among them --as-of');
+  await terminal.limitHeapGrowth?.();
   return withSession(terminal, options, async (session) => {
     const scope = await scopeOf(session, options);
     await followCommittee(session);

@@ -15,6 +15,8 @@ export interface Terminal {
   readonly stdout: (text: string) => void;
   /** Resolves when the reader of `stdout` has caught up. Without it, a long output to a slow pipe piles up in memory. */
   readonly drained?: () => Promise<void>;
+  /** For a command that reads much: makes the process collect its garbage earlier. */
+  readonly limitHeapGrowth?: () => Promise<void>;
   /** For progress, prompts, notes and errors. */
   readonly stderr: (text: string) => void;
   /** True if a user can answer questions: standard input and standard error are terminals. */

@@ -3,7 +3,7 @@ import { KubeHttp } from '../../../src/kube/kube-http.ts';
 import { readKubeconfig } from '../../../src/kube/kubeconfig.ts';
 import { meterKey, tariffsKey } from '../../../src/modules/metering/state-keys.ts';
 import type { Tariff } from '../../../src/modules/metering/types.ts';
-import { limitHeapGrowth } from '../../../src/node/heap.ts';
+import { limitHeapGrowth } from '../../../src/heap.ts';
 import { DetectorHealth } from '../../../src/observer/health.ts';
 import { ClusterMeter } from '../../../src/observer/metering/meter.ts';
 import { alpha, tariffOf } from '../../unit/modules/metering/metered-chain.ts';
