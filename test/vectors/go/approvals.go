@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// A verifier for docs/evidence-approvals.md, without `covers` and incidents. The numbers are those of its sections.
+// A verifier for docs/audit/evidence-approvals.md, without `covers` and incidents. The numbers are those of its sections.
 
 type approval struct {
 	Status    string   `json:"status"`

@@ -44,7 +44,7 @@ describe('a verifier that was written from docs/evidence.md alone', { timeout: 3
   });
 
   test('accepts the examples of approvals, and derives every commitment and digest of the contents', () => {
-    const hash = /`([0-9a-f]{64})`/.exec(readFileSync(resolve(import.meta.dirname, '../../../docs/evidence-approvals.md'), 'utf8'))?.[1] ?? '';
+    const hash = /`([0-9a-f]{64})`/.exec(readFileSync(resolve(import.meta.dirname, '../../../docs/audit/evidence-approvals.md'), 'utf8'))?.[1] ?? '';
     const found = execFileSync(program, [hash, join(examples, 'approved'), join(examples, 'period')]).toString().trimEnd().split('\n');
     expect(found.map((line) => JSON.parse(line) as Found)).toMatchObject([{ outcome: 'MATCH', approval: { approvers: ['beta/bob', 'gamma/ann'] } }, { outcome: 'MATCH' }]);
     const contents = join(examples, 'contents.json');
