@@ -17,6 +17,7 @@ test(
     const { playground, committee } = world;
     await createNamespace(playground, NS);
     await committee.enforce(NS, { ...twoApprovals(NS), binding: 'result' });
+    const since = new Date().toISOString();
     const changes = [
       () => createConfigMap(playground, 'alice', NS, 'map', { data: { value: '1' } }),
       () => patchConfigMap(playground, 'alice', NS, 'map', { value: '2' }),
@@ -40,5 +41,15 @@ test(
       const verdict: unknown = JSON.parse(execFileSync(verifier(), [playground.state.genesisHash, out]).toString());
       expect(verdict).toMatchObject({ outcome: 'MATCH', decision: 'ADMITTED', dsse: 'valid', index: Number(index) });
     }
+
+    const period = join(folder, 'period');
+    expect(await playground.chain(null, ['export', `--since=${since}`, `--out=${period}`])).toMatchObject({ code: 0 });
+    const verified = await playground.chain(null, ['verify', `--bundle=${period}`, '--offline']);
+    for (const index of indexes)
+      expect(verified.stdout).toMatch(
+        new RegExp(`^record/${index} .*: approved by \\S+ and \\S+, as policy ${NS} required`, 'm'),
+      );
+    const verdict: unknown = JSON.parse(execFileSync(verifier(), [playground.state.genesisHash, period]).toString());
+    expect([verified.code, verdict]).toMatchObject([0, { outcome: 'MATCH' }]);
   },
 );

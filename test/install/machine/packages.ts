@@ -33,8 +33,9 @@ export function ensurePackages(needed: Readonly<Record<string, string>> = NEEDED
   if (spawnSync('apt-get', ['--version']).status !== 0) throw by('install them; only Debian’s apt-get is known here');
   process.stderr.write(`installing ${names.join(', ')}\n`);
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
+  // Test files run side by side, and apt-get fails if another one is running.
   const run = (...args: string[]): unknown =>
-    execFileSync('apt-get', args, { env, stdio: ['ignore', 'ignore', 'inherit'] });
+    execFileSync('flock', ['/var/lib/apt', 'apt-get', ...args], { env, stdio: ['ignore', 'ignore', 'inherit'] });
   run('update', '--quiet');
   run('install', '--yes', '--no-install-recommends', ...names);
   const still = lacking(needed);
