@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-const HEAP = join(import.meta.dirname, '..', '..', '..', 'src', 'node', 'heap.ts');
+const HEAP = join(import.meta.dirname, '..', '..', 'src', 'heap.ts');
 /** Creates objects, some of which live for a while, in turns of the event loop; prints the maximum size of the young generation. */
 const WORK = `
   import { getHeapSpaceStatistics } from 'node:v8';
