@@ -41,7 +41,8 @@ webhooks:
             (request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.resource.group == '' && (request.resource.resource == 'events' && !has(request.subResource))) ||
             (request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.resource.group == 'events.k8s.io' && (request.resource.resource == 'events' && !has(request.subResource))) ||
             (request.operation == 'CREATE' && request.resource.group == 'authorization.k8s.io' && ((request.resource.resource == 'localsubjectaccessreviews' && !has(request.subResource)) || (request.resource.resource == 'selfsubjectaccessreviews' && !has(request.subResource)) || (request.resource.resource == 'selfsubjectrulesreviews' && !has(request.subResource)) || (request.resource.resource == 'subjectaccessreviews' && !has(request.subResource)))) ||
-            (request.operation == 'CREATE' && request.resource.group == 'authentication.k8s.io' && ((request.resource.resource == 'selfsubjectreviews' && !has(request.subResource)) || (request.resource.resource == 'tokenreviews' && !has(request.subResource))))
+            (request.operation == 'CREATE' && request.resource.group == 'authentication.k8s.io' && ((request.resource.resource == 'selfsubjectreviews' && !has(request.subResource)) || (request.resource.resource == 'tokenreviews' && !has(request.subResource)))) ||
+            (request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.resource.group == 'kubectl-chain.dev' && ((request.resource.resource == 'proposals' && !has(request.subResource)) || (request.resource.resource == 'findings' && !has(request.subResource))))
           )
       - name: exclude-system-apiserver
         expression: |-
@@ -604,7 +605,8 @@ webhooks:
             (request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.resource.group == '' && (request.resource.resource == 'events' && !has(request.subResource))) ||
             (request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.resource.group == 'events.k8s.io' && (request.resource.resource == 'events' && !has(request.subResource))) ||
             (request.operation == 'CREATE' && request.resource.group == 'authorization.k8s.io' && ((request.resource.resource == 'localsubjectaccessreviews' && !has(request.subResource)) || (request.resource.resource == 'selfsubjectaccessreviews' && !has(request.subResource)) || (request.resource.resource == 'selfsubjectrulesreviews' && !has(request.subResource)) || (request.resource.resource == 'subjectaccessreviews' && !has(request.subResource)))) ||
-            (request.operation == 'CREATE' && request.resource.group == 'authentication.k8s.io' && ((request.resource.resource == 'selfsubjectreviews' && !has(request.subResource)) || (request.resource.resource == 'tokenreviews' && !has(request.subResource))))
+            (request.operation == 'CREATE' && request.resource.group == 'authentication.k8s.io' && ((request.resource.resource == 'selfsubjectreviews' && !has(request.subResource)) || (request.resource.resource == 'tokenreviews' && !has(request.subResource)))) ||
+            (request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.resource.group == 'kubectl-chain.dev' && ((request.resource.resource == 'proposals' && !has(request.subResource)) || (request.resource.resource == 'findings' && !has(request.subResource))))
           )
       - name: exclude-system-apiserver
         expression: |-

@@ -14,6 +14,11 @@ export type Service = Named<models.V1Service, 'v1', 'Service'>;
 export type StatefulSet = Named<models.V1StatefulSet, 'apps/v1', 'StatefulSet'>;
 export type Container = Wire<models.V1Container>;
 export type KubeEvent = Named<models.EventsV1Event, 'events.k8s.io/v1', 'Event'>;
+export type CustomResourceDefinition = Named<
+  models.V1CustomResourceDefinition,
+  'apiextensions.k8s.io/v1',
+  'CustomResourceDefinition'
+>;
 
 // The meter reads these.
 export type Pod = Wire<models.V1Pod>;

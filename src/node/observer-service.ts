@@ -198,6 +198,7 @@ export class ObserverService {
       }),
       connected: () => host.mesh.connected(),
       caughtUp: () => this.#catchUp(cluster),
+      isCurrent: () => host.obstacle() === null && host.catchingUpTo === null,
       publish: async (results) => {
         const outcome = await this.#publish(cluster, results);
         if (outcome.kind === 'rejected' && outcome.code === 'NODE_NOT_READY') throw new Error(outcome.message);

@@ -31,6 +31,7 @@ import { ClusterFindings } from './log/cluster-findings.ts';
 import type { RecordSources } from './log/record-reader.ts';
 import { OnDemandMeter } from './metering/on-demand.ts';
 import type { OwnReading } from './metering/tally.ts';
+import { MirrorWriter } from './mirrors/mirror-writer.ts';
 import { operatorsOf } from './log/voted-operators.ts';
 
 /** How often changes that were never stored are reported, in one transaction each time. */
@@ -75,6 +76,8 @@ export interface ObserverDeps extends RecordSources, BypassOutputs {
   readonly missed: (count: number) => void;
   /** True once everything that was decided before the call is executed here; false if the log is unavailable now. */
   readonly caughtUp: () => Promise<boolean>;
+  /** False while this node has no quorum, or catches up. */
+  readonly isCurrent: () => boolean;
   /** What the Job of a task wrote; without a secret, its seal. */
   readonly publishResult: (proposal: number, result: Hash, secret: Hash | null) => Promise<void>;
   /** Rejects unless it is on the log. */
@@ -187,6 +190,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
         })
       : undefined;
   const meter = new OnDemandMeter({ ...deps, http, health, now: () => Date.now() });
+  const mirrors = new MirrorWriter({ ...deps, http });
   const timers = [
     setInterval(() => void health.run('tasks', () => reportTaskResults(taskDeps)), tasksEveryMs),
     ...(applier === undefined
@@ -204,6 +208,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
   persistence.start();
   bypass.start();
   meter.follow();
+  mirrors.start();
   return {
     poke: () => {
       meter.follow();
@@ -223,6 +228,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     stop: () => {
       for (const timer of timers) clearInterval(timer);
       meter.stop();
+      mirrors.stop();
       bypass.stop();
       persistence.stop();
       http.close();

@@ -61,7 +61,7 @@ export function installArguments(layout: PlaygroundLayout, { hooks, controlPlane
   const urls = hooks.flatMap((hook) => ['--hook', `${hook.name}=${hookUrl(hook)}`]);
   // kwok acts for every kubelet under a name that no production cluster excludes from the gate.
   const agents = nodeAgents(controlPlane).flatMap((user) => ['--node-agent', user]);
-  return ['chain', 'install', ...urls, ...agents, '--webhook-ca', layout.webhookCaFile, '--yes'];
+  return ['chain', 'install', ...urls, ...agents, '--webhook-ca', layout.webhookCaFile, '--mirrors', '--yes'];
 }
 
 /** Installs the hooks in the API server. @throws Error if it refuses them. */

@@ -44,6 +44,8 @@ export const gateCommands: readonly CommandDefinition[] = [
           'address of the record hook (default: that of the first hook, with /record instead of /admit)',
         )
         .option('--platform <name>', 'aks, eks, gke, k3s, kops, kubeadm, openshift or none (default: detected)')
+        .option('--mirrors', 'also show proposals and findings to `kubectl get`, k9s and Headlamp (default: unchanged)')
+        .option('--no-mirrors', 'remove the mirrors')
         .option('--guard', 'also install the admission policy that protects the webhook configuration')
         .option(
           '--static-guard <file>',

@@ -8,14 +8,16 @@ import {
   hookEntryName,
   staticGuardManifest,
 } from '../../../src/change/index.ts';
-import { textAt } from '../../../src/change/json.ts';
+import { at, textAt } from '../../../src/change/json.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { CustomResourceDefinition } from '../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { clusterOf, withSession } from '../chain/session.ts';
 import { choosePlatform, describePlatform } from '../cluster-records/choose-platform.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { foundedGate, inactiveHook, rememberAuthorities, untilServed } from './founded-gate.ts';
+import { installedMirrors, mirrorManifests } from './mirror-manifests.ts';
 import { observerAccess, observerRole, observersGroup, type AccessManifest } from './observer-rbac.ts';
 import { addressOf, endpoints, gateOf, hookUrls, type GateOptions } from './webhook-configuration.ts';
 import type { GlobalOptions } from '../output/options.ts';
@@ -32,12 +34,15 @@ export interface InstallOptions extends GlobalOptions, GateOptions {
   readonly guard?: boolean;
   /** File for the API server's staticManifestsDir; it is renamed into place, because the API server reads it as soon as it changes. */
   readonly staticGuard?: string;
+  /** Whether proposals and findings are shown as custom objects. Default: as they are now. */
+  readonly mirrors?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly output?: string;
 }
 
 const APPLY = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
+const DELETE = ['delete', '--timeout=60s'];
 const nextSteps = `
 Next, wait until the chain is healthy, then propose a policy (see docs/policies.md):
   kubectl chain status --wait-for healthy
@@ -67,8 +72,10 @@ export async function install(terminal: Terminal, given: InstallOptions): Promis
     const record = await clusterOf(session);
     const urls = hookUrls(record, options.hook ?? []);
     if (options.staticGuard !== undefined) checkStatic(urls);
-    const access = observerAccess(record);
     const kube = new KubeApi(terminal, options);
+    const mirrors = await installedMirrors(kube);
+    const hasMirrors = options.mirrors ?? mirrors.length > 0;
+    const access = [...observerAccess(record, hasMirrors), ...(hasMirrors ? mirrorManifests() : [])];
     const chosen = await choosePlatform(terminal, options);
     const gate = gateOf(record, urls, options, chosen.platform?.labels);
     const guard = options.guard === true ? guardManifests() : [];
@@ -97,6 +104,8 @@ export async function install(terminal: Terminal, given: InstallOptions): Promis
       const problem = founded && (await inactiveHook(terminal, kube, record.hooks, canaryNamespace(record.namespaces)));
       if (problem !== undefined) throw new ChainError('CLI_FOUNDING', { problem, remedy: unreachableHook });
       rememberAuthorities(session, options.webhookCa ?? '');
+      if (!hasMirrors && mirrors.length > 0)
+        report(Buffer.from(await kube.run([...DELETE, '--ignore-not-found', ...mirrors])).toString('utf8'));
       if (options.output !== undefined)
         await printOutcome(terminal, options, `validatingwebhookconfiguration/${options.name}`, 'installed');
     }
@@ -112,16 +121,20 @@ export async function install(terminal: Terminal, given: InstallOptions): Promis
   });
 }
 
+type Manifest = AccessManifest | CustomResourceDefinition;
+
 /** Leaves out objects that are already installed as they should be: applying them again while the gate is down would be a write that no hook reviews. */
-async function notYetInstalled(kube: KubeApi, access: readonly AccessManifest[]): Promise<readonly AccessManifest[]> {
-  const isThere = async (manifest: AccessManifest): Promise<boolean> => {
+async function notYetInstalled(kube: KubeApi, access: readonly Manifest[]): Promise<readonly Manifest[]> {
+  const isThere = async (manifest: Manifest): Promise<boolean> => {
     const { apiVersion, kind, metadata } = manifest;
     const within = metadata.namespace === undefined ? '' : `namespaces/${metadata.namespace}/`;
     const path = `/apis/${apiVersion}/${within}${kind.toLowerCase()}s/${metadata.name}`;
     const found = await kube.get(path).catch(() => undefined);
     const content = (object: JsonObject | undefined): string =>
-      canonicalText(['rules', 'roleRef', 'subjects'].map((field) => object?.[field] ?? null));
-    return content(found) === content(manifest);
+      canonicalText(
+        [['rules'], ['roleRef'], ['subjects'], ['spec', 'versions']].map((to) => at(object, ...to) ?? null),
+      );
+    return content(found) === content(manifest as JsonObject);
   };
   const there = await Promise.all(access.map(isThere));
   return access.filter((_, i) => there[i] === false);
@@ -178,7 +191,7 @@ export async function uninstall(terminal: Terminal, options: InstallOptions): Pr
       problem: `--name ${options.name}: the gate of this cluster has the name ${gates.join(' or ')}`,
     });
   // kubectl's own dry run would list objects that do not exist, or be refused by the guard.
-  const remove = [...(isDryRun ? ['get', '--output=name'] : ['delete', '--timeout=60s']), '--ignore-not-found'];
+  const remove = [...(isDryRun ? ['get', '--output=name'] : DELETE), '--ignore-not-found'];
   const guard = [`validatingadmissionpolicybinding/${GUARD_NAME}`, `validatingadmissionpolicy/${GUARD_NAME}`];
   report(Buffer.from(await kube.run([...remove, ...guard])).toString('utf8'));
   const targets = [
@@ -187,6 +200,8 @@ export async function uninstall(terminal: Terminal, options: InstallOptions): Pr
     `clusterrole/${observerRole}`,
   ];
   report(await retryWhileGuarded(terminal, kube, [...remove, ...targets]));
+  const mirrors = await installedMirrors(kube);
+  if (mirrors.length > 0) report(Buffer.from(await kube.run([...remove, ...mirrors])).toString('utf8'));
   for (const namespace of await canaryNamespaces(kube)) {
     const inNamespace = [`role/${observerRole}`, `rolebinding/${observerRole}`, `--namespace=${namespace}`];
     report(Buffer.from(await kube.run([...remove, ...inNamespace])).toString('utf8'));

@@ -1,4 +1,5 @@
 import { canaryNamespace, soleNamespace } from '../../../src/change/index.ts';
+import { MIRROR_GROUP, MIRROR_RESOURCES } from '../../../src/change/mirror-resources.ts';
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../../../src/kube/objects.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 
@@ -13,6 +14,11 @@ export type AccessManifest = ClusterRole | ClusterRoleBinding | Role | RoleBindi
 
 const READ = ['list', 'watch'];
 const EVERYTHING = { apiGroups: ['*'], resources: ['*'], verbs: READ };
+const MIRRORS = {
+  apiGroups: [MIRROR_GROUP],
+  resources: MIRROR_RESOURCES,
+  verbs: [...READ, 'create', 'update', 'delete'],
+};
 /** Objects that observers read outside of the covered namespaces: the gate itself, and objects that can change its answers. */
 const OUTSIDE = [
   { apiGroups: [''], resources: ['namespaces', 'nodes'], verbs: READ },
@@ -24,9 +30,9 @@ const OUTSIDE = [
 /**
  * Allows listing and watching everything, because a policy can govern anything. Without `get`: with `*` it would also allow subresources
  * (`pods/exec`, `pods/log`, `nodes/proxy`). This includes Secrets: their contents are compared by HMAC, and a node that answers a hook sees them in
- * every review anyway. The only allowed writes are Events about findings.
+ * every review anyway. The only allowed writes are Events about findings, and the mirrors.
  */
-export function observerAccess({ hooks, namespaces }: ClusterRecord): readonly AccessManifest[] {
+export function observerAccess({ hooks, namespaces }: ClusterRecord, hasMirrors: boolean): readonly AccessManifest[] {
   const isOfOne = soleNamespace(namespaces) !== undefined;
   const namespace = canaryNamespace(namespaces);
   const metadata = { name: observerRole, labels };
@@ -39,6 +45,7 @@ export function observerAccess({ hooks, namespaces }: ClusterRecord): readonly A
       rules: [
         ...(isOfOne ? OUTSIDE : [EVERYTHING]),
         { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create'] },
+        ...(hasMirrors ? [MIRRORS] : []),
       ],
     },
     {

@@ -16,6 +16,7 @@ const made: readonly (readonly [group: string, resource: string])[] = [
   ['', 'namespaces'],
   ['rbac.authorization.k8s.io', 'clusterroles'],
   ['rbac.authorization.k8s.io', 'clusterrolebindings'],
+  ['apiextensions.k8s.io', 'customresourcedefinitions'],
   ['admissionregistration.k8s.io', 'validatingwebhookconfigurations'],
 ];
 

@@ -52,7 +52,7 @@ async function startTrial(terminal: Terminal, chosen: Trial, options: TrialOptio
       `This creates a committee of four organisations (${organisations.join(', ')}) in the cluster of kube context ${context || '(none)'}:`,
       `  namespace ${chosen.namespace}: four nodes, each a pod with a volume of 1 GiB and the image ${image}`,
       `  ${guard.length === 0 ? 'a new namespace' : 'namespace'} ${guarded.join(', ')}: changes of Deployments need two votes; other namespaces are not affected`,
-      `  a webhook configuration for this namespace, and a role that lets the nodes read the cluster`,
+      `  a webhook configuration for this namespace, a role that lets the nodes read the cluster, and the custom resources proposals and findings`,
       `  ${chosen.home}: keys of the four members; you, ${user}, are ${organisations[0]}`,
       `\`${deleteCommand(chosen)}\` removes everything again.\n`,
     ].join('\n'),
@@ -81,6 +81,7 @@ async function startTrial(terminal: Terminal, chosen: Trial, options: TrialOptio
       `kubectl chain vote NUMBER --approve --key ${keyName(chosen, 'security')}`,
       'second vote; then run the first command again',
     ],
+    ['kubectl get proposals', 'lists them, as k9s and Headlamp do'],
     ['kubectl chain status', 'shows the nodes'],
     [deleteCommand(chosen), 'removes the trial'],
   ];
@@ -167,6 +168,7 @@ async function createTrial(
     name: gateName,
     failurePolicy: 'Fail',
     profile: 'standard',
+    mirrors: true,
     yes: true,
   });
   await untilGuarded(terminal, kube, first);

@@ -1,5 +1,6 @@
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { Operation } from '../../types/change.ts';
+import { MIRROR_GROUP, MIRROR_RESOURCES } from '../mirror-resources.ts';
 import { BUILT_IN_RBAC } from './built-in-rbac.ts';
 import { cloudExclusions } from './cloud-controllers.ts';
 import type { Actor, Exclusion } from './exclusion.ts';
@@ -36,7 +37,7 @@ import {
  * Editions of the list, newest first. If an entry was removed or changed, every installed webhook configuration would become a finding. So each
  * edition only adds entries (the third also writes them in shorter conditions), and an installed configuration may have any edition.
  */
-export const EDITIONS = [3, 2, 1] as const;
+export const EDITIONS = [4, 3, 2, 1] as const;
 
 /** Additions of an installation, from its configuration and by vote, never from a request. */
 export interface ExclusionSettings {
@@ -313,6 +314,10 @@ const THIRD_EDITION: readonly Exclusion[] = [
   }),
 ];
 
+const FOURTH_EDITION: readonly Exclusion[] = [
+  none(anyone, WRITE, MIRROR_GROUP, MIRROR_RESOURCES, { since: 4, reason: 'mirrors of the log, which nothing reads' }),
+];
+
 /** The list for an installation. It is in code, so that exceptions from the gate are reviewed like code. */
 export function exclusionsFor(settings: ExclusionSettings = {}): readonly Exclusion[] {
   const { edition = EDITIONS[0], nodeAgents = [], chainService, chainObjects = [], operators = [] } = settings;
@@ -373,4 +378,5 @@ export const EXCLUSIONS: readonly Exclusion[] = [
   ...CONTROLLER_MANAGER,
   ...SECOND_EDITION,
   ...THIRD_EDITION,
+  ...FOURTH_EDITION,
 ]; // prettier-ignore

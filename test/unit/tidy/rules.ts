@@ -52,7 +52,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   webhook: [...pure, 'change', 'crypto', 'files', 'governance'],
   'webhook/failover': [...pure, 'client', 'config'],
   'webhook/ledger': [...plain, 'webhook', 'change', 'files', 'store', 'replica', 'replica/pool'],
-  observer: [...plain, 'change', 'governance', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
+  observer: [...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
   broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
   operate: [
     ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'store', 'net', 'config'],
