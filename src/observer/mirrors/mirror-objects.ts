@@ -71,7 +71,10 @@ function proposalMirror(reader: MirrorReader, proposal: Proposal): Mirror {
     change: (first === undefined ? proposal.title : configTitle(first)) + (others > 0 ? ` (+${others})` : ''),
     policy: requirements.map(({ policy }) => policy).join(','),
     approvals: counts.map(({ approvedBy, approvals }) => `${approvedBy}/${approvals}`).join(','),
-    votes: votes.flatMap(({ org, member, choice, frozen }) => (frozen ? [] : `${org}/${member}:${choice}`)).join(','),
+    votes: votes
+      .flatMap(({ org, member, choice, frozen }) => (frozen ? [] : `${org}/${member}:${choice}`))
+      .toSorted()
+      .join(','),
     opened: timeOf(proposal.openedMs),
     deadline: timeOf(state === 'OPEN' ? proposal.deadlineVotingMs : isUsable ? proposal.deadlineExecutionMs : null),
   });

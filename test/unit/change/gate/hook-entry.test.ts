@@ -95,8 +95,10 @@ describe('an entry that an earlier version installed (P9)', () => {
       [['kwok'], 1],
       [[], 2],
       [['kwok'], 2],
+      [[], 3],
+      [['kwok'], 3],
     ] as const) {
-      const [before, after] = [installed(earlier, ...agents)[i]!, installed(3, ...agents)[i]!];
+      const [before, after] = [installed(earlier, ...agents)[i]!, installed(4, ...agents)[i]!];
       expect(hookEntryHash(before, sha256)).not.toBe(hookEntryHash(after, sha256));
       expect(hookEntryProblems(before, hook, { nodeAgents: agents })).toEqual([]);
       expect(isHookEntry(after, hook, hookEntryHash(before, sha256), sha256)).toBe(true);
