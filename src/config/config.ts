@@ -40,6 +40,40 @@ const seen = {
     .optional(),
 };
 
+const GiB = 1024 ** 3;
+const limitMs = (otherwise: number) => millisecondsSchema(z.int().min(0)).default(otherwise);
+
+/** Limits of this node's copy of the store, and of what it signs. */
+export const storeLimitsSchema = z.strictObject({
+  /** Keys and values with their history. Beyond it, this node signs only deletions and compactions. */
+  quotaBytes: z
+    .int()
+    .min(1024)
+    .default(2 * GiB),
+  /** Blocks beyond this size are deleted, once they are `blocksKeptMs` old. */
+  blocksBytes: z.int().min(0).default(GiB),
+  blocksKeptMs: limitMs(3_600_000),
+  /** This node signs no compaction of younger history. */
+  historyMinMs: limitMs(60_000),
+  /** Older history is compacted without a request. */
+  historyMaxMs: limitMs(3_600_000),
+  /** How often the head of the store is recorded in the main log. */
+  anchorEveryMs: limitMs(600_000),
+});
+
+const storeSchema = z.strictObject({
+  /** The etcd API. `clientCa` is an authority of this organisation for its own API servers, never the CA of the cluster. */
+  api: z.strictObject({ listen: listenSchema, key: file, certificate: file, clientCa: file }),
+  peer: z.strictObject({
+    listen: listenSchema,
+    /** By organisation. Any other is expected on the host of its validator, at the port of `listen`. */
+    addresses: z.record(z.string(), listenSchema).default({}),
+  }),
+  /** The file of `chain-node store import`, if the committee voted for one. It is read at the first start. */
+  importFile: file.optional(),
+  limits: storeLimitsSchema.prefault({}),
+});
+
 /** Configuration of one organisation's node. Paths are relative to the configuration file. */
 const schema = z.strictObject({
   apiVersion: z.literal('kubectl-chain.dev/v1alpha1'),
@@ -84,6 +118,8 @@ const schema = z.strictObject({
       serviceAccount: z.boolean().optional(),
     })
     .optional(),
+  /** This node serves the etcd API for `cluster`, from a second chain. */
+  store: storeSchema.optional(),
   /** Further clusters that this node only observes. */
   observe: z
     .array(z.strictObject({ ...seen, kubeconfig: file }))
@@ -99,6 +135,7 @@ const schema = z.strictObject({
 });
 
 export type NodeConfig = z.infer<typeof schema> & { readonly file: string };
+export type StoreSettings = z.infer<typeof storeSchema>;
 export type ClusterSettings = NonNullable<NodeConfig['cluster']>;
 
 /**
@@ -151,6 +188,7 @@ export function readNodeConfig(path: string): NodeConfig {
   if (cluster?.apply === true && cluster.serviceAccount !== true && cluster.kubeconfig === undefined)
     fail(['cluster', 'apply'], 'needs a kubeconfig or serviceAccount');
   if (webhook && !cluster) fail(['webhook'], 'a webhook needs `cluster.name`');
+  if (config.store && !cluster) fail(['store'], 'a store needs `cluster.name`');
   const names = [cluster?.name, ...observe.map(({ name }) => name)];
   for (const i of observe.keys())
     if (names.indexOf(names[i + 1]) <= i) fail(['observe', i, 'name'], 'this cluster is already named');
@@ -169,7 +207,7 @@ function absolutePaths(config: z.infer<typeof schema>, base: string): z.infer<ty
     ...(cluster.kubeconfig === undefined ? {} : { kubeconfig: at(cluster.kubeconfig) }),
     ...(cluster.auditLog === undefined ? {} : { auditLog: at(cluster.auditLog) }),
   });
-  const { webhook, cluster, keys, notify } = config;
+  const { webhook, cluster, keys, notify, store } = config;
   return {
     ...config,
     genesisFile: at(config.genesisFile),
@@ -197,6 +235,15 @@ function absolutePaths(config: z.infer<typeof schema>, base: string): z.infer<ty
           },
         }),
     ...(cluster === undefined ? {} : { cluster: seenAt(cluster) }),
+    ...(store === undefined
+      ? {}
+      : {
+          store: {
+            ...store,
+            api: { ...pair(store.api), clientCa: at(store.api.clientCa) },
+            ...(store.importFile === undefined ? {} : { importFile: at(store.importFile) }),
+          },
+        }),
     observe: config.observe.map(seenAt),
   };
 }

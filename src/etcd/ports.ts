@@ -1,0 +1,190 @@
+import type { Logger } from 'pino';
+import type { Registry } from 'prom-client';
+import type { NodeConfig, StoreSettings } from '../config/config.ts';
+import type { ConsensusHost } from '../replica/host.ts';
+import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
+import type { Hash, OrgId } from '../types/brand.ts';
+
+/** The bytes of an etcd key, one character for each (latin1), so that `<` is etcd's order and a `Map` can hold it. */
+export type Key = string;
+
+export interface KeyValue {
+  readonly key: Key;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  /** 0: none. */
+  readonly lease: number;
+  /** Who wrote it; '' for an imported value. */
+  readonly org: string;
+  /** Reads and decrypts, at each call. Call it in the turn of the event loop that gave you this object. */
+  value(): Buffer;
+}
+
+/** A put or deletion of one key, if the comparison holds. A missing key has revision 0 and version 0. */
+export interface Write {
+  readonly key: Key;
+  readonly compare: { readonly target: 'mod' | 'version'; readonly equals: number } | null;
+  /** Null deletes the key. */
+  readonly value: Uint8Array | null;
+  readonly lease: number;
+}
+
+export interface WriteResult {
+  readonly succeeded: boolean;
+  /** Of the store directly after this write. Deleting a missing key succeeds and makes no revision. */
+  readonly revision: number;
+  /** What the comparison saw. */
+  readonly previous: KeyValue | undefined;
+}
+
+export interface KeyRange {
+  readonly key: Key;
+  /** As in etcd: '' for `key` alone, '\0' for all from `key` on, else the first key that is not included. */
+  readonly end: Key;
+}
+
+export interface StoreEvent {
+  readonly type: 'put' | 'delete';
+  /** Of a deletion: the key and `modRevision`, all else zero or empty. */
+  readonly current: KeyValue;
+  readonly previous: KeyValue | undefined;
+}
+
+/** Only after `timed-out` is the outcome of a write unknown. After any other refusal it is not stored, and never will be. */
+export type RefusalReason =
+  | 'compacted'
+  | 'future-revision'
+  | 'lease-not-found'
+  | 'too-large'
+  | 'no-space'
+  | 'too-many-requests'
+  | 'no-leader'
+  | 'denied'
+  | 'timed-out';
+
+export class StoreRefusal extends Error {
+  readonly reason: RefusalReason;
+
+  constructor(reason: RefusalReason, detail: string = reason) {
+    super(detail);
+    this.reason = reason;
+  }
+}
+
+/** Synchronous reads of this node's copy. All reads in one turn of the event loop belong to one state. */
+export interface StoreView {
+  /** 1 in an empty store. */
+  readonly revision: number;
+  /** The oldest revision that can be read or watched; 0 before the first compaction. */
+  readonly compactedRevision: number;
+  get(key: Key): KeyValue | undefined;
+  /**
+   * Up to `limit` keys as they were at `revision`, in order. For the next slice, ask again from the last key + '\0'. Throws StoreRefusal
+   * (`compacted`, `future-revision`), as `count` does.
+   */
+  range(range: KeyRange, revision: number, limit: number): KeyValue[];
+  /** From memory: about 2 ms for 100,000 keys. */
+  count(range: KeyRange, revision: number): number;
+  /**
+   * The events in the range from revision `from` on, of at most `revisionsMax` whole revisions. Continue at `next`, which is above `revision`
+   * when there are no more. Throws StoreRefusal (`compacted`).
+   */
+  events(range: KeyRange, from: number, revisionsMax: number): { readonly events: StoreEvent[]; readonly next: number };
+}
+
+/** What the etcd API is served from. Promises reject with StoreRefusal, within seconds, and resolve once the reads above show the result. */
+export interface KeyValueStore extends StoreView {
+  /** Keys and values with their history: what the quota limits. */
+  readonly sizeBytes: number;
+  /** Of the last block. */
+  readonly height: number;
+  /** False after 5 s without a quorum. */
+  readonly hasLeader: boolean;
+  write(write: Write): Promise<WriteResult>;
+  grant(ttlSeconds: number): Promise<{ readonly id: number; readonly revision: number }>;
+  compact(revision: number): Promise<{ readonly revision: number }>;
+  /** Resolves when this copy has every write that any node acknowledged, or showed to a reader, before the call. */
+  barrier(): Promise<void>;
+  /** Calls the listener after `revision`, `compactedRevision` or `hasLeader` has changed. Returns the function that ends this. */
+  subscribe(listener: () => void): () => void;
+}
+
+/** `server/server.ts` exports it as `serveEtcd`. Throws NODE_PORT_IN_USE, NODE_FILE_UNREADABLE. */
+export type ServeEtcd = (deps: {
+  readonly store: KeyValueStore;
+  readonly settings: StoreSettings['api'];
+  readonly registry: Registry;
+  readonly log: Logger;
+}) => Promise<{ stop(): Promise<void> }>;
+
+/** A record of the main log that permits one write. The state machine refuses a second use, and any use after `notAfterMs` of block time. */
+export interface RecordUse {
+  /** At most 200 ASCII characters. */
+  readonly id: string;
+  readonly notAfterMs: number;
+}
+
+/** A write whose comparison by `mod` can never hold again changes nothing, and is not checked. */
+export interface ProposedWrite extends Write {
+  /** The organisation whose signature is first on the batch. */
+  readonly sender: OrgId;
+  /**
+   * With a comparison by `mod`: exactly what the write replaces if it succeeds (undefined for 0). Otherwise only the present value, which may
+   * change before the block. Its `value()` stays readable.
+   */
+  readonly previous: KeyValue | undefined;
+  /** What the sender's check answered; undefined in that check itself. A signer signs only if its own answer is the same. */
+  readonly claimed: RecordUse | null | undefined;
+}
+
+export type Verdict =
+  { readonly ok: true; readonly record: RecordUse | null } | { readonly ok: false; readonly reason: string };
+
+/** What the sender and each signer ask about every write. Answer without a promise where nothing has to be waited for; else within 3 s. */
+export type WriteCheck = (write: ProposedWrite) => Verdict | Promise<Verdict>;
+
+/** A head of the store, as the main log records it. */
+export interface Anchor {
+  readonly height: number;
+  readonly blockId: Hash;
+  readonly appHash: Hash;
+  /** `encodeCertificate` of the block's certificate. */
+  readonly certificate: Uint8Array;
+}
+
+/** What the store needs from the main chain, beyond its validators. */
+export interface StoreRules {
+  /** Undefined until the committee has the store; then it never changes. The validators of `sinceHeight` decide the first block. */
+  definition(): { readonly sinceHeight: number; readonly importHash: Hash | null } | undefined;
+  /** The last main height that changed what `WriteCheck` answers. Once the store has followed it, no signer below it counts. */
+  changedAtHeight(): number;
+  /** The highest that this organisation, or f+1 organisations, have reached: no snapshot below it is accepted. 0 if there is none. */
+  anchoredHeight(): number;
+  anchor(head: Anchor): Promise<void>;
+  createCheck(store: StoreView & { isUsed(record: string): boolean }): WriteCheck;
+}
+
+/** `admission/rules.ts` exports it as `createStoreRules`. The main height is `host.app.info().height`; `host.allowedAreRecorded()` waits for records. */
+export type CreateStoreRules = (deps: {
+  readonly config: NodeConfig;
+  readonly cluster: string;
+  readonly host: ConsensusHost;
+  readonly own: OwnTransactions;
+  /** Undefined until this node has K_cluster. The store starts only then. */
+  readonly clusterKey: () => Uint8Array | undefined;
+  readonly log: Logger;
+}) => StoreRules;
+
+export interface DumpEntry extends Pick<KeyValue, 'key' | 'createRevision' | 'modRevision' | 'version'> {
+  readonly value: Uint8Array;
+}
+
+/** All keys without a lease at one revision, in order. A store that starts from it is at `revision` + 1, with all history compacted. */
+export interface Dump {
+  readonly revision: number;
+  readonly entries: AsyncIterable<DumpEntry> | Iterable<DumpEntry>;
+}
+
+/** `transfer/dump-file.ts` exports it as `readDump`. Throws if the file does not have the hash that the committee voted for. */
+export type ReadDump = (file: string, hash: Hash) => Promise<Dump>;
