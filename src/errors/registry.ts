@@ -15,6 +15,7 @@ import { clusterErrors } from './registry/cluster.ts';
 import { nodeErrors } from './registry/node.ts';
 import { brokerErrors } from './registry/broker.ts';
 import { cliErrors } from './registry/cli.ts';
+import { transferErrors } from './registry/transfer.ts';
 import type { ErrorEntry } from './define.ts';
 import { admissionErrors } from '../modules/admission/errors.ts';
 import { clockErrors } from '../modules/clock/errors.ts';
@@ -53,6 +54,7 @@ export const registry = {
   ...clusterErrors,
   ...nodeErrors,
   ...brokerErrors,
+  ...transferErrors,
   ...cliErrors,
 } as const;
 
