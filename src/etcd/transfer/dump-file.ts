@@ -8,14 +8,7 @@ import { dirname } from 'node:path';
 import * as z from 'zod';
 import { ChainError } from '../../errors/chain-error.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
-
-export interface DumpEntry {
-  readonly key: Buffer;
-  readonly value: Buffer;
-  readonly createRevision: number;
-  readonly modRevision: number;
-  readonly version: number;
-}
+import type { Dump, DumpEntry, ReadDump } from '../ports.ts';
 
 export interface DumpSummary {
   /** At which the keys were read. No key has a higher one. */
@@ -25,9 +18,9 @@ export interface DumpSummary {
   readonly sha256: string;
 }
 
-export interface Dump extends DumpSummary {
+export interface DumpFile extends DumpSummary {
   /** Reads the file again, one key at a time. Throws DUMP_INVALID, at the latest after the last key, if the file has changed. */
-  entries(): Iterable<DumpEntry>;
+  readonly entries: Iterable<DumpEntry>;
 }
 
 const KIND = 'StoreDump';
@@ -39,18 +32,20 @@ const positive = z.int().min(1);
 const bytes = z.string().transform((text) => Buffer.from(text, 'base64'));
 const headSchema = z.strictObject({ kind: z.literal(KIND), format: z.literal(1), revision: positive });
 const lineSchema = z.union([
-  z.strictObject({ key: bytes, value: bytes, createRevision: positive, modRevision: positive, version: positive }),
+  z.strictObject({
+    key: bytes.transform((key) => key.toString('latin1')),
+    value: bytes,
+    createRevision: positive,
+    modRevision: positive,
+    version: positive,
+  }),
   z.strictObject({ keys: z.int().min(0), checksum: z.string() }),
 ]);
 
 /**
  * Writes a file that only its owner can read. It appears complete or not at all, also if `entries` throws. Throws NODE_FILE_EXISTS, DUMP_UNWRITABLE.
  */
-export async function writeDump(
-  file: string,
-  revision: number,
-  entries: AsyncIterable<DumpEntry> | Iterable<DumpEntry>,
-): Promise<DumpSummary> {
+export async function writeDump(file: string, { revision, entries }: Dump): Promise<DumpSummary> {
   if (existsSync(file)) throw new ChainError('NODE_FILE_EXISTS', { file });
   const partial = `${file}.${randomBytes(4).toString('hex')}.partial`;
   const hash = createHash('sha256');
@@ -65,7 +60,11 @@ export async function writeDump(
     write({ kind: KIND, format: 1, revision });
     let keys = 0;
     for await (const { key, value, createRevision, modRevision, version } of entries) {
-      write({ key: key.toString('base64'), value: value.toString('base64'), createRevision, modRevision, version });
+      const encoded = {
+        key: Buffer.from(key, 'latin1').toString('base64'),
+        value: Buffer.from(value).toString('base64'),
+      };
+      write({ ...encoded, createRevision, modRevision, version });
       keys += 1;
     }
     write({ keys, checksum: hash.copy().digest('hex') });
@@ -86,29 +85,29 @@ export async function writeDump(
 }
 
 /** Checks the whole file, and its hash if one is given. Throws NODE_FILE_UNREADABLE, DUMP_INVALID, DUMP_HASH_MISMATCH. */
-export function readDump(file: string, sha256?: string): Dump {
+export function openDump(file: string, sha256?: string): DumpFile {
   const reading = checkedEntries(file);
   let step = reading.next();
   while (step.done !== true) step = reading.next();
   const summary = step.value;
   if (sha256 !== undefined && sha256 !== summary.sha256)
     throw new ChainError('DUMP_HASH_MISMATCH', { file, expected: sha256, actual: summary.sha256 });
-  return {
-    ...summary,
-    *entries() {
-      const again = yield* checkedEntries(file);
-      if (again.sha256 !== summary.sha256)
-        throw new ChainError('DUMP_INVALID', { file, line: 1, problem: 'the file changed while it was read' });
-    },
-  };
+  function* entries(): Generator<DumpEntry> {
+    const again = yield* checkedEntries(file);
+    if (again.sha256 !== summary.sha256)
+      throw new ChainError('DUMP_INVALID', { file, line: 1, problem: 'the file changed while it was read' });
+  }
+  return { ...summary, entries: { [Symbol.iterator]: entries } };
 }
+
+export const readDump: ReadDump = async (file, hash) => openDump(file, hash);
 
 function* checkedEntries(file: string): Generator<DumpEntry, DumpSummary> {
   const hash = createHash('sha256');
   let number = 0;
   const invalid = (problem: string) => new ChainError('DUMP_INVALID', { file, line: Math.max(1, number), problem });
   let revision = 0;
-  let previous: Buffer = Buffer.alloc(0);
+  let previous = '';
   let keys: number | undefined;
   for (const text of linesOf(file)) {
     number += 1;
@@ -124,7 +123,7 @@ function* checkedEntries(file: string): Generator<DumpEntry, DumpSummary> {
         if (keys !== number - 2 || line.checksum !== hash.copy().digest('hex'))
           throw invalid('the checksum does not fit the lines before it');
       } else {
-        if (line.key.compare(previous) <= 0) throw invalid('the keys are not in ascending order');
+        if (line.key <= previous) throw invalid('the keys are not in ascending order');
         if (line.createRevision > line.modRevision || line.modRevision > revision)
           throw invalid('the revisions of the key are impossible');
         previous = line.key;

@@ -3,14 +3,15 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { readDump, writeDump, type DumpEntry } from '../../../../src/etcd/transfer/dump.ts';
+import type { DumpEntry } from '../../../../src/etcd/ports.ts';
+import { openDump, writeDump } from '../../../../src/etcd/transfer/dump-file.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'kubectl-chain-dump-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 const newFolder = (): string => mkdtempSync(join(root, 'case-'));
 
 const entry = (key: string, value: Buffer, modRevision = 5): DumpEntry => ({
-  key: Buffer.from(key),
+  key,
   value,
   createRevision: 2,
   modRevision,
@@ -20,23 +21,23 @@ const small = [entry('/a', Buffer.from('first')), entry('/b', Buffer.alloc(0)), 
 
 async function written(entries: readonly DumpEntry[]): Promise<string> {
   const file = join(newFolder(), 'dump');
-  await writeDump(file, 9, entries);
+  await writeDump(file, { revision: 9, entries });
   return file;
 }
 
 test('a dump keeps every byte and revision, is private, and has the hash that sha256sum prints', async () => {
   const entries = [entry('/0', Buffer.alloc(1_500_000, 7)), ...small];
   const file = join(newFolder(), 'dump');
-  const summary = await writeDump(file, 9, entries);
+  const summary = await writeDump(file, { revision: 9, entries });
   const sha256 = createHash('sha256').update(readFileSync(file)).digest('hex');
   expect(summary).toEqual({ revision: 9, keys: 4, sha256 });
   expect(statSync(file).mode & 0o777).toBe(0o600);
-  const dump = readDump(file, sha256);
+  const dump = openDump(file, sha256);
   expect(dump).toMatchObject(summary);
-  const [large, ...others] = dump.entries();
-  expect(large?.value.equals(Buffer.alloc(1_500_000, 7))).toBe(true);
+  const [large, ...others] = dump.entries;
+  expect(Buffer.alloc(1_500_000, 7).equals(large?.value ?? Buffer.alloc(0))).toBe(true);
   expect(others).toEqual(small);
-  expect(() => readDump(file, '0'.repeat(64))).toThrow(/the committee agreed on 0{64}/);
+  expect(() => openDump(file, '0'.repeat(64))).toThrow(/the committee agreed on 0{64}/);
 });
 
 test('a source that fails leaves no file, and an existing file stays', async () => {
@@ -45,10 +46,12 @@ test('a source that fails leaves no file, and an existing file stays', async () 
     yield* small;
     throw new Error('connection lost');
   }
-  await expect(writeDump(join(folder, 'dump'), 9, failing())).rejects.toThrow('connection lost');
+  await expect(writeDump(join(folder, 'dump'), { revision: 9, entries: failing() })).rejects.toThrow('connection lost');
   expect(readdirSync(folder)).toEqual([]);
-  await expect(writeDump(await written(small), 9, [])).rejects.toThrow('already exists');
-  await expect(writeDump(join(folder, 'no', 'dump'), 9, [])).rejects.toThrow(/cannot write .*no such file/);
+  await expect(writeDump(await written(small), { revision: 9, entries: [] })).rejects.toThrow('already exists');
+  await expect(writeDump(join(folder, 'no', 'dump'), { revision: 9, entries: [] })).rejects.toThrow(
+    /cannot write .*no such file/,
+  );
 });
 
 test.each<[string, (text: string) => string]>([
@@ -61,19 +64,19 @@ test.each<[string, (text: string) => string]>([
 ])('a changed dump is refused: %s', async (problem, change) => {
   const file = await written(small);
   writeFileSync(file, change(readFileSync(file, 'utf8')));
-  expect(() => readDump(file)).toThrow(problem);
+  expect(() => openDump(file)).toThrow(problem);
 });
 
 test('a dump with a valid checksum cannot repeat a key, or date it after its revision', async () => {
   const twice = await written([...small, ...small]);
-  expect(() => readDump(twice)).toThrow(':5: the keys are not in ascending order');
+  expect(() => openDump(twice)).toThrow(':5: the keys are not in ascending order');
   const late = await written([entry('/a', Buffer.alloc(0), 10)]);
-  expect(() => readDump(late)).toThrow(':2: the revisions of the key are impossible');
+  expect(() => openDump(late)).toThrow(':2: the revisions of the key are impossible');
 });
 
 test('a dump that is replaced after its check is not read to its end', async () => {
   const file = await written(small);
-  const dump = readDump(file);
+  const dump = openDump(file);
   writeFileSync(file, readFileSync(await written(small.slice(1))));
-  expect(() => [...dump.entries()]).toThrow('changed while it was read');
+  expect(() => [...dump.entries]).toThrow('changed while it was read');
 });
