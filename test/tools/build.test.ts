@@ -121,8 +121,8 @@ test.each([
   expect(builds()).toBe(expected);
 });
 
-/** A program of our own is in its folder, and in no module. */
-const published = BINARY_NAMES.filter((name) => describeBinary(name).goPackage !== '.');
+/** A program with code of our own has a version of our own. */
+const published = BINARY_NAMES.filter((name) => describeBinary(name).goPackage !== '.' && !describeBinary(name).tests);
 
 test.each(published)('the go.mod of %s requires the version that the binary is cached under', (name) => {
   const { moduleDir, goPackage, version } = describeBinary(name);

@@ -12,6 +12,9 @@ export const BINARY_NAMES = [
   'kube-proxy',
   'pause',
   'pod-requests',
+  'etcdctl',
+  'etcd-history',
+  'storage-tests',
   'helm',
   'helm4',
   'argocd',
@@ -33,6 +36,8 @@ export interface Binary {
   readonly ldflags: readonly string[];
   /** False for a client that runs for seconds in all tests together: optimising it would take longer than it saves. */
   readonly isOptimised?: false;
+  /** The program is the package's tests, built from a copy of their module in which `file` has the content of our file `replacement`. */
+  readonly tests?: { readonly module: string; readonly file: string; readonly replacement: string };
 }
 
 export const REPOSITORY_DIR = join(import.meta.dirname, '..', '..');
@@ -101,6 +106,34 @@ export function describeBinary(name: BinaryName): Binary {
         moduleDir: join(CONTROL_PLANE_MODULE, 'pod-requests'),
         goPackage: '.',
         ldflags: STRIPPED,
+      };
+    case 'etcdctl':
+      return {
+        version: ETCD_VERSION,
+        moduleDir: CONTROL_PLANE_MODULE,
+        goPackage: 'go.etcd.io/etcd/etcdctl/v3',
+        ldflags: STRIPPED,
+      };
+    case 'etcd-history':
+      return {
+        // The last number grows with each change of its files.
+        version: `${ETCD_VERSION}-1`,
+        moduleDir: join(CONTROL_PLANE_MODULE, 'etcd-history'),
+        goPackage: '.',
+        ldflags: STRIPPED,
+      };
+    case 'storage-tests':
+      return {
+        // The last number grows with each change of the replacement.
+        version: `${KUBERNETES_VERSION}-1`,
+        moduleDir: CONTROL_PLANE_MODULE,
+        goPackage: 'k8s.io/apiserver/pkg/storage/etcd3',
+        ldflags: STRIPPED,
+        tests: {
+          module: 'k8s.io/apiserver',
+          file: 'pkg/storage/etcd3/testserver/test_server.go',
+          replacement: join(CONTROL_PLANE_MODULE, 'storage-tests', 'test_server.go'),
+        },
       };
     case 'helm':
       return {

@@ -5,7 +5,7 @@
  * needs.
  */
 import { execFile, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import {
@@ -119,21 +119,45 @@ async function build(
   onProgress(`${name} ${binary.version}: building with Go, once for this version`);
   const progress = (doing: string): void =>
     onProgress(`${name} ${binary.version}: ${doing} for ${seconds(performance.now() - since)}`);
-  await runGoBuild(name, binary, temporary, progress, signal);
+  const copy = `${temporary}.module`;
+  const command = binary.tests === undefined ? ['build'] : await testBuildCommand(binary.moduleDir, binary.tests, copy);
+  await runGoBuild(name, binary, command, temporary, progress, signal);
+  rmSync(copy, { recursive: true, force: true });
   renameSync(temporary, target);
   onProgress(`${name} ${binary.version}: built in ${seconds(performance.now() - since)}`);
   return target;
 }
 
+/** Go allows no overlay for a file in its module cache, so a copy of the module replaces it. With -trimpath, its packages are not compiled again. */
+async function testBuildCommand(
+  moduleDir: string,
+  tests: NonNullable<Binary['tests']>,
+  copy: string,
+): Promise<string[]> {
+  const run = (program: string, ...args: string[]) =>
+    promisify(execFile)(program, args, { cwd: moduleDir, env: goEnvironment() });
+  const download = () => run('go', 'mod', 'download', '-json', tests.module);
+  const { Dir } = JSON.parse((await download().catch(download)).stdout) as { Dir: string };
+  const [sources, modFile] = [join(copy, 'sources'), join(copy, 'go.mod')];
+  mkdirSync(copy);
+  await run('cp', '-R', Dir, sources);
+  await run('chmod', '-R', 'u+w', sources);
+  copyFileSync(tests.replacement, join(sources, tests.file));
+  for (const file of ['go.mod', 'go.sum']) copyFileSync(join(moduleDir, file), join(copy, file));
+  await run('go', 'mod', 'edit', `-replace=${tests.module}=${sources}`, modFile);
+  return ['test', '-c', '-vet=off', `-modfile=${modFile}`];
+}
+
 function runGoBuild(
   name: BinaryName,
   binary: Binary,
+  command: readonly string[],
   output: string,
   onProgress: (doing: string) => void,
   signal?: AbortSignal,
 ): Promise<void> {
   const args = [
-    'build',
+    ...command,
     ...BUILD_FLAGS,
     ...(binary.isOptimised === false ? NOT_OPTIMISED : []),
     '-ldflags',
