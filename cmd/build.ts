@@ -4,6 +4,7 @@
  */
 import { build, type Plugin } from 'esbuild';
 import { chmodSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -40,6 +41,18 @@ const compiledWorkers: Plugin = {
   },
 };
 
+/** The definitions of etcd's API, which the store reads when it starts. They are copied beside the compiled files. */
+const etcdDefinitions = ['rpc', 'kv', 'auth'];
+const copiedDefinitions: Plugin = {
+  name: 'copied-definitions',
+  setup: (building) => {
+    building.onLoad({ filter: /etcd\/server\/protocol\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace("import.meta.resolve('etcd3/proto/", "import.meta.resolve('./"),
+      loader: 'ts',
+    }));
+  },
+};
+
 /** Each entry point becomes a program of this name in the folder. */
 export async function compile(outFolder: string, entryPoints: Readonly<Record<string, string>>): Promise<void> {
   await build({
@@ -61,7 +74,8 @@ export async function compile(outFolder: string, entryPoints: Readonly<Record<st
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
     },
-    plugins: [oneLanguage, compiledWorkers],
+    plugins: [oneLanguage, compiledWorkers, copiedDefinitions],
+    loader: { '.proto': 'copy' },
     logLevel: 'warning',
   });
 }
@@ -75,10 +89,12 @@ export async function buildPlugin(outFolder: string): Promise<string> {
   return plugin;
 }
 
-/** The node's program and its workers. */
+/** The node's program, its workers, and the files that it reads. */
 export function nodeEntryPoints(program = join(root, 'cmd', 'chain-node.ts')): Readonly<Record<string, string>> {
   const files = Object.entries(workers).map(([name, file]) => [name, join(root, file)] as const);
-  return { 'chain-node': program, ...Object.fromEntries(files) };
+  const { resolve } = createRequire(import.meta.url);
+  const definitions = etcdDefinitions.map((name) => [name, resolve(`etcd3/proto/${name}.proto`)] as const);
+  return { 'chain-node': program, ...Object.fromEntries([...files, ...definitions]) };
 }
 
 /** Builds both programs, each in a separate folder. */

@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Registry } from 'prom-client';
 import { parse } from 'yaml';
 import { brokerMetrics } from '../../src/broker/metrics.ts';
 import { registry } from '../../src/errors/registry.ts';
+import { etcdApiMetrics } from '../../src/etcd/server/metrics.ts';
 import { createMetrics } from '../../src/replica/metrics.ts';
 import { ROOT } from '../playground/paths.ts';
 import { commandsPage } from './commands.ts';
@@ -48,6 +50,7 @@ function metricsPage(): string {
   const all: readonly Metric[] = [
     createMetrics(),
     brokerMetrics({ instances: [], bindings: [], unrecorded: [] }),
+    etcdApiMetrics(new Registry(), () => 0),
   ].flatMap((one) => one.registry.getMetricsAsArray());
   const metrics = all
     .filter(({ name }) => name.startsWith('kubectl_chain_'))

@@ -1,0 +1,94 @@
+import { Server, status, type MethodDefinition, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
+import { StoreRefusal, type KeyValueStore, type ServeEtcd } from '../ports.ts';
+import { listen } from './listener.ts';
+import { etcdError, headerAt, MEMBER_ID, RpcError } from './messages.ts';
+import { etcdApiMetrics } from './metrics.ts';
+import { METHODS, type StatusResponse } from './protocol.ts';
+import { joinParts, range } from './range.ts';
+import type { WatchCall } from './watch-stream.ts';
+import { requiresLeader, Watches } from './watches.ts';
+import { compact, deleteRange, leaseGrant, put, REQUEST_BYTES_MAX, txn } from './writes.ts';
+
+/** Below 3.5.13, the API server would not serve consistent reads from its cache. */
+const ETCD_VERSION = '3.6.0';
+/** As in etcd: a request that is a little too large gets etcd's error, and gRPC refuses a larger one by its stated length. */
+const MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
+
+/** gRPC answers every other method with UNIMPLEMENTED and its name. */
+export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) => {
+  const toRpcError = (error: unknown): RpcError => {
+    if (error instanceof RpcError) return error;
+    if (error instanceof StoreRefusal) {
+      // etcd's text has no room for the reason.
+      if (error.reason === 'denied') log.warn({ reason: error.message }, 'a write to the store was denied');
+      return etcdError(error.reason);
+    }
+    log.error({ err: error }, 'a request of the etcd API failed');
+    return new RpcError(status.INTERNAL, 'the request failed, and its outcome is unknown: see the log of the node');
+  };
+  const server = new Server({ 'grpc.max_receive_message_length': MESSAGE_BYTES_MAX, 'grpc.enable_channelz': 0 });
+  const watches = new Watches(store, toRpcError);
+  const metrics = etcdApiMetrics(registry, () => watches.size);
+
+  function unary<Request, Response>(
+    definition: Pick<MethodDefinition<Request, Response>, 'path' | 'requestDeserialize' | 'responseSerialize'>,
+    answer: (store: KeyValueStore, request: Request) => Response | Promise<Response>,
+  ): void {
+    const method = definition.path.slice(definition.path.lastIndexOf('/') + 1);
+    const seconds = metrics.requestSeconds.labels(method);
+    const handle = async (
+      call: ServerUnaryCall<Request, Response>,
+      respond: sendUnaryData<Response>,
+    ): Promise<void> => {
+      const sinceMs = performance.now();
+      let code = status.OK;
+      try {
+        if (!store.hasLeader && requiresLeader(call.metadata)) throw etcdError('no-leader');
+        respond(null, await answer(store, call.request));
+      } catch (cause) {
+        const error = toRpcError(cause);
+        code = error.code;
+        respond(error);
+      }
+      metrics.requests.inc({ method, code: status[code] });
+      seconds.observe((performance.now() - sinceMs) / 1_000);
+    };
+    const { path, responseSerialize, requestDeserialize } = definition;
+    const handler = (...args: Parameters<typeof handle>): void => void handle(...args);
+    server.register(path, handler, responseSerialize, requestDeserialize, 'unary');
+  }
+  unary({ ...METHODS.Range, responseSerialize: joinParts }, range);
+  unary(METHODS.Put, put);
+  unary(METHODS.DeleteRange, deleteRange);
+  unary(METHODS.Txn, txn);
+  unary(METHODS.Compact, compact);
+  unary(METHODS.LeaseGrant, leaseGrant);
+  unary(METHODS.Status, statusOf);
+  server.addService({ Watch: METHODS.Watch }, { Watch: (call: WatchCall) => watches.serve(call) });
+
+  const close = await listen(server, settings, log).catch((error: unknown) => {
+    watches.stop();
+    throw error;
+  });
+  return {
+    stop: () => {
+      watches.stop();
+      return close();
+    },
+  };
+};
+
+function statusOf({ revision, sizeBytes, height, hasLeader }: KeyValueStore): StatusResponse {
+  // etcdctl divides by it.
+  const dbSize = Math.max(sizeBytes, 1);
+  return {
+    header: headerAt(revision),
+    version: ETCD_VERSION,
+    dbSize,
+    dbSizeInUse: dbSize,
+    leader: hasLeader ? MEMBER_ID : 0,
+    raftIndex: height,
+    raftAppliedIndex: height,
+    errors: hasLeader ? [] : [etcdError('no-leader').message],
+  };
+}
