@@ -9,6 +9,7 @@ import { findingCommands } from './findings/commands.ts';
 import { gateCommands } from './gate/commands.ts';
 import { keyCommands } from './keys/commands.ts';
 import { meteringCommands } from './metering/commands.ts';
+import { storeCommands } from './store/commands.ts';
 import { notaryCommands } from './notary/commands.ts';
 import { parameterCommands } from './parameters/commands.ts';
 import { policyCommands } from './policies/commands.ts';
@@ -34,7 +35,13 @@ interface Flags {
 const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>> = {
   'Change Commands:': [changeCommands, proposalCommands, voteCommands],
   'Audit Commands:': [auditCommands, findingCommands, evidenceCommands, notaryCommands],
-  'Configuration Commands:': [policyCommands, clusterRecordCommands, committeeCommands, parameterCommands],
+  'Configuration Commands:': [
+    policyCommands,
+    clusterRecordCommands,
+    storeCommands,
+    committeeCommands,
+    parameterCommands,
+  ],
   'Application Commands:': [serviceBindingCommands],
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],
   'Metering Commands:': [meteringCommands],

@@ -12,6 +12,7 @@ import type { Chain } from '../machine/execution.ts';
 import { writeFirstSet } from '../modules/committee/validator-sets.ts';
 import { userBindingKey, userBindingsKey, clusterKey, KEY, orgKey, policyKey } from '../machine/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
+import { writeStoreRecord } from '../modules/store/definition.ts';
 
 /** Writes the state before the first block. Throws the error of a refused policy of the genesis. */
 export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesis): void {
@@ -36,6 +37,7 @@ export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesi
   }
   for (const binding of genesis.bindings)
     docs.put(userBindingKey(chain.sha256, binding.cluster, binding.user), binding);
+  if (genesis.store !== undefined) writeStoreRecord(docs, chain, genesis.store, 1);
   if (genesis.policies.length > POLICIES_MAX)
     throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });
   for (const { name, spec: raw } of genesis.policies) {

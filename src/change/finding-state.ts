@@ -8,5 +8,5 @@ export function isOpenFinding({ state }: Pick<Finding, 'state'>): boolean {
 
 /** An event in the past cannot be undone; only people can close its finding. */
 export function isRepairable(kind: FindingKind): boolean {
-  return kind !== 'failed-open' && kind !== 'unasked' && kind !== 'impersonation';
+  return kind !== 'failed-open' && kind !== 'unasked' && kind !== 'impersonation' && kind !== 'refused-write';
 }

@@ -60,6 +60,8 @@ export function configTitle(change: ConfigChange): string {
       return `${change.tariff === null ? 'end the tariff' : 'tariff'} of cluster ${change.cluster}`;
     case 'correction-put':
       return `correction of statement ${change.cluster}/${change.correction.period}`;
+    case 'store-put':
+      return `keep cluster ${change.cluster} in the store`;
     case 'params-put':
     case 'config-policy-put':
       return change.type;

@@ -25,6 +25,7 @@ import { findingsErrors } from '../modules/findings/errors.ts';
 import { meteringErrors } from '../modules/metering/errors.ts';
 import { proposalsErrors } from '../modules/proposals/errors.ts';
 import { receiptsErrors } from '../modules/receipts/errors.ts';
+import { sharedStoreErrors } from '../modules/store/errors.ts';
 import { tasksErrors } from '../modules/tasks/errors.ts';
 
 /** Every code, each once. A code keeps its meaning forever, and the name of a removed one is not used again. */
@@ -46,6 +47,7 @@ export const registry = {
   ...meteringErrors,
   ...proposalsErrors,
   ...receiptsErrors,
+  ...sharedStoreErrors,
   ...tasksErrors,
   ...changeErrors,
   ...webhookErrors,

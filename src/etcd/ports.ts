@@ -4,6 +4,7 @@ import type { NodeConfig, StoreSettings } from '../config/config.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
+import type { BlockHeader } from '../types/chain.ts';
 
 /** The bytes of an etcd key, one character for each (latin1), so that `<` is etcd's order and a `Map` can hold it. */
 export type Key = string;
@@ -144,24 +145,32 @@ export type Verdict =
 /** What the sender and each signer ask about every write. Answer without a promise where nothing has to be waited for; else within 3 s. */
 export type WriteCheck = (write: ProposedWrite) => Verdict | Promise<Verdict>;
 
-/** A head of the store, as the main log records it. */
+/** A decided block of the store. The main chain verifies it. */
 export interface Anchor {
-  readonly height: number;
-  readonly blockId: Hash;
-  readonly appHash: Hash;
+  readonly header: BlockHeader;
   /** `encodeCertificate` of the block's certificate. */
   readonly certificate: Uint8Array;
+}
+
+/** A batch of another node with a write that the check refused here. */
+export interface RefusedBatch {
+  readonly sender: OrgId;
+  readonly hash: Hash;
+  /** Of the sender's vote key over `batchSignBytes`. */
+  readonly signature: Uint8Array;
+  readonly reason: string;
 }
 
 /** What the store needs from the main chain, beyond its validators. */
 export interface StoreRules {
   /** Undefined until the committee has the store; then it never changes. The validators of `sinceHeight` decide the first block. */
-  definition(): { readonly sinceHeight: number; readonly importHash: Hash | null } | undefined;
+  definition(): { readonly chain: Hash; readonly sinceHeight: number; readonly importHash: Hash | null } | undefined;
   /** The last main height that changed what `WriteCheck` answers. Once the store has followed it, no signer below it counts. */
   changedAtHeight(): number;
-  /** The highest that this organisation, or f+1 organisations, have reached: no snapshot below it is accepted. 0 if there is none. */
+  /** The highest that the main log has: no snapshot below it is accepted. 0 if there is none. */
   anchoredHeight(): number;
   anchor(head: Anchor): Promise<void>;
+  report(batch: RefusedBatch): void;
   createCheck(store: StoreView & { isUsed(record: string): boolean }): WriteCheck;
 }
 

@@ -28,6 +28,7 @@ export type HashDomain =
   | 'finding'
   | 'app-version'
   | 'spool'
+  | 'store'
   | 'task';
 
 const prefixes = new Map<HashDomain, Uint8Array>();

@@ -1,4 +1,4 @@
-import type { Genesis, Organisation, Validator } from '../types/chain.ts';
+import type { ClusterRecord, Genesis, Organisation, StoreDefinition, Validator } from '../types/chain.ts';
 import type { PublicKeyHex } from '../types/brand.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
@@ -33,6 +33,30 @@ export function validateGenesis(genesis: Genesis, isRegistrableKey: IsRegistrabl
   checkRange('/params', paramsOutOfRange(genesis.params));
   checkReceiptsParameter(genesis.appVersion, genesis.params.receipts);
   checkRange('/configPolicy', configPolicyOutOfRange(genesis.configPolicy));
+  checkStore(genesis);
+}
+
+function checkStore({ store, appVersion, clusters, validators }: Genesis): void {
+  if (store === undefined) return;
+  const cluster = clusters.find(({ name }) => name === store.cluster);
+  const reason =
+    appVersion < SINCE_VERSION.store
+      ? `the store needs version ${SINCE_VERSION.store} of the rules`
+      : storeProblem(store, cluster, validators);
+  if (reason !== undefined) throw new ChainError('LEDGER_GENESIS_STORE', { path: '/store', reason });
+}
+
+/** Why the store cannot begin, in a genesis or by a vote. Only the organisations of a cluster's record get the key of its values. */
+export function storeProblem(
+  store: StoreDefinition,
+  cluster: ClusterRecord | undefined,
+  validators: readonly Validator[],
+): string | undefined {
+  if (cluster === undefined) return `there is no cluster ${store.cluster}`;
+  const named = [...cluster.observers, ...cluster.hooks.flatMap(({ orgs }) => orgs)];
+  const missing = validators.map(({ org }) => org).filter((org) => !named.includes(org));
+  if (missing.length === 0) return undefined;
+  return `every node keeps the store, but cluster ${cluster.name} does not name ${missing.join(', ')}: add them as observers`;
 }
 
 /** Earlier versions leave no choice. Throws LEDGER_GENESIS_RECEIPTS. */

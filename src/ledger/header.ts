@@ -6,27 +6,8 @@ import { canonicalJson, decodeWith } from '../codec/index.ts';
 import { canonicalJsonOf } from './canonical-structure.ts';
 import { domainHashHex } from './domain-hash.ts';
 import { HEADER_BYTES_MAX } from '../schema/limits.ts';
-import { count, hash, height, ms, positive, validatorId } from '../schema/scalars.ts';
-
-/**
- * A header is RFC 8785 JSON with exactly the fields of BlockHeader; its id is SHA-256("kubectl-chain/header/v1" 0x00 bytes).
- * The round is not in it, so that a value that is proposed again keeps its id.
- */
-export const headerSchema: z.ZodType<BlockHeader> = z.strictObject({
-  v: z.literal(1),
-  appVersion: positive,
-  chain: hash,
-  height: height.refine((value) => value >= 1, 'the first block is 1'),
-  previous: hash,
-  txRoot: hash,
-  appHash: hash,
-  validatorsHash: hash,
-  nextValidatorsHash: hash,
-  paramsHash: hash,
-  proposer: validatorId,
-  timeMs: ms,
-  lastCertificateHash: hash,
-});
+import { headerSchema } from '../schema/chain.ts';
+import { count, hash } from '../schema/scalars.ts';
 
 export const appStateSchema: z.ZodType<AppState> = z.strictObject({ logSize: count, logRoot: hash, stateRoot: hash });
 

@@ -13,7 +13,8 @@ import {
   type CertificateCrypto,
   type CertificateJson,
 } from './certificate.ts';
-import { appHashOf, appStateSchema, blockIdOf, headerSchema, validatorsHashOf } from './header.ts';
+import { appHashOf, appStateSchema, blockIdOf, validatorsHashOf } from './header.ts';
+import { headerSchema } from '../schema/chain.ts';
 import { decodeLeaf, type DecodedLeaf } from './leaf.ts';
 import { leafHash } from './log/merkle.ts';
 import { verifyInclusion, verifySharedProof } from './log/merkle-verify.ts';

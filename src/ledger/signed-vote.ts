@@ -1,6 +1,8 @@
 import type { Hash } from '../types/brand.ts';
-import { ByteReader, toHex, utf8Decode } from '../codec/index.ts';
+import { ByteReader, concatBytes, fromHex, toHex, utf8Decode, utf8Encode } from '../codec/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
+import { u32, u64 } from './big-endian.ts';
+import type { PrecommitBytes } from './certificate.ts';
 
 /** What a validator signed in consensus, as far as evidence needs it. */
 export interface SignedVote {
@@ -41,3 +43,15 @@ export function readSignedVote(bytes: Uint8Array): SignedVote | undefined {
     throw error;
   }
 }
+
+/** The same layout, written for a precommit of a block. */
+export const precommitBytes: PrecommitBytes = (chain, { height, round, blockId }) =>
+  concatBytes(
+    utf8Encode(DOMAIN),
+    Uint8Array.of(VERSION, ALGORITHM_ED25519, PRECOMMIT),
+    fromHex(chain),
+    u64(height),
+    u32(round),
+    Uint8Array.of(0),
+    fromHex(blockId),
+  );

@@ -9,4 +9,5 @@ export * as metering from './metering/formats.ts';
 export * as notary from './notary/formats.ts';
 export * as proposals from './proposals/formats.ts';
 export * as receipts from './receipts/formats.ts';
+export * as store from './store/formats.ts';
 export * as tasks from './tasks/formats.ts';

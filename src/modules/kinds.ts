@@ -9,4 +9,5 @@ export * as metering from './metering/kinds.ts';
 export * as notary from './notary/kinds.ts';
 export * as proposals from './proposals/kinds.ts';
 export * as receipts from './receipts/kinds.ts';
+export * as store from './store/kinds.ts';
 export * as tasks from './tasks/kinds.ts';

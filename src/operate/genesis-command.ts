@@ -13,7 +13,7 @@ import { parsePolicySpec } from '../governance/policy-parse.ts';
 import { checkReceiptsParameter } from '../ledger/genesis-rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
-import { namespacesSchema, operatorSchema } from '../schema/chain.ts';
+import { namespacesSchema, operatorSchema, storeDefinitionShape } from '../schema/chain.ts';
 import type { ChainParams, Genesis } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
@@ -79,6 +79,7 @@ const planSchema = z.strictObject({
       receipts: z.boolean().exactOptional(),
     })
     .default({}),
+  store: z.strictObject(storeDefinitionShape).exactOptional(),
 });
 
 /**
@@ -133,6 +134,7 @@ export async function makeGenesis(
       votingMs: plan.configPolicy.voting,
     },
     params: { ...paramsDefault, ...params, ...(receipts === true && { receipts }) },
+    ...(plan.store && { store: plan.store }),
   };
   // Encodes and decodes it again, so that the checks see what the others will read.
   return loadGenesis(genesisBytes(genesis as unknown as Genesis), nativeBackend);

@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import type {
-  UserBinding,
+  BlockHeader,
   ChainParams,
   ClusterRecord,
   ConfigPolicy,
   Member,
   OperatorWrites,
   Organisation,
+  UserBinding,
   Validator,
 } from '../types/chain.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
@@ -25,7 +26,20 @@ import {
   USER_MAX,
   VALIDATORS_MAX,
 } from './limits.ts';
-import { clusterId, count, label, ms, name, orgId, positive, publicKey, text, validatorId } from './scalars.ts';
+import {
+  clusterId,
+  count,
+  hash,
+  height,
+  label,
+  ms,
+  name,
+  orgId,
+  positive,
+  publicKey,
+  text,
+  validatorId,
+} from './scalars.ts';
 
 /** How names are checked. In a transaction, an invalid name is a schema error; a genesis has a separate error code for it. */
 export interface NameSchemas {
@@ -136,3 +150,25 @@ export function namedSchemas(names: NameSchemas) {
 
 const strictNames: NameSchemas = { label, org: orgId, validator: validatorId, cluster: clusterId };
 export const chainSchemas = namedSchemas(strictNames);
+
+export const storeDefinitionShape = { cluster: clusterId, importSha256: hash.exactOptional() };
+
+/**
+ * A header is RFC 8785 JSON with exactly the fields of BlockHeader; its id is SHA-256("kubectl-chain/header/v1" 0x00 bytes).
+ * The round is not in it, so that a value that is proposed again keeps its id.
+ */
+export const headerSchema: z.ZodType<BlockHeader> = z.strictObject({
+  v: z.literal(1),
+  appVersion: positive,
+  chain: hash,
+  height: height.refine((value) => value >= 1, 'the first block is 1'),
+  previous: hash,
+  txRoot: hash,
+  appHash: hash,
+  validatorsHash: hash,
+  nextValidatorsHash: hash,
+  paramsHash: hash,
+  proposer: validatorId,
+  timeMs: ms,
+  lastCertificateHash: hash,
+});

@@ -126,6 +126,13 @@ export interface ConfigPolicy {
   readonly votingMs: number;
 }
 
+/** The cluster that the nodes keep in place of etcd. */
+export interface StoreDefinition {
+  readonly cluster: ClusterId;
+  /** Of the file with its first objects. Absent: it starts empty. */
+  readonly importSha256?: Hash;
+}
+
 export interface Genesis {
   readonly v: 1;
   readonly chainName: string;
@@ -140,6 +147,8 @@ export interface Genesis {
   readonly policies: readonly { readonly name: string; readonly spec: unknown }[];
   readonly configPolicy: ConfigPolicy;
   readonly params: ChainParams;
+  /** From app version 7 on. */
+  readonly store?: StoreDefinition;
 }
 
 /** Its id is SHA-256(domain || RFC 8785 bytes); the id does not contain the round. */

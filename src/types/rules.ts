@@ -30,4 +30,6 @@ export const SINCE_VERSION = {
   typedConditions: 7,
   /** Tariffs, readings and statements. */
   metering: 7,
+  /** The nodes can keep a cluster in place of etcd. */
+  store: 7,
 } as const;

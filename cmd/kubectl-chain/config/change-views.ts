@@ -16,6 +16,7 @@ import { reviewCorrection, reviewTariff } from '../metering/review-tariff.ts';
 import { reviewConfigPolicy, reviewParams } from '../parameters/review-params.ts';
 import { reviewUpgrade } from '../parameters/review-upgrade.ts';
 import { reviewPolicy } from '../policies/review-policy.ts';
+import { reviewStore } from '../store/review-store.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (
@@ -49,6 +50,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'amendment-put': reviewAmendment,
   'tariff-put': reviewTariff,
   'correction-put': reviewCorrection,
+  'store-put': (_context, change) => reviewStore(change),
   'brake-set': reviewBrake,
   'breakglass-ratify': reviewBreakGlass,
   'tickets-put': (_context, change) => reviewTickets(change),

@@ -134,6 +134,11 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       name: period,
       reason: `line ${line}: ${reason}`,
     })),
+    'store-refusal': listed(['REFUSE-WRITE'], ['batches'], ({ sender, batch, reason }) => ({
+      name: sender,
+      digest: batch,
+      reason,
+    })),
     evidence: listed(['EVIDENCE'], ['validators'], ({ validator }) => ({ name: validator })),
     'spooled-record': listed(
       [...CHANGE_OPERATIONS, 'GAP-OPEN', 'GAP-CLOSED'],
@@ -147,6 +152,10 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
     'meter-reading': housekeeping(['METER'], ['windows'], ({ cluster, windowFromMs }) => ({
       cluster,
       name: String(windowFromMs),
+    })),
+    'store-anchor': housekeeping(['ANCHOR'], [], ({ header }) => ({
+      name: String(header.height),
+      digest: header.appHash,
     })),
     tick: housekeeping(['TICK'], [], () => ({})),
     epoch: housekeeping(['CLOSE', 'RENEW'], ['epochs'], ({ act }) => ({

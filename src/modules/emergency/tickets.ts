@@ -28,6 +28,8 @@ import { chainLeaf, checkContent } from '../admission/mutation.ts';
 import { endUndoneUses } from './repeated-reviews.ts';
 import { recordAdmission } from '../admission/reservation.ts';
 import { recordResult } from '../admission/results/record-result.ts';
+import { STORE_KEY } from '../store/state-keys.ts';
+import type { StoreRecord } from '../store/types.ts';
 import { TICKETS_KEY } from './state-keys.ts';
 
 const DOMAIN = utf8Encode('kubectl-chain/ticket/v1\0');
@@ -50,6 +52,11 @@ function issuedTickets(docs: ReadDocuments): readonly Tickets[] {
   return docs.get<readonly Tickets[]>(TICKETS_KEY) ?? [];
 }
 
+function storeReason(docs: ReadDocuments, cluster: string): string | undefined {
+  if (docs.get<StoreRecord>(STORE_KEY)?.cluster !== cluster) return undefined;
+  return `cluster ${cluster} is kept in the store, which takes no write without a quorum; with a quorum, use break-glass`;
+}
+
 /** The committee lets a member change something while the chain has no quorum. Throws GOVERNANCE_ROLE, GOVERNANCE_CONFIG_INVALID. */
 export function issueTickets(
   x: Execution,
@@ -58,7 +65,7 @@ export function issueTickets(
 ): void {
   checkRole(x.docs, org, member, 'emergency');
   clusterByName(x.docs, cluster);
-  const problem = scopeProblem(match);
+  const problem = storeReason(x.docs, cluster) ?? scopeProblem(match);
   if (problem !== undefined) throw invalidConfig(type, problem);
   if (untilMs <= x.timeMs || untilMs > x.timeMs + VALID_MAX_MS)
     throw invalidConfig(type, 'they must end within a year');
@@ -104,6 +111,7 @@ export function ticketProblem(
   if (person?.roles.includes('emergency') !== true) return `${owner} does not have the role emergency any more`;
   if (person.frozen === true) return `the key of ${owner} is frozen`;
   const flaw =
+    storeReason(docs, request.cluster) ??
     unusableNowReason(docs, chain, request, issued, use) ??
     invalidUseReason(chain, org, issued, use, [person.key], change);
   if (flaw !== undefined) return flaw;

@@ -45,7 +45,8 @@ const foundObject = z.strictObject({
 const finding: z.ZodType<FindingPayload> = z.strictObject({
   ...ofNode('finding'),
   cluster: clusterId,
-  finding: z.enum(FINDING_KINDS),
+  // That one needs the signature of its subject: see `store-refusal`.
+  finding: z.enum(FINDING_KINDS).exclude(['refused-write']),
   subject: z.string().min(1).max(FINDING_SUBJECT_MAX),
   episode: positive,
   sequence: positive,

@@ -33,7 +33,7 @@ export interface GuardSeenPayload extends NodePayload {
  * not answer; `unattributed`: an object without an admitted record, or with other content than its record; `failed-open`: the API server admitted a
  * change although a hook did not answer; `unasked`: it admitted a change without calling any hook; `impersonation`: somebody wrote under the name of
  * a control-plane actor, or of a user whom a policy excludes; `guard`: the admission policy that protects the webhook configuration is missing or
- * changed.
+ * changed; `refused-write`: the signers of the store refused a batch of the organisation that is its subject.
  */
 export const FINDING_KINDS = [
   'webhook',
@@ -43,6 +43,7 @@ export const FINDING_KINDS = [
   'unasked',
   'impersonation',
   'guard',
+  'refused-write',
 ] as const;
 export type FindingKind = (typeof FINDING_KINDS)[number];
 
@@ -99,7 +100,7 @@ export interface Finding {
   readonly id: number;
   readonly cluster: ClusterId;
   readonly kind: FindingKind;
-  /** Name of the hook, `objects`, or the user whose name was used. */
+  /** Name of the hook, `objects`, the user whose name was used, or the organisation that sent a batch. */
   readonly subject: string;
   /** Number of this finding among those of the same kind and subject, from 1. */
   readonly episode: number;

@@ -161,4 +161,5 @@ const ABOUT: Readonly<Record<FindingKind, ObjectReference>> = {
   guard,
   unattributed: system,
   impersonation: system,
+  'refused-write': system,
 };

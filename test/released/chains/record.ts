@@ -8,8 +8,9 @@ import { COMMITTEE } from './scenes/committee.ts';
 import { METERING } from './scenes/metering.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
 import { SAMPLES } from './scenes/samples.ts';
+import { STORE } from './scenes/store.ts';
 
-const SCENES = [...CHANGES, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...SAMPLES];
+const SCENES = [...CHANGES, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...STORE, ...SAMPLES];
 
 function found(appVersion: number): Recorder {
   const chain = new Recorder(appVersion);

@@ -145,6 +145,22 @@ export const mutation: MutationPayload = {
 };
 
 /** One valid payload of every kind. */
+export const header: BlockHeader = {
+  v: 1,
+  appVersion: 1,
+  chain,
+  height: 1 as Height,
+  previous: chain,
+  txRoot: hashOf('tx root'),
+  appHash: hashOf('app'),
+  validatorsHash: hashOf('validators'),
+  nextValidatorsHash: hashOf('validators'),
+  paramsHash: hashOf('params'),
+  proposer: 'alpha' as ValidatorId,
+  timeMs: 1_760_000_000_001,
+  lastCertificateHash: '0'.repeat(64) as Hash,
+};
+
 export const payloads: readonly Payload[] = [
   mutation,
   {
@@ -340,6 +356,16 @@ export const payloads: readonly Payload[] = [
     unpriced: [{ pool: '', resource: 'cpu' }],
   },
   { ...base, kind: 'dispute', ...person, cluster: 'prod' as ClusterId, period: '2027-01', line: 1, reason: 'too much' },
+  { ...base, kind: 'store-anchor', node, header, certificate: 'AQE=' },
+  {
+    ...base,
+    kind: 'store-refusal',
+    node,
+    sender: 'beta' as OrgId,
+    batch: hashOf('batch'),
+    signature: `${'A'.repeat(86)}==`,
+    reason: 'no record',
+  },
   { ...base, kind: 'validator-join', node, height: 7, appHash: hashOf('state') },
   { ...base, kind: 'handover', node, set: 1, before: 'a note\n', after: 'another note\n' },
   {
@@ -365,22 +391,6 @@ export const payloads: readonly Payload[] = [
     ],
   },
 ];
-
-export const header: BlockHeader = {
-  v: 1,
-  appVersion: 1,
-  chain,
-  height: 1 as Height,
-  previous: chain,
-  txRoot: hashOf('tx root'),
-  appHash: hashOf('app'),
-  validatorsHash: hashOf('validators'),
-  nextValidatorsHash: hashOf('validators'),
-  paramsHash: hashOf('params'),
-  proposer: 'alpha' as ValidatorId,
-  timeMs: 1_760_000_000_001,
-  lastCertificateHash: '0'.repeat(64) as Hash,
-};
 
 export const keyIdOf = (signer: Signer): KeyId =>
   createHash('sha256').update(Buffer.from(signer.publicKey, 'hex')).digest('hex') as KeyId;

@@ -69,6 +69,7 @@ const pluginFolders = [
     'releases',
     'tasks',
     'metering',
+    'store',
     'notary',
     'service-bindings',
     'audit',

@@ -198,6 +198,12 @@ const SAMPLES: Samples = {
     const correction = { period, payer: beta, provider: alpha, amount: '-12.5', currency: 'EUR', reason: 'outage' };
     return { cluster: CLUSTER, correction };
   },
+  'store-put': ({ chain }) => {
+    const before = stored<ClusterRecord>(chain, clusterKey(CLUSTER));
+    const cluster = { ...before, observers: [alpha, beta, gamma, delta] };
+    voteOn(chain, [{ type: 'cluster-put', cluster, replaces: versionOf(before) }]);
+    return { cluster: CLUSTER, importSha256: hashOf('import') };
+  },
   'tickets-put': () => ({ ...ann, cluster: CLUSTER, match: [scope], untilMs: Date.UTC(2026, 0, 1), count: 2 }),
 };
 

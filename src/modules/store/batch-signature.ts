@@ -1,0 +1,9 @@
+import { concatBytes, fromHex, utf8Encode } from '../../codec/index.ts';
+import type { Hash, OrgId } from '../../types/brand.ts';
+
+const DOMAIN = utf8Encode('kubectl-chain/store-batch/v1\0');
+
+/** What the sender and the signers of a batch sign. It names the sender, so that nobody can pass a signer off as the sender. */
+export function batchSignBytes(storeChain: Hash, sender: OrgId, batch: Hash): Uint8Array {
+  return concatBytes(DOMAIN, fromHex(storeChain), fromHex(batch), utf8Encode(sender));
+}

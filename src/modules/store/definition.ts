@@ -1,0 +1,40 @@
+import { canonicalText } from '../../codec/index.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { domainHashHex } from '../../ledger/domain-hash.ts';
+import { storeProblem } from '../../ledger/genesis-rules.ts';
+import { clusterRecord } from '../../machine/active-config.ts';
+import { invalidConfig } from '../../machine/config-refusal.ts';
+import type { Documents, ReadDocuments } from '../../machine/documents.ts';
+import type { Chain, Execution } from '../../machine/execution.ts';
+import type { StoreDefinition } from '../../types/chain.ts';
+import type { ConfigChanges } from '../../types/config-change.ts';
+import { STORE_KEY } from './state-keys.ts';
+import type { StoreRecord } from './types.ts';
+
+/** Throws GOVERNANCE_CONFIG_INVALID. */
+export function putStore(x: Execution, { type, ...definition }: ConfigChanges['store-put']): void {
+  const kept = x.docs.get<StoreRecord>(STORE_KEY)?.cluster;
+  if (kept !== undefined)
+    throw invalidConfig(type, `the store already keeps cluster ${kept}, and a chain has one store`);
+  const problem = storeProblem(definition, clusterRecord(x.docs, definition.cluster), x.validators);
+  if (problem !== undefined) throw invalidConfig(type, problem);
+  writeStoreRecord(x.docs, x.chain, definition, x.height);
+}
+
+/** The id covers the import, so nodes that started from different files share no vote. */
+export function writeStoreRecord(
+  docs: Documents,
+  chain: Chain,
+  definition: StoreDefinition,
+  sinceHeight: number,
+): void {
+  const id = domainHashHex(chain.sha256, 'store', canonicalText({ chain: chain.hash, ...definition }));
+  docs.put(STORE_KEY, { ...definition, chain: id, sinceHeight } satisfies StoreRecord);
+}
+
+/** Throws LEDGER_STORE_REPORT on a chain without the store. */
+export function storeRecordFor(docs: ReadDocuments, what: string): StoreRecord {
+  const record = docs.get<StoreRecord>(STORE_KEY);
+  if (record === undefined) throw new ChainError('LEDGER_STORE_REPORT', { what, reason: 'the chain has no store' });
+  return record;
+}

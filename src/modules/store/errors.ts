@@ -1,0 +1,14 @@
+import { entry } from '../../errors/define.ts';
+
+export const sharedStoreErrors = {
+  LEDGER_STORE_REPORT: entry<{ what: string; reason: string }>(
+    409,
+    (p) => `the chain does not record this ${p.what} of the store: ${p.reason}`,
+    'Nothing, if another node was faster or the validators have just changed. Otherwise check that all nodes have the same genesis.',
+  ),
+  LEDGER_GENESIS_STORE: entry<{ path: string; reason: string }>(
+    400,
+    (p) => `genesis ${p.path}: ${p.reason}`,
+    'The store needs `appVersion: 7`, and a cluster that names every organisation in a hook or as an observer.',
+  ),
+};
