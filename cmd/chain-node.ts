@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The node of one organisation: its keys, the genesis, the running node, the failover of a hook, and the maintenance of its data. */
+import { isIP } from 'node:net';
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { isChainError } from '../src/errors/chain-error.ts';
 import type { OrgId } from '../src/types/brand.ts';
@@ -21,6 +22,12 @@ function address(text: string, portMin: number): string {
   if (!(port >= portMin && port <= 65_535 && URL.canParse(`https://${text}`)))
     throw new InvalidArgumentError('must be host:port, such as 10.0.0.1:7003 or [::]:443');
   return text;
+}
+
+function hostName(text: string, before: readonly string[] = []): string[] {
+  if (isIP(text) === 0 && !/^[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(text))
+    throw new InvalidArgumentError('must be a host name or an IP address, without a port');
+  return [...before, text];
 }
 
 const program = new Command('chain-node')
@@ -229,6 +236,86 @@ program
     const { runRestore } = await import('../src/operate/restore.ts');
     await runRestore(options);
   });
+
+const store = program
+  .command('store')
+  .description('use the chain in place of etcd: set it up, move a cluster in or out');
+
+interface EtcdFlags {
+  readonly etcd?: string;
+  readonly etcdCafile?: string;
+  readonly etcdCertfile?: string;
+  readonly etcdKeyfile?: string;
+}
+
+const withEtcdFiles = (command: Command): Command =>
+  command
+    .option('--etcd-cafile <file>', 'CA certificate of that etcd')
+    .option('--etcd-certfile <file>', 'client certificate for that etcd')
+    .option('--etcd-keyfile <file>', 'key of the client certificate');
+
+const etcdOf = (endpoint: string, flags: EtcdFlags) => ({
+  endpoint,
+  caFile: flags.etcdCafile,
+  certFile: flags.etcdCertfile,
+  keyFile: flags.etcdKeyfile,
+});
+
+store
+  .command('setup')
+  .description("create the certificates for the organisation's API servers if they are missing, and print their flags")
+  .requiredOption('--config <file>', 'NodeConfig file with a section `store`')
+  .option(
+    '--host <name...>',
+    'names and IP addresses under which API servers on other machines reach the node',
+    hostName,
+  )
+  .action(async ({ config: file, host = [] }: { config: string; host?: string[] }) => {
+    const [{ readNodeConfig }, { accessTo, apiServerFlags, makeStoreCertificates }] = await Promise.all([
+      import('../src/config/config.ts'),
+      import('../src/etcd/transfer/setup.ts'),
+    ]);
+    const config = readNodeConfig(file);
+    const done = (await makeStoreCertificates(config, host)) ? 'created the certificates' : 'the certificates exist';
+    console.error(`${done}; start kube-apiserver with these flags, and without --encryption-provider-config:`);
+    console.log(apiServerFlags(accessTo(config, host[0])).join('\n'));
+  });
+
+withEtcdFiles(
+  store
+    .command('import')
+    .description('read the etcd of a stopped cluster into the file that the store starts from, and print its hash')
+    .requiredOption('--out <file>', 'new file; it contains all Secrets')
+    .requiredOption('--etcd <url>', 'etcd to read; it is not changed'),
+).action(async (options: EtcdFlags & { etcd: string; out: string }) => {
+  const { importFromEtcd } = await import('../src/etcd/transfer/commands.ts');
+  const summary = await importFromEtcd(etcdOf(options.etcd, options), options.out, console.error);
+  console.log(JSON.stringify(summary));
+  console.error(
+    `wrote ${options.out}, with all Secrets. Each node needs it as store.importFile; then: kubectl chain propose store --import-sha256 ${summary.sha256}`,
+  );
+});
+
+withEtcdFiles(
+  store
+    .command('export')
+    .description('copy the cluster from the running node, also without a quorum, into a file or an empty etcd')
+    .option('--config <file>', 'NodeConfig file')
+    .addOption(new Option('--from <file>', 'instead of the node: an earlier export').conflicts(['config', 'out']))
+    .addOption(new Option('--out <file>', 'new file; it contains all Secrets').conflicts('etcd'))
+    .option('--etcd <url>', 'instead of a file: an empty etcd whose revision is not below that of the store'),
+).action(async (options: EtcdFlags & { config?: string; from?: string; out?: string }, command: Command) => {
+  const [{ readNodeConfig }, { accessTo }, { exportToEtcd, exportToFile }] = await Promise.all([
+    import('../src/config/config.ts'),
+    import('../src/etcd/transfer/setup.ts'),
+    import('../src/etcd/transfer/commands.ts'),
+  ]);
+  const node = () => accessTo(readNodeConfig(options.config ?? command.error('error: missing --config (or --from)')));
+  if (options.out !== undefined)
+    return console.log(JSON.stringify(await exportToFile(node(), options.out, console.error)));
+  const target = etcdOf(options.etcd ?? command.error('error: missing --out or --etcd'), options);
+  console.log(JSON.stringify({ keys: await exportToEtcd(options.from ?? node(), target, console.error) }));
+});
 
 try {
   await program.parseAsync();

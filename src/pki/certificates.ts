@@ -37,6 +37,8 @@ export interface ServerCertificateOptions {
   readonly nowMs?: number;
 }
 
+type LeafOptions = Omit<ServerCertificateOptions, 'dnsNames' | 'ipAddresses'>;
+
 export interface ServerCertificates extends CertificatePem {
   readonly authority: CertificatePem;
   /** For a webhook's caBundle (encode it again in base64) and for clients of the API. */
@@ -79,7 +81,7 @@ export async function makeServerCertificates(options: ServerCertificateOptions):
   return { ...server, authority, caBundlePem: authority.certificatePem };
 }
 
-/** Self-signed ECDSA P-256 authority that signs server certificates and nothing below (path length 0). */
+/** Self-signed ECDSA P-256 authority that signs certificates of servers and clients, and nothing below (path length 0). */
 export async function makeAuthority(commonName: string, days: number, nowMs = Date.now()): Promise<CertificatePem> {
   const keys = await webcrypto.subtle.generateKey(SERVER_KEY, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -104,6 +106,25 @@ export async function issueServerCertificate(
 ): Promise<CertificatePem> {
   if (options.dnsNames.length + options.ipAddresses.length === 0) throw unusable('it names no host');
   for (const address of options.ipAddresses) if (isIP(address) === 0) throw unusable(`${address} is no IP address`);
+  return issue(authority, options, [
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+    new x509.SubjectAlternativeNameExtension([
+      ...options.dnsNames.map((value) => ({ type: 'dns' as const, value })),
+      ...options.ipAddresses.map((value) => ({ type: 'ip' as const, value })),
+    ]),
+  ]);
+}
+
+/** It does not outlive the authority either. */
+export function issueClientCertificate(authority: CertificatePem, options: LeafOptions): Promise<CertificatePem> {
+  return issue(authority, options, [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth])]);
+}
+
+async function issue(
+  authority: CertificatePem,
+  options: LeafOptions,
+  purpose: readonly x509.Extension[],
+): Promise<CertificatePem> {
   const keys = await webcrypto.subtle.generateKey(SERVER_KEY, true, ['sign', 'verify']);
   const issuer = new x509.X509Certificate(authority.certificatePem);
   const issuerKey = createPrivateKey(authority.privateKeyPem).export({ type: 'pkcs8', format: 'der' });
@@ -118,11 +139,7 @@ export async function issueServerCertificate(
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension([
-        ...options.dnsNames.map((value) => ({ type: 'dns' as const, value })),
-        ...options.ipAddresses.map((value) => ({ type: 'ip' as const, value })),
-      ]),
+      ...purpose,
       await x509.AuthorityKeyIdentifierExtension.create(await issuer.publicKey.export()),
     ],
   });

@@ -1,6 +1,6 @@
 import { entry } from '../define.ts';
 
-/** Import into the store, and export from it. */
+/** The commands of `chain-node store`. */
 export const transferErrors = {
   DUMP_INVALID: entry<{ file: string; line: number; problem: string }>(
     400,
@@ -16,5 +16,56 @@ export const transferErrors = {
     500,
     (p) => `cannot write ${p.file}: ${p.reason}`,
     'Nothing was written. Choose a folder that exists, that you may write to, and that has enough space.',
+  ),
+  ETCD_ACCESS_INVALID: entry<{ problem: string }>(
+    400,
+    (p) => `cannot connect to etcd: ${p.problem}`,
+    'Use the values of the API server: one of its --etcd-servers, such as https://127.0.0.1:2379, and its --etcd-cafile, --etcd-certfile and --etcd-keyfile.',
+  ),
+  ETCD_REQUEST_FAILED: entry<{ endpoint: string; reason: string }>(
+    502,
+    (p) => `${p.endpoint}: ${p.reason}`,
+    'Check that the etcd or node runs at this address, and that the certificates are those of its API server. Then run the command again.',
+  ),
+  IMPORT_SOURCE_IN_USE: entry<{ endpoint: string }>(
+    409,
+    (p) => `an API server still uses ${p.endpoint}, and its later writes would be lost`,
+    'Stop all API servers, leave etcd running, and try again after 15 seconds.',
+  ),
+  IMPORT_NO_CLUSTER: entry<{ endpoint: string }>(
+    404,
+    (p) => `${p.endpoint} has no key below /registry/`,
+    'Name the etcd of the cluster. The store does not work with another --etcd-prefix.',
+  ),
+  IMPORT_NOT_JSON: entry<{ keys: number; examples: readonly string[] }>(
+    400,
+    (p) => `not all values are plain JSON: ${p.examples.join(', ')}; ${p.keys} in all`,
+    'Start the API servers with --storage-media-type=application/json, and with `identity` as the first encryption provider. Rewrite all objects as docs/store.md shows, and import again.',
+  ),
+  EXPORT_TARGET_NOT_EMPTY: entry<{ endpoint: string; keys: number }>(
+    409,
+    (p) => `${p.endpoint} is not empty: the number of its keys is ${p.keys}`,
+    'Nothing was written. Export into a new etcd, before any API server has used it.',
+  ),
+  EXPORT_TARGET_BEHIND: entry<{ endpoint: string; revision: number; needed: number }>(
+    409,
+    (p) => `${p.endpoint} is at revision ${p.revision}, but clients have seen ${p.needed}`,
+    'Nothing was written. Save a snapshot of the empty etcd, and start it from `etcdutl snapshot restore FILE --bump-revision 1000000000 --mark-compacted`.',
+  ),
+  EXPORT_INCOMPLETE: entry<{ endpoint: string; isEmpty: boolean; reason: string }>(
+    502,
+    (p) =>
+      `the export failed, and ${p.endpoint} ${p.isEmpty ? 'is empty again' : 'may hold a part of it'}: ${p.reason}`,
+    'Do not start an API server on it. Remove the cause, and export again into an empty etcd.',
+  ),
+  STORE_NOT_CONFIGURED: entry<{ file: string }>(
+    400,
+    (p) => `${p.file} has no section \`store\``,
+    'Add it as docs/store.md shows.',
+  ),
+  STORE_CERTIFICATES_UNFIT: entry<{ problem: string; files: readonly string[] }>(
+    409,
+    (p) => `cannot use the certificates of the store (${p.files.join(', ')}): ${p.problem}`,
+    'Nothing was overwritten. The store needs five files of its own. To replace them, delete all five, run the command again, and restart the node and its API servers.',
   ),
 } as const;

@@ -13,7 +13,7 @@ import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { readBrokerConfig } from '../../../src/broker/config.ts';
 import { makeAuthority } from '../../../src/pki/certificates.ts';
 import { readNodeConfig } from '../../../src/config/config.ts';
-import { descriptorLine, readSecret } from '../../../src/config/files.ts';
+import { descriptorLine, readSecret, readText } from '../../../src/config/files.ts';
 import { makeGenesis, readGenesis } from '../../../src/operate/genesis-command.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
@@ -171,6 +171,11 @@ const kinds: Readonly<Record<string, Kind>> = {
     sample: 'correct horse\nwhat follows does not count\n',
     read: (file) => [firstLine(file), readSecret('passphrase file', file)],
   },
+  'the files for an etcd': {
+    flags: ['--etcd-cafile', '--etcd-certfile', '--etcd-keyfile'],
+    sample: '',
+    read: (file) => new X509Certificate(readText('certificate', file)).fingerprint256,
+  },
   'certificates of authorities': {
     flags: ['--ca-bundle', '--webhook-ca', '--broker-ca'],
     sample: '',
@@ -233,6 +238,8 @@ test('no flag reads another kind of file', () => {
   const [, ofNode = ''] = manual('reference/commands.md').split('\n## chain-node\n');
   for (const [, flag = ''] of ofNode.matchAll(/(--[a-z-]+) <file/g)) found.add(flag);
   const written = ['--out', '--static-guard'];
+  /** Byte for byte, as the program wrote it. */
+  const exported = ['--from'];
   /** Anything that somebody notarised. */
   const ofAnyKind = ['--file'];
   const readByKubectl = [
@@ -242,6 +249,7 @@ test('no flag reads another kind of file', () => {
   ];
   const known = new Set([
     ...written,
+    ...exported,
     ...ofAnyKind,
     ...readByKubectl,
     ...Object.values(kinds).flatMap(({ flags }) => flags),
