@@ -7,6 +7,7 @@ import {
   controllerManagerArguments,
   etcdArguments,
   kwokArguments,
+  ownEtcd,
   schedulerArguments,
   SERVICE_IP,
 } from './components.ts';
@@ -21,8 +22,8 @@ import { COMPONENT_NAMES, layoutOf, type ComponentName, type Layout, type PairFi
 import { freePorts } from './ports.ts';
 import { aggregateRoles } from './rbac.ts';
 import { ComponentStartError } from './readiness.ts';
-import { openCluster, writeAccessFiles, type Cluster } from './running.ts';
-import { hasState, readState, writeState, type ClusterState, type ComponentState } from './state.ts';
+import { isServer, openCluster, writeAccessFiles, type Cluster } from './running.ts';
+import { hasState, readState, writeState, type ClusterState, type ComponentState, type EtcdAddress } from './state.ts';
 
 export type { Cluster } from './running.ts';
 
@@ -42,6 +43,8 @@ export interface ClusterOptions {
   readonly dir: string;
   /** In addition to etcd and the API server. Default: none. */
   readonly components?: readonly OptionalComponent[];
+  /** Instead of an etcd of its own. The API server starts when `ready` has resolved, which is called after `onConfigured`. */
+  readonly externalEtcd?: { readonly address: EtcdAddress; readonly ready?: () => Promise<void> };
   readonly users?: readonly ClusterUser[];
   /** `host:port` of each webhook URL, exactly as in the URL. The API server uses its client certificate for these. */
   readonly webhookHosts?: readonly string[];
@@ -81,7 +84,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const names = [ADMIN, ...users.map(({ name }) => name)];
   if (new Set(names).size < names.length) throw new Error(`user names must differ, also from "${ADMIN}"`);
 
-  const components = new Set<ComponentName>(['etcd', 'kube-apiserver']);
+  const externalEtcd = options.externalEtcd?.address;
+  const components = new Set<ComponentName>(externalEtcd ? ['kube-apiserver'] : ['etcd', 'kube-apiserver']);
   for (const name of options.components ?? []) components.add(name === 'kwok' ? name : `kube-${name}`);
   const needed: readonly BinaryName[] = [...components, 'kubectl'];
   const binaries = await locateBinaries(needed);
@@ -99,13 +103,13 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 
   const cluster = await startOnFreePorts(layout, options, built, ([apiServerPort, etcdPort]) => {
     const apiServerUrl = `https://127.0.0.1:${apiServerPort}`;
-    const etcdEndpoint = `https://127.0.0.1:${etcdPort}`;
+    const etcd = externalEtcd ?? ownEtcd(layout, `https://127.0.0.1:${etcdPort}`);
     const args: Record<ComponentName, string[]> = {
       etcd: etcdArguments(layout, etcdPort),
       'kube-apiserver': apiServerArguments(layout, {
         ...apiServerOptions,
         port: apiServerPort,
-        etcdEndpoint,
+        etcd,
         hasControllerManager: components.has('kube-controller-manager'),
       }),
       'kube-controller-manager': controllerManagerArguments(layout),
@@ -116,7 +120,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
       version: 1,
       detached: options.detached ?? false,
       apiServerUrl,
-      etcdEndpoint,
+      etcdEndpoint: etcd.endpoint,
+      ...(externalEtcd && { externalEtcd }),
       kubectl: binaries.kubectl,
       webhookClientCaFile,
       users: users.map(({ name, groups }) => ({ name, groups })),
@@ -131,7 +136,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 
   try {
     if (!components.has('kube-controller-manager')) await aggregateRoles(cluster.request);
-    const controllers = [...components].filter((name) => name !== 'etcd' && name !== 'kube-apiserver');
+    const controllers = [...components].filter((name) => !isServer(name));
     await Promise.all(controllers.map((name) => cluster.start(name)));
     for (const { name, role } of users) if (role !== undefined) await cluster.grantRole({ user: name, role });
     return cluster;
@@ -191,7 +196,8 @@ async function startOnFreePorts(
     options.onConfigured?.(cluster);
     await built;
     try {
-      await Promise.all([cluster.start('etcd'), cluster.start('kube-apiserver')]);
+      await options.externalEtcd?.ready?.();
+      await Promise.all(state.components.flatMap(({ name }) => (isServer(name) ? [cluster.start(name)] : [])));
       return cluster;
     } catch (error) {
       await cluster.stop();

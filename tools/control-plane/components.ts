@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { API_SERVER, CLUSTER_CA, ETCD_CA, ETCD_CLIENT, ETCD_SERVER } from './credentials.ts';
 import type { Layout } from './layout.ts';
+import type { EtcdAddress } from './state.ts';
 
 /** First address of the service range: the `kubernetes` Service has it. */
 export const SERVICE_IP = '10.0.0.1';
@@ -32,9 +33,22 @@ export function etcdArguments(layout: Layout, port: number): string[] {
   ];
 }
 
+export function ownEtcd(layout: Layout, endpoint: string): EtcdAddress {
+  return { endpoint, caFile: layout.pair(ETCD_CA).certFile, ...layout.pair(ETCD_CLIENT) };
+}
+
+export function etcdFlags({ endpoint, caFile, certFile, keyFile }: EtcdAddress): string[] {
+  return [
+    `--etcd-servers=${endpoint}`,
+    `--etcd-cafile=${caFile}`,
+    `--etcd-certfile=${certFile}`,
+    `--etcd-keyfile=${keyFile}`,
+  ];
+}
+
 export interface ApiServerOptions {
   readonly port: number;
-  readonly etcdEndpoint: string;
+  readonly etcd: EtcdAddress;
   readonly admissionConfiguration: string;
   readonly auditPolicy: string;
   /** Without the controller manager nobody creates ServiceAccounts, and the ServiceAccount plugin would refuse every Pod. */
@@ -45,7 +59,6 @@ export interface ApiServerOptions {
 
 export function apiServerArguments(layout: Layout, options: ApiServerOptions): string[] {
   const serving = layout.pair(API_SERVER);
-  const etcdClient = layout.pair(ETCD_CLIENT);
   const { privateKeyFile, publicKeyFile } = layout.serviceAccount;
   const gates = Object.entries(options.featureGates).map(([gate, on]) => `${gate}=${on}`);
   return [
@@ -59,10 +72,7 @@ export function apiServerArguments(layout: Layout, options: ApiServerOptions): s
     `--tls-cert-file=${serving.certFile}`,
     `--tls-private-key-file=${serving.keyFile}`,
     `--client-ca-file=${layout.pair(CLUSTER_CA).certFile}`,
-    `--etcd-servers=${options.etcdEndpoint}`,
-    `--etcd-cafile=${layout.pair(ETCD_CA).certFile}`,
-    `--etcd-certfile=${etcdClient.certFile}`,
-    `--etcd-keyfile=${etcdClient.keyFile}`,
+    ...etcdFlags(options.etcd),
     '--authorization-mode=Node,RBAC',
     '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
     `--service-account-key-file=${publicKeyFile}`,

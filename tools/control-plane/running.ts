@@ -1,10 +1,9 @@
+import { ownEtcd } from './components.ts';
 import type { ComponentName } from './layout.ts';
 import {
   ADMIN,
   CLUSTER_CA,
   createUserCredentials,
-  ETCD_CA,
-  ETCD_CLIENT,
   userPair,
   writeKubeconfig,
   writeProgramKubeconfigs,
@@ -14,7 +13,7 @@ import { isAlive, sendSignal, startProcess, terminate, waitUntilGone } from './p
 import { grantRole, type RoleGrant } from './rbac.ts';
 import { sizeOf, waitUntilReady, type StartedComponent } from './readiness.ts';
 import { createHttpsClient, type HttpsClient, type RequestInit, type Response } from './request.ts';
-import { readState, updateState, withProcess, type ClusterState, type UserState } from './state.ts';
+import { readState, updateState, withProcess, type ClusterState, type EtcdAddress, type UserState } from './state.ts';
 
 interface ClusterProcess {
   readonly name: ComponentName;
@@ -38,12 +37,7 @@ export interface Cluster {
   readonly caFile: string;
   /** Authority of the client certificate that the API server uses for webhooks. */
   readonly webhookClientCaFile: string;
-  readonly etcd: {
-    readonly endpoint: string;
-    readonly caFile: string;
-    readonly certFile: string;
-    readonly keyFile: string;
-  };
+  readonly etcd: EtcdAddress;
   /** One JSON audit event a line. */
   readonly auditLog: string;
   readonly users: readonly UserState[];
@@ -56,6 +50,8 @@ export interface Cluster {
   readonly grantRole: (grant: RoleGrant) => Promise<void>;
   /** Starts a program that is not running, with the arguments of its first start, and waits until it answers. */
   readonly start: (name: ComponentName) => Promise<void>;
+  /** Starts all programs that are not running, in their order. */
+  readonly startAll: () => Promise<void>;
   /** Sends a signal, SIGKILL by default. Returns when the process has ended, except after SIGSTOP and SIGCONT. */
   readonly kill: (name: ComponentName, signal?: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT') => Promise<void>;
   /** Ends every program. The data stays, and `start` would continue with it. Never affects another process with the same pid. */
@@ -80,10 +76,10 @@ export function writeAccessFiles(layout: Layout, state: ClusterState): void {
 
 /** The cluster with its state file in the folder. Starts nothing. */
 export function openCluster(layout: Layout, options: RunningOptions): Cluster {
-  const { apiServerUrl, etcdEndpoint, kubectl, webhookClientCaFile } = readState(layout);
+  const { apiServerUrl, etcdEndpoint, externalEtcd, kubectl, webhookClientCaFile } = readState(layout);
   const readyTimeoutMs = options.readyTimeoutMs ?? READY_TIMEOUT_MS_DEFAULT;
   const caFile = layout.pair(CLUSTER_CA).certFile;
-  const etcd = { endpoint: etcdEndpoint, caFile: layout.pair(ETCD_CA).certFile, ...layout.pair(ETCD_CLIENT) };
+  const etcd = externalEtcd ?? ownEtcd(layout, etcdEndpoint);
   const clients = new Map<string, HttpsClient>();
 
   function request(path: string, init?: RequestInit, user = ADMIN): Promise<Response> {
@@ -141,6 +137,12 @@ export function openCluster(layout: Layout, options: RunningOptions): Cluster {
     });
     const started = componentOf(state, name).process;
     if (started !== undefined) await waitFor({ name, process: started, logFile, logOffset });
+  }
+
+  async function startAll(): Promise<void> {
+    const names = readState(layout).components.map(({ name }) => name);
+    await Promise.all(names.filter(isServer).map(start));
+    await Promise.all(names.filter((name) => !isServer(name)).map(start));
   }
 
   /** The next request on an open connection would fail instead of opening a new one. */
@@ -206,10 +208,14 @@ export function openCluster(layout: Layout, options: RunningOptions): Cluster {
     addUser,
     grantRole: grant,
     start,
+    startAll,
     kill,
     stop,
   };
 }
+
+/** The others are their clients. */
+export const isServer = (name: ComponentName): boolean => name === 'etcd' || name === 'kube-apiserver';
 
 function componentOf(state: ClusterState, name: ComponentName) {
   const component = state.components.find((candidate) => candidate.name === name);

@@ -18,12 +18,22 @@ export interface UserState {
   readonly groups: readonly string[];
 }
 
+/** An etcd, with the files of a client. */
+export interface EtcdAddress {
+  readonly endpoint: string;
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
 /** Content of `cluster.json`: everything that another process needs to use, inspect and stop the cluster. It contains no secrets. */
 export interface ClusterState {
   readonly version: 1;
   readonly detached: boolean;
   readonly apiServerUrl: string;
   readonly etcdEndpoint: string;
+  /** Set if the cluster has no etcd of its own. */
+  readonly externalEtcd?: EtcdAddress;
   readonly kubectl: string;
   readonly webhookClientCaFile: string;
   readonly users: readonly UserState[];

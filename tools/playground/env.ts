@@ -4,7 +4,8 @@ import { hookUrl } from './hooks.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { UNBOUND_USER } from './organisations.ts';
 import { CLUSTER_NAME } from './paths.ts';
-import type { PlaygroundState } from './state.ts';
+import { storeOf, type PlaygroundState } from './state.ts';
+import { storeAddress } from './store.ts';
 
 /** Writes `env.json`, the interface for programs that use a playground but did not start it. Fields are only added. */
 export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: PlaygroundState): void {
@@ -38,6 +39,9 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
     hooks: state.hooks.map((hook) => ({ orgs: hook.orgs, url: hookUrl(hook) })),
     webhookUrls: state.nodes.map(({ org, ports }) => ({ org, url: `https://127.0.0.1:${ports.webhook}/admit` })),
     etcd: cluster.etcd,
+    ...(storeOf(state) === 'chain' && {
+      storeEndpoints: state.nodes.map((node) => ({ org: node.org, ...storeAddress(layout, node) })),
+    }),
     auditLog: cluster.auditLog,
     controlPlane: cluster.processes.map(({ name, pid, logFile }) => ({ name, pid, logFile })),
   };

@@ -73,6 +73,8 @@ export interface Plan {
   readonly appVersion?: number | undefined;
   /** The parameter of version 7. Default: not set. */
   readonly receipts?: boolean | undefined;
+  /** The chain takes the place of etcd, and may begin with an import. Default: it does not. */
+  readonly store?: { readonly importSha256?: string } | undefined;
   readonly hooks: readonly HookGroup[];
   readonly orgs: readonly Organisation[];
   /** Default: now. */
@@ -98,6 +100,7 @@ export function writePlan(
     policies = [],
     namespaces,
     receipts,
+    store,
   }: Plan,
 ): void {
   const plan = {
@@ -118,6 +121,7 @@ export function writePlan(
     policies,
     configPolicy: { rule: 'majority', delay: '0s', voting: '24h' },
     ...(receipts === undefined ? {} : { params: { receipts } }),
+    ...(store && { store: { cluster: CLUSTER_NAME, ...store } }),
   };
   writeFileSync(layout.planFile, stringify(plan));
 }

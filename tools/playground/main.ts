@@ -4,11 +4,12 @@ import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { attachPlayground, startPlayground, stopPlayground } from './playground.ts';
 import { mustRun } from './run-command.ts';
 import { ORGS_MAX, PROFILES, type Profile } from './organisations.ts';
-import { CONTROL_PLANES, isRunning, type ControlPlane } from './state.ts';
+import { CONTROL_PLANES, isRunning, STORES, type ControlPlane } from './state.ts';
 
 const USAGE = `usage: npm run playground -- COMMAND --dir D
   up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start everything and wait until it is ready
           [--rules N] [--receipts]   found the chain on an older version of its rules, or with receipts
+          [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
   down                      stop everything and keep the data; \`up\` continues with it
   status                    print one JSON object; exit 1 if anything is down
   kill    --node K          kill -9
@@ -25,6 +26,8 @@ const OPTIONS = {
   orgs: { type: 'string' },
   profile: { type: 'string' },
   'control-plane': { type: 'string' },
+  store: { type: 'string' },
+  import: { type: 'string' },
   rules: { type: 'string' },
   receipts: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -49,6 +52,8 @@ function wholeNumber(name: string, value: unknown, max: number): number {
 async function up(dir: string, values: Values): Promise<void> {
   const profile = oneOf<Profile>('profile', values.profile, PROFILES);
   const controlPlane = oneOf<ControlPlane>('control-plane', values['control-plane'], CONTROL_PLANES);
+  const store = oneOf('store', values.store, STORES);
+  if (values.import !== undefined && store !== 'chain') throw new UsageError('--import needs --store chain');
   const startedMs = performance.now();
   const onProgress = (line: string) => {
     process.stderr.write(`${((performance.now() - startedMs) / 1000).toFixed(1).padStart(6)} s  ${line}\n`);
@@ -63,6 +68,8 @@ async function up(dir: string, values: Values): Promise<void> {
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, ORGS_MAX) }),
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
     ...(values.receipts === true ? { receipts: true } : {}),
+    ...(store === undefined ? {} : { store }),
+    ...(typeof values.import === 'string' ? { importFile: values.import } : {}),
     ...(profile === undefined ? {} : { profile }),
     ...(controlPlane === undefined ? {} : { controlPlane }),
   });

@@ -22,6 +22,7 @@ export function writeNodeConfig(
   nodeAgents: readonly string[],
   auditLog: string,
   canary?: object,
+  store?: object,
 ): void {
   const { genesis, dataDir, nodeDir, observerKubeconfig, config } = layout.org(node.org);
   const pair = (name: string) => ({ key: `${nodeDir}/tls/${name}.key`, certificate: `${nodeDir}/tls/${name}.crt` });
@@ -42,6 +43,7 @@ export function writeNodeConfig(
     metrics: { listen: `127.0.0.1:${ports.metrics}` },
     webhook: { listen: `127.0.0.1:${ports.webhook}`, ...pair('webhook'), clientCa: webhookClientCa, nodeAgents },
     cluster: { name: CLUSTER_NAME, kubeconfig: observerKubeconfig, auditLog, ...(canary && { canary }) },
+    store,
   });
   writeFileSync(config, text);
 }

@@ -1,6 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { attachCluster, startCluster, type Cluster } from '../control-plane/cluster.ts';
+import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
+import { attachCluster, startCluster, type Cluster, type ClusterOptions } from '../control-plane/cluster.ts';
 import { withLock } from '../control-plane/lock.ts';
 import { isAlive, sendSignal, terminate, waitUntilGone } from '../control-plane/process.ts';
 import { GO_ENVIRONMENT } from '../control-plane/running.ts';
@@ -27,6 +28,7 @@ import {
   hasState,
   isRunning,
   readState,
+  storeOf,
   updateState,
   withHook,
   withNode,
@@ -35,7 +37,9 @@ import {
   type HookState,
   type NodeState,
   type PlaygroundState,
+  type Store,
 } from './state.ts';
+import { setUpStore, storeAddress, storePlan, storeSection, waitForStore } from './store.ts';
 
 export interface PlaygroundOptions {
   /** The folder for everything. It is created if it does not exist. */
@@ -46,6 +50,12 @@ export interface PlaygroundOptions {
   readonly profile?: Profile;
   /** Default: api, which is only etcd and the API server. */
   readonly controlPlane?: ControlPlane;
+  /** Default: etcd. With `chain` there is none: the API server is that of the first organisation, and uses its node. */
+  readonly store?: Store;
+  /** The file of `chain-node store import` that the store begins with. */
+  readonly importFile?: string;
+  /** In addition to what the playground gives its control plane. */
+  readonly cluster?: Pick<ClusterOptions, 'components' | 'users' | 'extraApiServerArgs'>;
   /** True: everything continues after this process. Default: false, everything ends with it, for whatever reason. */
   readonly detached?: boolean;
   /** Lines about long steps. Default: none. */
@@ -140,7 +150,7 @@ export function startPlayground(options: PlaygroundOptions): Promise<Playground>
  * @throws Error if a node does not start; then nothing keeps running.
  */
 export async function startNodesFirst(
-  options: Pick<PlaygroundOptions, 'dir' | 'onProgress' | 'run'>,
+  options: Pick<PlaygroundOptions, 'dir' | 'onProgress' | 'run' | 'store'>,
 ): Promise<EarlyPlayground> {
   const layout = playgroundLayout(resolve(options.dir));
   const { playground, starting } = await foundChain(layout, options, false);
@@ -188,10 +198,11 @@ export async function stopPlayground(dir: string): Promise<void> {
 }
 
 async function found(layout: PlaygroundLayout, options: PlaygroundOptions): Promise<Playground> {
-  const { playground, starting } = await foundChain(layout, options, true);
-  const cluster = await starting;
-  const { controlPlane } = playground.state;
+  const { playground: early, starting } = await foundChain(layout, options, true);
+  const { controlPlane } = early.state;
   try {
+    const cluster = await starting;
+    const playground = handle(layout, cluster);
     options.signal?.throwIfAborted();
     await addFakeNodes(cluster, controlPlane);
     options.onProgress?.('installing the webhook configuration');
@@ -200,7 +211,7 @@ async function found(layout: PlaygroundLayout, options: PlaygroundOptions): Prom
     await markReady(playground);
     return playground;
   } catch (error) {
-    await stopEverything(layout, cluster);
+    await early.stop();
     throw error;
   }
 }
@@ -216,6 +227,7 @@ async function foundChain(
   const orgs = typeof wanted === 'number' ? organisations(wanted) : wanted;
   const profile = options.profile ?? profileDefault(orgs.length);
   const groups = hookGroups(orgs, profile);
+  const store = options.store === 'chain' ? storePlan(options) : undefined;
   clear(layout);
   for (const dir of [layout.dir, layout.orgsDir, layout.hooksDir, layout.staticDir])
     mkdirSync(dir, { recursive: true, mode: 0o700 });
@@ -224,14 +236,17 @@ async function foundChain(
 
   const ports = new PortReservation();
   let cluster: Cluster | undefined;
+  const storeServes = Promise.withResolvers<void>();
+  storeServes.promise.catch(() => {});
   try {
-    const nodes = await planNodes(layout, orgs, ports);
+    const nodes = await planNodes(layout, orgs, ports, store !== undefined);
+    const [first] = nodes;
     const hookPorts = await ports.take(groups.length);
     const hooks = groups.map((group, i): HookState => {
       const port = hookPorts[i] ?? 0;
       return { ...group, port, args: failoverArguments(layout, group.name), logFile: layout.hookLog(group.name) };
     });
-    say(`generating the keys of ${orgs.length} organisations; starting etcd and kube-apiserver`);
+    say(`generating the keys of ${orgs.length} organisations${store ? '' : '; starting etcd and kube-apiserver'}`);
     const configured = Promise.withResolvers<Cluster>();
     const starting = startControlPlane(layout, orgs, hooks, {
       detached,
@@ -239,6 +254,8 @@ async function foundChain(
       say,
       staticGuard: options.staticGuard ?? false,
       signal: options.signal,
+      more: options.cluster ?? {},
+      externalEtcd: store && first && { address: storeAddress(layout, first), ready: () => storeServes.promise },
       onConfigured: (files) => {
         writeObserverKubeconfigs(layout, files, orgs);
         configured.resolve(files);
@@ -252,14 +269,14 @@ async function foundChain(
     const keysOf = (node: NodeState): Promise<void> =>
       run === undefined ? makeKeys(layout, node) : linked.then(() => runKeyCommands(layout, node, run));
     const keys = await Promise.allSettled([linked, ...nodes.map(keysOf)]);
-    cluster = await (waits ? starting : configured.promise);
+    cluster = await (waits && !store ? starting : configured.promise);
     options.signal?.throwIfAborted();
     for (const result of keys) if (result.status === 'rejected') throw result.reason;
 
     say('creating the genesis from the descriptors of all organisations');
     const chainName = 'playground';
     const { appVersion, receipts, namespaces } = options;
-    writePlan(layout, { chainName, appVersion, receipts, hooks: groups, orgs, namespaces });
+    writePlan(layout, { chainName, appVersion, receipts, store, hooks: groups, orgs, namespaces });
     const genesisHash = await (run === undefined ? makeGenesis(layout, orgs) : runGenesisCommands(layout, orgs, run));
     const state: PlaygroundState = {
       version: 1,
@@ -275,7 +292,9 @@ async function foundChain(
     writeState(layout, state);
     for (const node of nodes) {
       const { webhookClientCaFile, auditLog } = cluster;
-      writeNodeConfig(layout, node, webhookClientCaFile, nodeAgents(controlPlane), auditLog, options.canary);
+      const section = store && storeSection(layout, node, nodes, options.importFile);
+      writeNodeConfig(layout, node, webhookClientCaFile, nodeAgents(controlPlane), auditLog, options.canary, section);
+      if (store) await setUpStore(layout, node, run);
     }
     writeHookFiles(layout, hooks, nodes, options.steady);
     writeLaunchers(layout, cluster);
@@ -283,8 +302,11 @@ async function foundChain(
 
     const playground = handle(layout, cluster);
     await startPrograms(playground, ports, options);
+    if (store) say('starting kube-apiserver on the store');
+    storeServes.resolve();
     return { playground, starting };
   } catch (error) {
+    storeServes.reject(error);
     await stopEverything(layout, cluster);
     throw error;
   } finally {
@@ -303,7 +325,9 @@ async function startAgain(
   const orgs = typeof wanted === 'number' ? wanted : wanted.length;
   const profile = options.profile ?? state.profile;
   const controlPlane = options.controlPlane ?? state.controlPlane;
-  if (orgs !== state.nodes.length || profile !== state.profile || controlPlane !== state.controlPlane) {
+  const store = storeOf(state);
+  const isSame = orgs === state.nodes.length && profile === state.profile && controlPlane === state.controlPlane;
+  if (!isSame || (options.store ?? store) !== store) {
     throw new Error(
       `${layout.dir} contains a playground with other options: start it without options, or delete the folder`,
     );
@@ -312,12 +336,12 @@ async function startAgain(
     throw new Error(`${layout.dir} contains a playground of another kind: delete the folder`);
   try {
     say('restarting the control plane');
-    await Promise.all([cluster.start('etcd'), cluster.start('kube-apiserver')]);
-    for (const { name } of cluster.processes) await cluster.start(name);
+    if (store === 'etcd') await cluster.startAll();
     const playground = handle(layout, cluster);
     await linkPrograms(layout);
     writeLaunchers(layout, cluster);
     await startPrograms(playground, new PortReservation(), options);
+    if (store === 'chain') await cluster.startAll();
     await waitUntilHooked(cluster, playground.state);
     await waitUntilDeployed(cluster, controlPlane);
     await markReady(playground);
@@ -332,12 +356,15 @@ async function planNodes(
   layout: PlaygroundLayout,
   orgs: readonly Organisation[],
   ports: PortReservation,
+  hasStore: boolean,
 ): Promise<NodeState[]> {
   const nodes: NodeState[] = [];
   for (const { name, person } of orgs) {
     const [peer = 0, api = 0, metrics = 0, webhook = 0] = await ports.take(4);
     const args = nodeArguments(layout, name);
-    nodes.push({ org: name, person, ports: { peer, api, metrics, webhook }, args, logFile: layout.org(name).log });
+    const node = { org: name, person, ports: { peer, api, metrics, webhook }, args, logFile: layout.org(name).log };
+    const [storeApi = 0, storePeer = 0] = await ports.take(hasStore ? 2 : 0);
+    nodes.push(hasStore ? { ...node, storePorts: { api: storeApi, peer: storePeer } } : node);
   }
   return nodes;
 }
@@ -352,16 +379,21 @@ function startControlPlane(
     readonly say: (line: string) => void;
     readonly staticGuard: boolean;
     readonly signal: AbortSignal | undefined;
+    readonly more: NonNullable<PlaygroundOptions['cluster']>;
+    readonly externalEtcd: ClusterOptions['externalEtcd'];
     readonly onConfigured: (cluster: Cluster) => void;
   },
 ): Promise<Cluster> {
+  const { externalEtcd, more } = options;
   return startCluster({
     dir: layout.clusterDir,
     detached: options.detached,
     onProgress: options.say,
     onConfigured: options.onConfigured,
     signal: options.signal,
-    components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : [],
+    ...(externalEtcd && { externalEtcd }),
+    extraApiServerArgs: [...(externalEtcd ? [JSON_STORAGE] : []), ...(more.extraApiServerArgs ?? [])],
+    components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : (more.components ?? []),
     webhookHosts: hooks.map(({ port }) => `127.0.0.1:${port}`),
     ...(options.staticGuard
       ? {
@@ -374,6 +406,7 @@ function startControlPlane(
       ...orgs.map(({ name, person }) => ({ name: person, groups: [name], role: 'cluster-admin' })),
       { name: UNBOUND_USER, groups: [], role: 'cluster-admin' },
       ...orgs.map(({ name }) => ({ name: observerUser(name), groups: [OBSERVERS_GROUP] })),
+      ...(more.users ?? []),
     ],
   });
 }
@@ -388,7 +421,7 @@ async function startPrograms(
   say(`starting ${nodes.length} nodes`);
   for (const [i, node] of nodes.entries()) {
     signal?.throwIfAborted();
-    await ports.release(...Object.values(node.ports));
+    await ports.release(...Object.values(node.ports), ...Object.values(node.storePorts ?? {}));
     await playground.startNode(i, { isReady: false });
   }
   await Promise.all(nodes.map((_, i) => playground.waitUntilReady(i)));
@@ -481,6 +514,7 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
       return true;
     };
     await waitForProgram(`node ${index} (${node.org})`, node, isReady, timeoutMs);
+    if (node.storePorts !== undefined) await waitForStore(layout, node, timeoutMs);
   }
 
   async function startNode(index: number, { isReady = true, program }: StartOptions = {}): Promise<void> {

@@ -15,6 +15,8 @@ export interface NodeState extends ProgramState {
   readonly org: string;
   readonly person: string;
   readonly ports: { readonly peer: number; readonly api: number; readonly metrics: number; readonly webhook: number };
+  /** Only if the chain takes the place of etcd. */
+  readonly storePorts?: { readonly api: number; readonly peer: number };
 }
 
 export interface HookState extends ProgramState, HookGroup {
@@ -23,6 +25,9 @@ export interface HookState extends ProgramState, HookGroup {
 
 export const CONTROL_PLANES = ['api', 'full'] as const;
 export type ControlPlane = (typeof CONTROL_PLANES)[number];
+
+export const STORES = ['etcd', 'chain'] as const;
+export type Store = (typeof STORES)[number];
 
 /** Content of `playground.json`: everything that a later process needs to inspect, disturb and stop it. */
 export interface PlaygroundState {
@@ -66,6 +71,10 @@ export function updateState(
 
 export function isRunning(program: ProgramState | undefined): boolean {
   return program?.process !== undefined && isAlive(program.process);
+}
+
+export function storeOf({ nodes }: Pick<PlaygroundState, 'nodes'>): Store {
+  return nodes[0]?.storePorts === undefined ? 'etcd' : 'chain';
 }
 
 export function withNode(state: PlaygroundState, index: number, process: ProcessIdentity): PlaygroundState {

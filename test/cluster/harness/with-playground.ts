@@ -8,6 +8,9 @@ import { Committee } from './committee.ts';
 const START_TIMEOUT_MS = 300_000;
 const STOP_TIMEOUT_MS = 90_000;
 
+/** `npm run test:store` sets it. */
+const isOnStore = process.env['PLAYGROUND_STORE'] === 'chain';
+
 export interface World {
   readonly playground: Playground;
   readonly committee: Committee;
@@ -23,7 +26,7 @@ export function withPlayground(
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-cluster-'));
-    const playground = await startPlayground({ ...options, dir });
+    const playground = await startPlayground({ ...(isOnStore && { store: 'chain' }), ...options, dir });
     world = { playground, committee: new Committee(playground) };
     await prepare(world);
   }, START_TIMEOUT_MS);
