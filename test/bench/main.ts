@@ -7,6 +7,7 @@ const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) =
   disk: async () => (await import('./disk.ts')).benchDisk,
   recovery: async () => (await import('./recovery.ts')).benchRecovery,
   metering: async () => (await import('./metering/metering.ts')).benchMetering,
+  store: async () => (await import('./store/store.ts')).benchStore,
   cli: async () => (await import('./cli.ts')).benchCli,
 };
 
