@@ -15,42 +15,45 @@ const keepsContent = sameContentExcept();
  * Whether some actor of the list of exclusions could have made this change without asking the gate. The object does not
  * show whether it was that actor; the audit log shows who used its name.
  */
-export function isExcludedWrite(
+export function isExcludedWrite(...write: Parameters<typeof excludedWrites>): boolean {
+  return excludedWrites(...write).next().done !== true;
+}
+
+/** Each entry that covers the change, with the review that its actor would have caused. */
+export function* excludedWrites(
   exclusions: readonly Exclusion[],
   operation: 'CREATE' | 'UPDATE' | 'DELETE',
   resource: ApiResource,
   object: JsonObject | null,
   oldObject: JsonObject | null,
-): boolean {
+  subresources: readonly string[] = operation === 'UPDATE' ? ['', 'status'] : [''],
+): Generator<{ readonly exclusion: Exclusion; readonly review: DecodedReview }> {
   const shown = object ?? oldObject;
-  const asWritten = (exclusion: Exclusion, subresource: string): boolean => {
-    const review: DecodedReview = {
-      admissionUid: '',
-      operation,
-      group: resource.group,
-      version: resource.version,
-      resource: resource.resource,
-      subresource,
-      kind: resource.kind,
-      namespace: textAt(shown ?? undefined, 'metadata', 'namespace'),
-      name: textAt(shown ?? undefined, 'metadata', 'name'),
-      ...actorFor(exclusion, resource, shown),
-      dryRun: false,
-      object,
-      oldObject,
-      options: null,
-      unnamed: false,
-    };
-    return excludedBy(review, [exclusion]) !== undefined && (subresource === '' || keepsContent.holds(review));
-  };
-  // A write to the status can change metadata, and nothing else of the object.
-  const subresources = operation === 'UPDATE' ? ['', 'status'] : [''];
-  return exclusions.some(
-    (exclusion) =>
-      exclusion.operations.includes(operation) &&
-      exclusion.unnamed !== true &&
-      subresources.some((subresource) => asWritten(exclusion, subresource)),
-  );
+  for (const exclusion of exclusions) {
+    if (!exclusion.operations.includes(operation) || exclusion.unnamed === true) continue;
+    for (const subresource of subresources) {
+      const review: DecodedReview = {
+        admissionUid: '',
+        operation,
+        group: resource.group,
+        version: resource.version,
+        resource: resource.resource,
+        subresource,
+        kind: resource.kind,
+        namespace: textAt(shown ?? undefined, 'metadata', 'namespace'),
+        name: textAt(shown ?? undefined, 'metadata', 'name'),
+        ...actorFor(exclusion, resource, shown),
+        dryRun: false,
+        object,
+        oldObject,
+        options: null,
+        unnamed: false,
+      };
+      // A write to the status can change metadata, and nothing else of the object.
+      if (excludedBy(review, [exclusion]) !== undefined && (subresource === '' || keepsContent.holds(review)))
+        yield { exclusion, review };
+    }
+  }
 }
 
 function actorFor(

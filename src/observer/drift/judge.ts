@@ -194,7 +194,7 @@ async function canFollow(
  * Controllers do not change what runs: neither that of their pods (apart from the node), nor the template of what they
  * made.
  */
-function keepsWorkload({ group, resource }: ApiResource, after: JsonObject, before: JsonObject): boolean {
+export function keepsWorkload({ group, resource }: ApiResource, after: JsonObject, before: JsonObject): boolean {
   const isPod = group === '' && resource === 'pods';
   const work = (object: JsonObject): Json => {
     const { nodeName: _nodeName, ...pod } = (object['spec'] ?? {}) as Record<string, Json>;

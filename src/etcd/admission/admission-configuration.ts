@@ -1,0 +1,82 @@
+import {
+  approvedContent,
+  at,
+  attest,
+  hookClientHash,
+  hookEntryName,
+  hookEntryProblems,
+  isHookEntry,
+  isList,
+  isObject,
+  jsonEqual,
+  textAt,
+  withoutOperators,
+  type AttestContext,
+} from '../../change/index.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import { holdsForAnybody } from '../../governance/match.ts';
+import { isGuardPolicy } from '../../observer/detectors/guard-policy-detector.ts';
+import type { JsonObject } from '../../types/json.ts';
+import type { Governance, MainState } from './governance.ts';
+import { normalSides, reviewOf, type ObjectWrite } from './object-write.ts';
+
+// The API server calls no webhook for webhook configurations and admission policies, so their writes have no record yet.
+
+const { sha256 } = nativeBackend;
+
+/** The hook whose entry this write would remove or change. A copy in another configuration is no excuse: two writes could each rely on the other. */
+export function weakenedHook({ before, after }: ObjectWrite, governance: Governance): string | undefined {
+  const has = (object: JsonObject | null, hook: string): boolean =>
+    entriesOf(object).some((entry) => isEntryOf(hook, entry, governance));
+  return governance.expectedHooks.find(({ name }) => has(before, name) && !has(after, name))?.name;
+}
+
+/** Whether the write needs no votes, or has them. Observers then record it, which uses up the approval. */
+export function isPermittedConfiguration(
+  write: ObjectWrite,
+  governance: Governance,
+  main: MainState,
+  context: AttestContext,
+): boolean {
+  if (isGuardPolicy(write.after ?? write.before ?? {}) || isGateAlone(write, governance)) return true;
+  if (write.operation === 'UPDATE') {
+    // A webhook's own controller renews its certificate authority.
+    const [after, before] = normalSides(write).map((side) => approvedContent(side, new Set()));
+    if (jsonEqual(after, before)) return true;
+  }
+  const rules = { ...context, policies: governance.policies, appVersion: main.info().appVersion };
+  return [...new Set([write.resource.version, 'v1'])].some((version) => {
+    const { attestation } = attest(reviewOf(write, version), rules);
+    return (
+      !holdsForAnybody(governance.policies, attestation.attributes) || main.evaluate(attestation).kind === 'approved'
+    );
+  });
+}
+
+/** What `kubectl chain install` writes, also to repair the gate. */
+function isGateAlone({ resource, before, after }: ObjectWrite, governance: Governance): boolean {
+  const entries = entriesOf(after);
+  const isOurs = (entry: JsonObject): boolean =>
+    governance.hookNames.some((hook) => isEntryOf(hook, entry, governance));
+  return (
+    resource.kind === 'ValidatingWebhookConfiguration' &&
+    entries.length > 0 &&
+    entries.every(isOurs) &&
+    entriesOf(before).every((entry) => textAt(entry, 'name').endsWith('.kubectl-chain.dev'))
+  );
+}
+
+/** The expected entry, one with an announced address or authority, or a correct one of a hook that observers have not seen yet. */
+function isEntryOf(hook: string, installed: JsonObject, governance: Governance): boolean {
+  if (textAt(installed, 'name') !== hookEntryName(hook)) return false;
+  const { entry } = withoutOperators(installed, governance.operatorWrites);
+  const expected = governance.expectedHooks.find(({ name }) => name === hook);
+  if (expected !== undefined && isHookEntry(entry, hook, expected.hash, sha256)) return true;
+  const isAnnounced = expected?.announced.includes(hookClientHash(entry['clientConfig'] ?? null, sha256)) ?? true;
+  return isAnnounced && hookEntryProblems(entry, hook, governance.settings).length === 0;
+}
+
+function entriesOf(configuration: JsonObject | null): readonly JsonObject[] {
+  const entries = at(configuration ?? undefined, 'webhooks');
+  return isList(entries) ? entries.filter(isObject) : [];
+}

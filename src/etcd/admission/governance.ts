@@ -1,0 +1,109 @@
+import {
+  exclusionsFor,
+  isGated,
+  operatorExclusion,
+  reachOf,
+  RECORD_HOOK,
+  type Exclusion,
+  type ExclusionSettings,
+} from '../../change/index.ts';
+import { isAbout } from '../../governance/match.ts';
+import type { Policy, PolicySpec, Selector } from '../../governance/policy.ts';
+import { clusterKey } from '../../machine/state-keys.ts';
+import { expectedHooksKey } from '../../modules/findings/state-keys.ts';
+import type { ExpectedHook, ExpectedHooks } from '../../modules/findings/types.ts';
+import { policiesOf } from '../../observer/log/current-policies.ts';
+import { operatorsOf } from '../../observer/log/voted-operators.ts';
+import type { Application } from '../../ports/application.ts';
+import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import { stateText } from '../../replica/state-document.ts';
+import type { ClusterId } from '../../types/brand.ts';
+import type { ClusterRecord, OperatorWrites } from '../../types/chain.ts';
+import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
+
+export type MainState = LedgerReader & Pick<Application, 'info'>;
+
+/** What the main chain demands of the cluster's objects. It is replaced, never changed. */
+export interface Governance {
+  /** The height at which this node first saw it. */
+  readonly sinceHeight: number;
+  readonly policies: readonly Policy[];
+  /** Of the cluster's present hooks. Empty until observers have seen the installed gate: before that, nobody makes records. */
+  readonly expectedHooks: readonly ExpectedHook[];
+  readonly hookNames: readonly string[];
+  readonly settings: ExclusionSettings;
+  readonly controlPlane: readonly Exclusion[];
+  readonly operatorWrites: readonly OperatorWrites[];
+  readonly operators: readonly Exclusion[];
+  /** Whether a policy can hold for any write to this object, or to these of its subresources. */
+  governs(place: Omit<ObjectPlace, 'cluster'>, subresources?: readonly string[]): boolean;
+}
+
+/** Those that change or delete the stored object. */
+const SUBRESOURCES = [
+  '',
+  'approval',
+  'binding',
+  'ephemeralcontainers',
+  'eviction',
+  'finalize',
+  'resize',
+  'scale',
+  'status',
+];
+
+/** Asked for every write; reads the state once for each block. */
+export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: readonly string[]): () => Governance {
+  const [policiesNow, operatorsNow] = [policiesOf(main), operatorsOf(main, cluster)];
+  let current: Governance | undefined;
+  let sources: readonly unknown[] = [];
+  let readAt = -1;
+  return () => {
+    const { height } = main.info();
+    if (current !== undefined && height === readAt) return current;
+    readAt = height;
+    const [record = '{}', gate = '{}'] = [clusterKey(cluster), expectedHooksKey(cluster)].map((key) =>
+      stateText(main, key),
+    );
+    const [policies, { known }] = [policiesNow(), operatorsNow()];
+    const found = [record, gate, policies, known];
+    if (current !== undefined && found.every((source, i) => source === sources[i])) return current;
+    sources = found;
+    const { hooks = [], namespaces } = JSON.parse(record) as Partial<ClusterRecord>;
+    const { hooks: expected = [] } = JSON.parse(gate) as Partial<ExpectedHooks>;
+    const hookNames = [...hooks.map(({ name }) => name), RECORD_HOOK];
+    const specs = expected.length === 0 ? [] : policies.filter(({ spec }) => spec.mode !== 'warn').map(widened);
+    current = {
+      sinceHeight: height,
+      policies,
+      expectedHooks: expected.filter(({ name }) => hookNames.includes(name)),
+      hookNames,
+      settings: { nodeAgents, namespaces },
+      controlPlane: exclusionsFor({ nodeAgents }),
+      operatorWrites: known,
+      operators: known.map(operatorExclusion),
+      governs: (place, subresources = SUBRESOURCES) =>
+        isGated(namespaces, place) &&
+        reachOf(place.group, place.resource, 'UPDATE').kind !== 'never' &&
+        specs.some((spec) => subresources.some((sub) => isAbout(spec, deletionOf({ ...place, cluster }, sub)))),
+    };
+    return current;
+  };
+}
+
+/** The policy for every operation, path and user. A write shows none of them for certain. */
+function widened({ spec }: Policy): PolicySpec {
+  const isUnconditional = (entry: Selector): boolean =>
+    [entry.operations, entry.paths, entry.users, entry.groups].every((part) => part === undefined);
+  return {
+    ...spec,
+    match: spec.match.map(({ operations: _o, paths: _p, users: _u, groups: _g, ...place }) => place),
+    exclude: spec.exclude.filter(isUnconditional),
+  };
+}
+
+/** A deletion reaches furthest: also to what is in a namespace, or is defined by a CRD. */
+function deletionOf(place: ObjectPlace, subresource: string): ChangeAttributes {
+  const unknown = { version: '', uid: '', resourceVersion: '', user: '', options: '', groups: [], paths: [] };
+  return { ...place, ...unknown, operation: 'DELETE', subresource, generatedName: false, pathsTruncated: false };
+}

@@ -1,0 +1,100 @@
+import { at, attest, jsonEqual, textAt, type AttestContext, type Review } from '../../change/index.ts';
+import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
+import type { JsonObject } from '../../types/json.ts';
+import {
+  approvesCertificate,
+  differOnlyIn,
+  normalSides,
+  replicasPathOf,
+  reviewOf,
+  type ObjectWrite,
+} from './object-write.ts';
+
+type Paths = readonly (readonly string[])[];
+
+const resized = (list: string): Paths => ['resources', 'resizePolicy'].map((field) => ['spec', list, field]);
+
+/** What a subresource can write. Its metadata counts as a change of the object itself for every policy. */
+const WRITABLE: ReadonlyMap<string, Paths> = new Map<string, Paths>([
+  ['status', []],
+  ['approval', []],
+  ['finalize', [['spec', 'finalizers']]],
+  ['ephemeralcontainers', [['spec', 'ephemeralContainers']]],
+  ['resize', [['spec', 'resources'], ...resized('containers'), ...resized('initContainers')]],
+]);
+
+/**
+ * Whether the record admitted exactly this write. Any organisation's API server may have made up the review, its old object too. So the commitment is
+ * computed again from the two stored values, and a subresource counts only for the fields that it can write.
+ */
+export function admits(record: ChangeAttestation, write: ObjectWrite, context: AttestContext): boolean {
+  const { attributes } = record;
+  const { operation, subresource, version, options } = attributes;
+  if (subresource === 'binding') return isBinding(attributes, write);
+  if (operation !== write.operation || attributes.uid !== uidOf(write)) return false;
+  if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;
+  if (operation === 'UPDATE' && subresource === 'scale') return isScale(record, write, context);
+  if (operation === 'UPDATE' ? !keepsToFields(subresource, write) : subresource !== '') return false;
+  if (isConverted(version, write)) return fitsConverted(attributes, write);
+  const review = {
+    ...reviewOf(write, version),
+    subresource,
+    options: options === '' ? null : (JSON.parse(options) as JsonObject),
+  };
+  return attest(review, context).attestation.commitment.strict === record.commitment.strict;
+}
+
+const uidOf = ({ before, after }: ObjectWrite): string => textAt(before ?? after ?? undefined, 'metadata', 'uid');
+
+function keepsToFields(subresource: string, write: ObjectWrite): boolean {
+  if (approvesCertificate(write) && subresource !== 'approval') return false;
+  const [after, before] = normalSides(write);
+  const keeps = (...path: readonly string[]): boolean => jsonEqual(at(after, ...path), at(before, ...path));
+  if (subresource === '')
+    return write.custom === undefined
+      ? keeps('spec', 'ephemeralContainers')
+      : !write.custom.hasStatus(write.resource.version) || keeps('status');
+  const paths = WRITABLE.get(subresource);
+  const isServed =
+    write.custom === undefined || (subresource === 'status' && write.custom.hasStatus(write.resource.version));
+  return isServed && paths !== undefined && differOnlyIn(after, before, ['metadata'], ['status'], ...paths);
+}
+
+/** Whether the review had the object in a form that only the API server can turn into the stored one. */
+function isConverted(version: string, { resource, custom }: ObjectWrite): boolean {
+  if (custom !== undefined) return custom.converts(version, resource.version);
+  if (version === resource.version) return false;
+  return resource.group === 'apiextensions.k8s.io' || (resource.group === 'autoscaling' && resource.version === 'v2');
+}
+
+/** Bound by key, base and count. Metadata has one form in all versions, so a review of it alone admits nothing else. */
+function fitsConverted({ operation, resourceVersion, paths }: ChangeAttributes, write: ObjectWrite): boolean {
+  if (operation === 'DELETE') return resourceVersion === String(write.revision);
+  // Version 1 of an autoscaler keeps parts of its spec in annotations.
+  if (operation === 'CREATE' || write.resource.group === 'autoscaling') return true;
+  return (
+    paths.some((path) => !path.startsWith('/metadata')) || differOnlyIn(...normalSides(write), ['metadata'], ['status'])
+  );
+}
+
+function isScale({ attributes, commitment }: ChangeAttestation, write: ObjectWrite, context: AttestContext): boolean {
+  const path = replicasPathOf(write);
+  const [after, before] = normalSides(write);
+  if (path === undefined || !differOnlyIn(after, before, path)) return false;
+  const scaleOf = (object: JsonObject): JsonObject => {
+    const replicas = at(object, ...path) ?? 0;
+    return { spec: replicas === 0 ? {} : { replicas } };
+  };
+  const scale = { subresource: 'scale', kind: 'Scale', object: scaleOf(after), oldObject: scaleOf(before) };
+  const review: Review = { ...reviewOf(write, attributes.version), ...scale };
+  return attest(review, context).attestation.commitment.diff === commitment.diff;
+}
+
+/** A Binding gives a Pod its node, and may copy labels and annotations to it. */
+function isBinding({ uid }: ChangeAttributes, write: ObjectWrite): boolean {
+  if (write.operation !== 'UPDATE' || write.custom !== undefined || write.resource.kind !== 'Pod') return false;
+  const [after, before] = normalSides(write);
+  const isPlaced = textAt(before, 'spec', 'nodeName') === '' && textAt(after, 'spec', 'nodeName') !== '';
+  const written = [['spec', 'nodeName'], ['metadata', 'labels'], ['metadata', 'annotations'], ['status']];
+  return isPlaced && ['', uidOf(write)].includes(uid) && differOnlyIn(after, before, ...written);
+}

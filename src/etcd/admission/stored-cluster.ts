@@ -1,0 +1,82 @@
+import { textAt, type ControllerPrecondition } from '../../change/index.ts';
+import type { ApiResource } from '../../kube/discovery.ts';
+import { ControllerWriteCheck } from '../../observer/drift/controller-write-check.ts';
+import type { JsonObject } from '../../types/json.ts';
+import type { KeyValue, StoreView } from '../ports.ts';
+import { CustomResource } from './custom-resource.ts';
+import { BUILT_IN, folderOf, keyOf, REGISTRY, type ObjectKey } from './keys.ts';
+import { groupOf, readObject } from './stored-object.ts';
+
+const DEFINITIONS = 'apiextensions.k8s.io/customresourcedefinitions';
+/** CRDs of a cluster, or autoscalers of a namespace. */
+const LISTED_MAX = 10_000;
+
+export type StoreReads = Pick<StoreView, 'revision' | 'get' | 'range'>;
+
+/** The other objects on which a write depends, from this node's copy of the store. A signer never asks an API server. */
+export class StoredCluster {
+  readonly #store: StoreReads;
+  readonly #definitions = new Map<string, { readonly revision: number; readonly read: CustomResource }>();
+
+  constructor(store: StoreReads) {
+    this.#store = store;
+  }
+
+  /** Undefined unless a CRD defines the objects of this folder. */
+  customResource(folder: string): CustomResource | undefined {
+    const [group, plural] = folder.split('/');
+    if (plural === undefined) return undefined;
+    const key = keyOf({ folder: DEFINITIONS, namespace: '', name: `${plural}.${group}` });
+    const stored = this.#store.get(key);
+    if (stored === undefined) this.#definitions.delete(key);
+    const read = stored && this.#definitionOf(stored);
+    return read?.resource.group === group && read?.resource.resource === plural ? read : undefined;
+  }
+
+  isAutoscaled(kind: string, { namespace, name }: ObjectKey): boolean {
+    return this.#list(`horizontalpodautoscalers/${namespace}`).some((stored) => {
+      const autoscaler = objectOf(stored);
+      const target = (field: string): string => textAt(autoscaler, 'spec', 'scaleTargetRef', field);
+      return target('kind') === kind && target('name') === name;
+    });
+  }
+
+  /** True if the store proves that no controller can have seen this. */
+  isForged(precondition: ControllerPrecondition): Promise<boolean> {
+    // A new one each time, because it remembers what was missing, and this copy may have been behind.
+    return new ControllerWriteCheck({
+      resourceOf: (apiVersion, kind) => this.#resourceOf(groupOf(apiVersion), kind),
+      live: (resource, name) =>
+        Promise.resolve(objectOf(this.#store.get(keyOf({ ...name, folder: folderOf(resource) })))),
+      now: () => 0,
+    }).isForged(precondition);
+  }
+
+  #resourceOf(group: string, kind: string): ApiResource | undefined {
+    const custom = this.#list(DEFINITIONS)
+      .filter(({ key }) => key.endsWith(`.${group}`))
+      .flatMap((stored) => this.#definitionOf(stored)?.resource ?? []);
+    const found = [...BUILT_IN.values(), ...custom].find((one) => one.group === group && one.kind === kind);
+    return found && { ...found, version: '' };
+  }
+
+  #definitionOf(stored: KeyValue): CustomResource | undefined {
+    const known = this.#definitions.get(stored.key);
+    if (known?.revision === stored.modRevision) return known.read;
+    const object = objectOf(stored);
+    const read = object && new CustomResource(object);
+    if (read !== undefined) this.#definitions.set(stored.key, { revision: stored.modRevision, read });
+    return read;
+  }
+
+  #list(folder: string): readonly KeyValue[] {
+    // `0` is the character after `/`.
+    const range = { key: `${REGISTRY}${folder}/`, end: `${REGISTRY}${folder}0` };
+    return this.#store.range(range, this.#store.revision, LISTED_MAX);
+  }
+}
+
+function objectOf(stored: KeyValue | undefined): JsonObject | undefined {
+  const object = stored && readObject(stored.value());
+  return typeof object === 'string' ? undefined : object;
+}

@@ -1,0 +1,228 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  at,
+  isObservedOnly,
+  jsonEqual,
+  textAt,
+  type AttestContext,
+  type ControllerPrecondition,
+} from '../../change/index.ts';
+import { isChainError } from '../../errors/chain-error.ts';
+import { holdsForAnybody, policyMatches } from '../../governance/match.ts';
+import { userBindingKey } from '../../machine/state-keys.ts';
+import { withoutDeletionMarks } from '../../observer/drift/partial-writes.ts';
+import { isTerminating } from '../../observer/drift/tracked-object.ts';
+import { stateDocument } from '../../replica/state-document.ts';
+import type { UserBinding } from '../../types/chain.ts';
+import type { JsonObject } from '../../types/json.ts';
+import type { ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
+import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
+import type { Governance, MainState } from './governance.ts';
+import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
+import { asRead, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
+import { recentRecords, type MainLeaves, type RecentRecord } from './recent-records.ts';
+import { admits } from './record-match.ts';
+import { StoredCluster, type StoreReads } from './stored-cluster.ts';
+import { groupOf, isInPlace, readObject, versionOf } from './stored-object.ts';
+import { exemptionOf } from './unrecorded.ts';
+
+const COMPACTION_KEY = 'compact_rev_key';
+/** The API servers' addresses and allocations. They are no objects, and nothing lists them as such. */
+const BOOKKEEPING = /^\/registry\/(?:masterleases|peerserverleases|ranges)\//;
+/** The end of a lease is a deletion that nobody checks. */
+const LEASED = /^\/registry\/(?:masterleases|peerserverleases|events)\//;
+const POLL_MS = 4;
+
+export interface CheckDeps {
+  readonly store: StoreReads & { isUsed(record: string): boolean };
+  readonly main: MainState;
+  readonly leaves: MainLeaves;
+  readonly governance: () => Governance;
+  /** Without policies: a commitment of the strict binding depends on none. */
+  readonly context: AttestContext;
+  /** Asks for a block with the changes that were allowed by receipts. */
+  readonly hurry: () => void;
+  /** How long a write waits for what the sender may have seen before this node. */
+  readonly waitMs: number;
+  readonly now: () => number;
+}
+
+/** A refusal that later blocks of the main chain or of the store can overturn, as can one true precondition. */
+interface Pending {
+  readonly pending: string;
+  readonly preconditions?: readonly ControllerPrecondition[];
+}
+
+const ACCEPTED: Verdict = { ok: true, record: null };
+const refused = (reason: string): Verdict => ({ ok: false, reason });
+
+/** The check of README.md. It answers without a promise unless it has to wait or to look up owners. */
+export function createWriteCheck(deps: CheckDeps): WriteCheck {
+  const cluster = new StoredCluster(deps.store);
+  const decide = (write: ProposedWrite): Verdict | Pending => {
+    try {
+      return check(deps, cluster, write);
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      return refused(`no review could describe this change (${error.code})`);
+    }
+  };
+
+  async function wait(write: ProposedWrite, first: Pending): Promise<Verdict> {
+    const untilMs = performance.now() + deps.waitMs;
+    const progress = (): number => deps.main.info().height + deps.store.revision;
+    let found: Verdict | Pending = first;
+    for (let round = 0, seen = progress(); 'pending' in found; round += 1) {
+      for (const precondition of found.preconditions ?? [])
+        if (!(await cluster.isForged(precondition))) return ACCEPTED;
+      if (round === 0) deps.hurry();
+      while (seen === progress() && performance.now() < untilMs) await sleep(POLL_MS);
+      if (performance.now() >= untilMs) return refused(found.pending);
+      seen = progress();
+      found = decide(write);
+    }
+    return found;
+  }
+
+  return (write) => {
+    const named = (verdict: Verdict): Verdict => (verdict.ok ? verdict : refused(`${write.key}: ${verdict.reason}`));
+    const found = decide(write);
+    return 'pending' in found ? wait(write, found).then(named) : named(found);
+  };
+}
+
+function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite): Verdict | Pending {
+  if (write.key === COMPACTION_KEY) return checkCompaction(write, deps.store.revision);
+  if (!write.key.startsWith(REGISTRY)) return ACCEPTED;
+  if (write.lease !== 0 && !LEASED.test(write.key)) return refused('only events may have a lease');
+  if (BOOKKEEPING.test(write.key)) return ACCEPTED;
+  if (write.compare?.target !== 'mod') return refused('a write to an object must compare its mod revision');
+  const key = parseKey(write.key);
+  if (key === undefined) return refused('no object has such a key');
+  const after = write.value && readObject(write.value);
+  if (typeof after === 'string') return refused(after);
+  if (after === null && write.previous === undefined) return ACCEPTED;
+
+  const previous = (): JsonObject | string | null => (write.previous ? readObject(write.previous.value()) : null);
+  const builtIn = BUILT_IN.get(key.folder);
+  const custom = builtIn === undefined ? cluster.customResource(key.folder) : undefined;
+  const resource = builtIn ?? custom?.resource ?? laterResource(key, after ?? previous());
+  // No API server serves what is there, so it may go.
+  if (resource === undefined) return after === null ? ACCEPTED : { pending: 'no resource has this key' };
+  if (after !== null && !isInPlace(after, key, resource))
+    return refused('the kind, namespace or name in its value does not fit the key');
+
+  const governance = deps.governance();
+  const isGoverned = governance.governs(placeOf(resource, key));
+  const mayBeGate = resource === BUILT_IN.get('validatingwebhookconfigurations');
+  // The sender may know a policy that this node has not executed yet.
+  const claims = write.claimed !== undefined && write.claimed !== null;
+  if (!isGoverned && !mayBeGate && !claims) return ACCEPTED;
+  const stored = previous();
+  if (typeof stored === 'string') return refused(`it replaces something that cannot be compared: ${stored}`);
+  const before = stored && asRead(stored, custom);
+  const version = versionOf(after ?? before ?? {});
+  const sides = { before, after, operation: operationOf(before, after), revision: write.compare.equals };
+  const change: ObjectWrite = { key, resource: { ...resource, version }, custom, ...sides };
+
+  const hook = mayBeGate ? weakenedHook(change, governance) : undefined;
+  if (hook !== undefined)
+    return {
+      pending: `it removes or changes the gate's entry of hook ${hook}; a new address or authority needs \`kubectl chain propose authority\``,
+    };
+  if (!isGoverned && !claims) return ACCEPTED;
+  const flaw = flawOf(change);
+  if (flaw !== undefined) return refused(flaw);
+  if (claims) return findRecord(deps, governance, write, change);
+  return checkGoverned(deps, cluster, write, change);
+}
+
+function checkGoverned(
+  deps: CheckDeps,
+  cluster: StoredCluster,
+  write: ProposedWrite,
+  change: ObjectWrite,
+): Verdict | Pending {
+  const governance = deps.governance();
+  const preconditions = exemptionOf(change, governance, cluster);
+  if (preconditions === true) return ACCEPTED;
+  if (isObservedOnly(change.resource.group) && isPermittedConfiguration(change, governance, deps.main, deps.context))
+    return ACCEPTED;
+  const found = findRecord(deps, governance, write, change);
+  return 'pending' in found ? { ...found, preconditions } : found;
+}
+
+/** The compactors of all API servers read this key: they fail without it, and would ask for the revision that it names. */
+function checkCompaction({ value, lease }: ProposedWrite, revision: number): Verdict | Pending {
+  const text = value === null ? '' : Buffer.from(value).toString('latin1');
+  if (lease !== 0 || !/^\d{1,15}$/.test(text)) return refused('it must stay, with a revision as its value');
+  return Number(text) <= revision ? ACCEPTED : { pending: 'it names a future revision' };
+}
+
+/** A built-in resource of a later Kubernetes. Only its value tells the group; with a wrong one the API server cannot decode it. */
+function laterResource(
+  { folder, namespace }: ObjectKey,
+  object: JsonObject | string | null,
+): StoredResource | undefined {
+  const kind = textAt(object ?? undefined, 'kind');
+  if (pluralOf(kind) !== folder) return undefined;
+  return { group: groupOf(textAt(object, 'apiVersion')), resource: folder, kind, namespaced: namespace !== '' };
+}
+
+function operationOf(before: JsonObject | null, after: JsonObject | null): ObjectWrite['operation'] {
+  if (before === null) return 'CREATE';
+  return after === null || (isTerminating(after) && !isTerminating(before)) ? 'DELETE' : 'UPDATE';
+}
+
+/** What no API server does, whatever a record says. */
+function flawOf(change: ObjectWrite): string | undefined {
+  const { operation, before, after } = change;
+  if (before === null) return undefined;
+  if (after === null) {
+    const isHeld = !isTerminating(before) && at(withoutDeletionMarks(before), 'metadata', 'finalizers') !== undefined;
+    return isHeld ? 'it deletes an object before its finalizers have run' : undefined;
+  }
+  const keeps = (field: string): boolean => jsonEqual(at(after, 'metadata', field), at(before, 'metadata', field));
+  if (!keeps('uid') || !keeps('creationTimestamp')) return 'it replaces the object by another one';
+  if (isTerminating(before) && !isTerminating(after)) return 'it takes back a deletion';
+  if (operation !== 'DELETE') return undefined;
+  const [marked, unmarked] = normalSides(change);
+  const free = change.custom === undefined ? [['status']] : [];
+  const isOnlyMarked = differOnlyIn(withoutDeletionMarks(marked), withoutDeletionMarks(unmarked), ...free);
+  return isOnlyMarked ? undefined : 'it begins a deletion and also changes the object';
+}
+
+function findRecord(
+  deps: CheckDeps,
+  governance: Governance,
+  write: ProposedWrite,
+  change: ObjectWrite,
+): Verdict | Pending {
+  const { store, main, leaves, context } = deps;
+  const place = { cluster: context.cluster, ...placeOf(change.resource, change.key) };
+  let pending = 'a policy governs this object, and the last minute has no admitted record of exactly this change';
+  for (const record of recentRecords(main, leaves, place, deps.now())) {
+    const { use, attestation } = record;
+    if ((write.claimed && write.claimed.id !== use.id) || !admits(attestation, change, context)) continue;
+    if (store.isUsed(use.id)) pending = `record ${use.id} was used before`;
+    else if (isBorrowed(record, write, deps, governance))
+      pending = `record ${use.id} was admitted because of its user, who is not bound to ${write.sender}`;
+    else return write.claimed === null ? refused('its batch does not name the record') : { ok: true, record: use };
+  }
+  return { pending };
+}
+
+/** Every API server can claim any user. So a user's privilege counts only at the API server of the organisation that answers for that user. */
+function isBorrowed(
+  { attestation: { attributes }, isBreakGlass }: RecentRecord,
+  { sender }: ProposedWrite,
+  { main, context }: CheckDeps,
+  { policies }: Governance,
+): boolean {
+  const isExempt = policies.some(
+    (policy) => !policyMatches(policy.spec, attributes) && holdsForAnybody([policy], attributes),
+  );
+  if (!isBreakGlass && !isExempt) return false;
+  const key = userBindingKey(context.sha256, attributes.cluster, attributes.user);
+  return stateDocument<UserBinding>(main, key)?.org !== sender;
+}
