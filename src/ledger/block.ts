@@ -17,12 +17,12 @@ import { transactionHash } from './transaction.ts';
  */
 const VERSION = 1;
 
-export function encodeBlock(block: Block): Uint8Array {
+export function encodeBlock(block: Block, txBytesMax = TX_BYTES_MAX): Uint8Array {
   const { header, lastCertificate, txs } = block;
   if (txs.length > BLOCK_TXS_CAP) throw tooMany(txs.length);
-  const oversized = txs.find((tx) => tx.length > TX_BYTES_MAX);
+  const oversized = txs.find((tx) => tx.length > txBytesMax);
   if (oversized !== undefined) {
-    throw new ChainError('LEDGER_TX_TOO_LARGE', { bytes: oversized.length, bytesMax: TX_BYTES_MAX });
+    throw new ChainError('LEDGER_TX_TOO_LARGE', { bytes: oversized.length, bytesMax: txBytesMax });
   }
   const bytes = concatBytes(
     u8(VERSION),
@@ -39,7 +39,7 @@ export function encodeBlock(block: Block): Uint8Array {
  * Checks only form and hard limits; checkBlockParts checks whether the parts belong together. Throws CODEC_*, LEDGER_BLOCK_*,
  * LEDGER_CERTIFICATE_FORM, LEDGER_VERSION.
  */
-export function decodeBlock(bytes: Uint8Array): Block {
+export function decodeBlock(bytes: Uint8Array, txBytesMax = TX_BYTES_MAX): Block {
   if (bytes.length > BLOCK_BYTES_CAP) throw tooLarge(bytes.length);
   const reader = new ByteReader(bytes);
   const version = reader.u8();
@@ -50,7 +50,7 @@ export function decodeBlock(bytes: Uint8Array): Block {
   const length = reader.u32();
   if (length > BLOCK_TXS_CAP) throw tooMany(length);
   const txs: Uint8Array[] = [];
-  for (let i = 0; i < length; i++) txs.push(reader.lengthPrefixed(TX_BYTES_MAX));
+  for (let i = 0; i < length; i++) txs.push(reader.lengthPrefixed(txBytesMax));
   reader.end();
   return { header, lastCertificate, txs };
 }

@@ -91,6 +91,8 @@ export interface ApplicationInfo {
  * whole block invalid.
  */
 export interface Application {
+  /** The largest transaction of a block. Default: TX_BYTES_MAX. */
+  readonly txBytesMax?: number;
   info(): ApplicationInfo;
   /**
    * Whether the mempool should accept it: form, signature, expiry at `nowMs`, and the result if it were executed now. Caches the decoded transaction

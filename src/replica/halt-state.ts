@@ -9,8 +9,8 @@ import type { Fork, Halt } from './ordering/ordering.ts';
 import { fenceKey, unboundedFence } from './signing/signing-fence.ts';
 
 interface Deps {
-  readonly store: Store;
-  readonly metrics: NodeMetrics;
+  readonly store: Pick<Store, 'local'>;
+  readonly metrics: { readonly halted: Pick<NodeMetrics['halted'], 'set'> };
   readonly log: Logger;
   readonly fatal: (error: unknown) => void;
 }

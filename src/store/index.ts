@@ -7,6 +7,8 @@ export {
   repairFolder,
 } from './open-store.ts';
 export { databaseFolder, Store, type CommittedBlock } from './store.ts';
+export { LocalValues } from './lmdb/local.ts';
+export { Table, type Write as TableWrite } from './lmdb/table.ts';
 export { ProcessLock } from './lmdb/process-lock.ts';
 export { lackedHeights, type HistoryGap } from './lmdb/spaces.ts';
 export type { BodyInfo } from './lmdb/bodies.ts';

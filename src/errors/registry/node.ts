@@ -167,6 +167,16 @@ export const nodeErrors = {
     (p) => `this node started from a snapshot and does not have the heights ${p.from} to ${p.to} yet`,
     'Ask another node, or try again later: the node is fetching its history, and its status shows the progress.',
   ),
+  ETCD_INVALID: entry<{ height: number; reason: string }>(
+    400,
+    (p) => `a batch, block or snapshot of the store is invalid at height ${p.height}: ${p.reason}`,
+    'The node ignores it. If this repeats, check the clock and the version of the node that sent it.',
+  ),
+  ETCD_VALUE_MISSING: entry<{ revision: number }>(
+    500,
+    (p) => `the database of the store lacks a value of revision ${p.revision}`,
+    'Stop the node and remove the folder `store` in its data folder: it then fetches the store from its peers.',
+  ),
   SYNC_RANGE_INVALID: entry<{ height: number; reason: string }>(
     400,
     (p) => `a peer sent an invalid range of blocks, at block ${p.height}: ${p.reason}`,

@@ -8,11 +8,11 @@ import type { Store, CommittedBlock } from '../../store/index.ts';
 const pendingBlocksMax = 64;
 
 /** The stored form of a decided block. */
-export function committedBlock(executed: ExecutedBlock, certificate: Certificate): CommittedBlock {
+export function committedBlock(executed: ExecutedBlock, certificate: Certificate, txBytesMax?: number): CommittedBlock {
   return {
     height: executed.block.header.height,
     blockId: executed.blockId,
-    blockBytes: encodeBlock(executed.block),
+    blockBytes: encodeBlock(executed.block, txBytesMax),
     certificateBytes: encodeCertificate(certificate),
     state: executed.state,
     writes: executed.writes,

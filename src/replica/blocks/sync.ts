@@ -159,14 +159,15 @@ export class Syncer {
    * if there is none.
    */
   #ask(from: number, preferred: ValidatorId | null): RangeRequest | null {
-    const { network, info } = this.#deps;
+    const { app, network, info } = this.#deps;
     const peers = network.connected();
     const peer =
       preferred !== null && peers.includes(preferred) ? preferred : peers[this.#turn++ % Math.max(1, peers.length)];
     if (peer === undefined) return null;
     const range = async (): Promise<readonly DecidedBlock[]> => {
       try {
-        return decodeRange(await network.request(peer, 'blocks', encodeRangeRequest(from), requestTimeoutMs));
+        const answer = await network.request(peer, 'blocks', encodeRangeRequest(from), requestTimeoutMs);
+        return decodeRange(answer, app.txBytesMax);
       } catch (error) {
         if (!isPeersFault(error)) info('a peer did not send blocks', { peer, reason: (error as Error).message });
         else network.drop(peer, error.message);
@@ -287,14 +288,14 @@ export function serveRange(store: StoredBlocks, request: Uint8Array): Uint8Array
   return writer.finish();
 }
 
-export function decodeRange(answer: Uint8Array): DecidedBlock[] {
+export function decodeRange(answer: Uint8Array, txBytesMax?: number): DecidedBlock[] {
   const reader = new ByteReader(answer);
   const count = Math.min(reader.u16(), rangeBlocksMax);
   const range: DecidedBlock[] = [];
   for (let i = 0; i < count; i += 1) {
     range.push({
       // A view, not a copy: decoding copies each transaction, so the block does not keep the whole answer in memory.
-      block: decodeBlock(reader.lengthPrefixedView(rangeBytesMax * 2)),
+      block: decodeBlock(reader.lengthPrefixedView(rangeBytesMax * 2), txBytesMax),
       certificate: decodeCertificate(reader.lengthPrefixed(65_535)),
     });
   }

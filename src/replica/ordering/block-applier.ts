@@ -10,7 +10,7 @@ const syncedLingerMs = 300;
 export type CommitListener = (executed: ExecutedBlock, certificate: Certificate, isSynced: boolean) => void;
 
 interface Deps {
-  readonly app: Pick<Application, 'info' | 'commit'>;
+  readonly app: Pick<Application, 'info' | 'commit' | 'txBytesMax'>;
   readonly pipeline: CommitPipeline;
   readonly mempool: Pick<Mempool, 'remove'>;
   /** Certificate of the last committed block; null at genesis. */
@@ -68,7 +68,7 @@ export class BlockApplier {
     const { app, pipeline, mempool, onApplied } = this.#deps;
     if (app.info().height >= executed.block.header.height) return pipeline.drained();
     // The state machine reads from the store, which shows a commit from the moment of the call.
-    const durable = pipeline.push(committedBlock(executed, certificate), lingerMs);
+    const durable = pipeline.push(committedBlock(executed, certificate, app.txBytesMax), lingerMs);
     app.commit(executed);
     this.#lastCertificate = certificate;
     for (const { hash } of executed.txs) mempool.remove(hash);
@@ -92,6 +92,12 @@ export class BlockApplier {
     this.#syncing += 1;
     this.#unreported.push([executed, certificate, true]);
     return durable;
+  }
+
+  /** The application has switched to a fetched state, that after this block. When it is durable, the caller must call `confirmSynced`. */
+  skipTo(certificate: Certificate): void {
+    this.#lastCertificate = certificate;
+    this.#syncing += 1;
   }
 
   confirmSynced(certificate: Certificate): void {

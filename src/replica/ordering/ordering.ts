@@ -55,6 +55,8 @@ export interface Ordering {
 
   /** False while a height is being decided, as far as this node has heard. */
   readonly isIdle: boolean;
+  /** The highest height at which this node has precommitted a block, also before a restart. It may be lower once that height is applied. */
+  readonly precommittedHeight: number;
   /** Whether this node signs nothing at its next height. */
   readonly isFenced: boolean;
   /** Why the engine itself cannot know what it has signed, in readable form; empty if it knows. */

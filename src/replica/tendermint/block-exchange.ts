@@ -45,6 +45,7 @@ interface Deps {
   readonly network: PeerNetwork;
   readonly mempool: Mempool;
   readonly sha256: Sha256;
+  readonly txBytesMax?: number | undefined;
   /** Last committed height: blocks up to it are dropped. */
   readonly height: () => number;
   /** The last committed block, if it has this id: a peer that received its certificate may still lack its body. */
@@ -129,7 +130,7 @@ export class BlockExchange {
   serveBlock(request: Uint8Array): Uint8Array {
     const blockId = toHex(request) as Hash;
     const block = this.#blocks.get(blockId);
-    return block === undefined ? (this.#deps.lastBlock(blockId) ?? new Uint8Array()) : encodeBlock(block);
+    return block === undefined ? (this.#deps.lastBlock(blockId) ?? new Uint8Array()) : encodeBlock(block, this.#deps.txBytesMax);
   }
 
   serveTransactions(request: Uint8Array): Uint8Array {
@@ -153,7 +154,7 @@ export class BlockExchange {
       found.push(bytes);
     }
     writer.u16(found.length);
-    for (const bytes of found) writer.lengthPrefixed(bytes, 65_535);
+    for (const bytes of found) writer.lengthPrefixed(bytes, this.#deps.txBytesMax ?? 65_535);
     return writer.finish();
   }
 
@@ -221,7 +222,7 @@ export class BlockExchange {
     const found = new Map<Hash, Uint8Array>();
     const count = reader.u16();
     for (let i = 0; i < count; i += 1) {
-      const bytes = reader.lengthPrefixed(65_535);
+      const bytes = reader.lengthPrefixed(this.#deps.txBytesMax ?? 65_535);
       found.set(transactionHash(bytes, this.#deps.sha256), bytes);
     }
     reader.end();
@@ -231,7 +232,7 @@ export class BlockExchange {
   async #fetchWhole(blockId: Hash, holder: ValidatorId): Promise<void> {
     const bytes = await this.#deps.network.request(holder, 'block', fromHex(blockId), fetchTimeoutMs);
     if (bytes.length === 0) return;
-    const block = decodeBlock(bytes);
+    const block = decodeBlock(bytes, this.#deps.txBytesMax);
     requireBody(block, this.#deps.sha256);
     if (blockIdOf(block.header, this.#deps.sha256) !== blockId) {
       this.#deps.network.drop(holder, 'sent another block than the requested one');

@@ -83,7 +83,7 @@ export class CandidateBlocks {
     const block = this.get(record.blockId)?.block ?? this.#deps.exchange.get(record.blockId);
     if (block === undefined)
       throw new Error(`the body of block ${record.blockId} must be logged, but this node does not have it`);
-    return encodeBlock(block);
+    return encodeBlock(block, this.#deps.app.txBytesMax);
   }
 
   /** Executes a received block and tells whether it is valid; null if its height is over. */

@@ -114,6 +114,13 @@ export class Engine implements Ordering {
     return this.#deps.state.current?.step === 'idle' && this.#deps.mempool.neededInMs > 0;
   }
 
+  get precommittedHeight(): number {
+    // A precommit for a block is always written with a lock, and a lock lasts until its height ends.
+    const { current, replay } = this.#deps.state;
+    const logged = replay.findLast((record) => record.kind === 'lock')?.height ?? 0;
+    return Math.max(logged, current === null || current.lockedBlock === null ? 0 : current.config.height);
+  }
+
   get footprint(): Ordering['footprint'] {
     const { state, exchange } = this.#deps;
     return { ...footprintOf(state), waitingForDisk: this.#afterDurable.size, exchange: exchange.size };

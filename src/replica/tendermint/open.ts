@@ -6,7 +6,7 @@ import { openConsensusLog } from './consensus-log.ts';
 import { Engine } from './engine.ts';
 
 interface Options {
-  readonly store: Store;
+  readonly store: Pick<Store, 'local' | 'block'>;
   /** Folder of the write-ahead log. */
   readonly dir: string;
   readonly openWal: typeof openWal;
@@ -31,6 +31,7 @@ export async function openTendermint({ store, dir, openWal, trace }: Options): P
       network,
       mempool,
       sha256,
+      txBytesMax: app.txBytesMax,
       height: () => app.info().height,
       lastBlock: (blockId) => (app.info().blockId === blockId ? store.block(app.info().height) : undefined),
       warn: (message, details) => log.warn(details, message),

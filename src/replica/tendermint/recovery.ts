@@ -18,7 +18,7 @@ interface Deps {
 export async function recoverBlocks({ records }: ConsensusLog, { app, apply, keep, log }: Deps): Promise<void> {
   const bodies = new Map<Hash, Block>();
   for (const { record, body } of records) {
-    if (record.kind === 'block' && body !== null) bodies.set(record.blockId, decodeBlock(body));
+    if (record.kind === 'block' && body !== null) bodies.set(record.blockId, decodeBlock(body, app.txBytesMax));
   }
   for (const { record } of records) {
     if (record.kind !== 'decision' || record.certificate.height <= app.info().height) continue;

@@ -145,6 +145,7 @@ const tendermint = /^src\/(?:consensus\/|replica\/tendermint\/|codec\/consensus-
 /** The only files outside of the engine that may import it, and what: the composition root, and the formats that verifiers need. */
 const mayImportTendermint: Readonly<Record<string, RegExp>> = {
   'src/replica/host.ts': /^src\/replica\/tendermint\/open\.ts$/,
+  'src/etcd/replica/replica.ts': /^src\/replica\/tendermint\/open\.ts$/,
   'src/vote-formats.ts': /^src\/consensus\//,
 };
 

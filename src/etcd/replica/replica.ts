@@ -1,0 +1,199 @@
+import { join } from 'node:path';
+import type { CreateOrdering } from '../../replica/ordering/ordering.ts';
+import { openTendermint } from '../../replica/tendermint/open.ts';
+import type { OrgId } from '../../types/brand.ts';
+import { StoreRefusal, type KeyValueStore, type Write, type WriteResult } from '../ports.ts';
+import { WRITE_BYTES_MAX, type Operation } from '../state/batch.ts';
+import { ValueCipher } from '../state/cipher.ts';
+import type { Applied } from '../state/execution.ts';
+import { StoreConsensus, type ConsensusListener } from './consensus.ts';
+import { StoreDatabase } from './database.ts';
+import { prepareDatabase } from './first-state.ts';
+import { realWorld, tickMs, type ReplicaOptions } from './options.ts';
+import { ReadBarrier } from './read-barrier.ts';
+import { BatchSender } from './sender.ts';
+import { BatchSigner, grows } from './signer.ts';
+import { Upkeep } from './upkeep.ts';
+import { View } from './view.ts';
+
+/** One node of the store. */
+export class StoreReplica extends View implements KeyValueStore {
+  readonly consensus: StoreConsensus;
+  readonly #options: ReplicaOptions;
+  readonly #database: StoreDatabase;
+  readonly #cipher: ValueCipher;
+  readonly #barrier: ReadBarrier;
+  readonly #signer: BatchSigner;
+  readonly #sender: BatchSender;
+  readonly #upkeep: Upkeep;
+  readonly #listeners = new Set<() => void>();
+  /** Requests of peers that wait until this node has caught up with their sender. */
+  readonly #waiting = new Set<() => void>();
+  #notifying: NodeJS.Immediate | undefined;
+  #ticker: NodeJS.Timeout | undefined;
+
+  /** Opens its files and applies all decided blocks. Connects to nobody yet. */
+  static async open(options: ReplicaOptions): Promise<StoreReplica> {
+    const { dir, clusterKey, world = realWorld } = options;
+    const database = new StoreDatabase(world.openTable(dir));
+    try {
+      const cipher = new ValueCipher(clusterKey);
+      await prepareDatabase(database, cipher, options);
+      const { openWal } = world;
+      const createOrdering = await openTendermint({ store: database, dir: join(dir, 'wal'), openWal, trace: undefined });
+      const replica = new StoreReplica(options, database, cipher, createOrdering);
+      await replica.consensus.engine.recover();
+      return replica;
+    } catch (error) {
+      await database.close();
+      throw error;
+    }
+  }
+
+  private constructor(options: ReplicaOptions, database: StoreDatabase, cipher: ValueCipher, createOrdering: CreateOrdering) {
+    const listener: ConsensusListener = {
+      onApplied: (execution) => {
+        if (execution === null) this.#sender.abandon();
+        else this.#sender.onApplied(execution.outcomes);
+        this.#barrier.check();
+        this.#wake();
+        this.#notify();
+      },
+      onPeerUp: () => this.#barrier.repeat(),
+      onControl: (from, frame) => this.#barrier.onFrame(from, frame),
+      onSign: (from, request) => this.#signer.serve(from, request),
+    };
+    const consensus = new StoreConsensus(options, database, createOrdering, listener);
+    const { app, mesh: network, gossip, sign, verify } = consensus;
+    super(app, database, cipher);
+    const { genesis, self, main, limits, fatal } = options;
+    const common = { chain: genesis.chain, self, app, network, main, sign, verify };
+    this.consensus = consensus;
+    this.#options = options;
+    this.#database = database;
+    this.#cipher = cipher;
+    this.#barrier = new ReadBarrier({ ...common, reached: () => consensus.reached(), onLeaderChange: () => this.#notify() });
+    this.#sender = new BatchSender({ ...common, gossip, hasLeader: () => this.hasLeader, fatal });
+    this.#upkeep = new Upkeep({ ...options, consensus, database, view: this, sender: this.#sender });
+    this.#signer = new BatchSigner({
+      ...common,
+      view: this,
+      cipher,
+      check: main.createCheck(this),
+      quotaBytes: limits.quotaBytes,
+      mayCompact: (revision) => this.#upkeep.mayCompact(revision),
+      until: (holds, limitMs) => this.#until(holds, limitMs),
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.consensus.start();
+    this.#ticker = setInterval(() => {
+      this.#barrier.tick();
+      this.consensus.tick(this.#barrier.peersHeight);
+      this.#sender.tick();
+      this.#upkeep.tick();
+      this.#wake();
+    }, tickMs);
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#ticker);
+    this.#sender.stop();
+    this.#barrier.stop();
+    this.#waiting.clear();
+    this.#listeners.clear();
+    await this.consensus.stop();
+    await this.#database.close();
+  }
+
+  get hasLeader(): boolean {
+    return this.#barrier.hasLeader;
+  }
+
+  get blockBytes(): number {
+    return this.#database.blockBytes;
+  }
+
+  barrier(): Promise<void> {
+    return this.#barrier.wait();
+  }
+
+  async write(write: Write): Promise<WriteResult> {
+    const { key, compare, value, lease } = write;
+    if (key.length + (value?.length ?? 0) > WRITE_BYTES_MAX) throw new StoreRefusal('too-large');
+    if (!isCount(lease)) throw new StoreRefusal('lease-not-found');
+    if (compare !== null && (!isCount(compare.equals) || (compare.target === 'mod' && compare.equals > this.revision))) {
+      await this.barrier();
+      // No key has that number, so the write is only a read.
+      if (!isCount(compare.equals) || compare.equals > this.revision)
+        return { succeeded: false, revision: this.revision, previous: this.get(key) };
+    }
+    const verdict = await this.#signer.judge(write, this.#org(), undefined);
+    if (!verdict.ok) throw new StoreRefusal('denied', verdict.reason);
+    const encrypted = value && this.#cipher.encrypt(key, value);
+    const operation = { type: 'write', key, compare, value: encrypted, lease, record: verdict.record } as const;
+    const { succeeded, revision, previous } = await this.#submit(operation);
+    return { succeeded, revision, previous: previous && this.keyValue(previous) };
+  }
+
+  async grant(ttlSeconds: number): ReturnType<KeyValueStore['grant']> {
+    const seconds = Math.min(Math.max(0, Math.ceil(ttlSeconds)), Number.MAX_SAFE_INTEGER);
+    const { lease = 0, revision } = await this.#submit({ type: 'grant', ttlSeconds: seconds });
+    return { id: lease, revision };
+  }
+
+  async compact(revision: number): ReturnType<KeyValueStore['compact']> {
+    if (revision > this.revision) await this.barrier();
+    if (revision > this.revision) throw new StoreRefusal('future-revision');
+    if (revision <= this.consensus.app.state.counters.compacted) throw new StoreRefusal('compacted');
+    if (!this.#upkeep.mayCompact(revision)) throw new StoreRefusal('denied', 'that history is too young to be compacted');
+    return this.#submit({ type: 'compact', revision });
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  #submit(operation: Operation): Promise<Applied> {
+    if (grows(operation) && this.sizeBytes > this.#options.limits.quotaBytes) throw new StoreRefusal('no-space');
+    return this.#sender.submit(operation);
+  }
+
+  #org(): OrgId {
+    const org = this.consensus.app.validators.find(({ id }) => id === this.#options.self)?.org;
+    if (org === undefined) throw new StoreRefusal('no-leader', 'this node is not a validator of the store');
+    return org;
+  }
+
+  /** Not inside a step of consensus, which a listener must neither delay nor break. */
+  #notify(): void {
+    if (this.#listeners.size === 0) return;
+    this.#notifying ??= setImmediate(() => {
+      this.#notifying = undefined;
+      for (const listener of [...this.#listeners]) listener();
+    });
+  }
+
+  #wake(): void {
+    for (const check of this.#waiting) check();
+  }
+
+  #until(holds: () => boolean, limitMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const finish = (result: boolean): void => {
+        clearTimeout(timer);
+        this.#waiting.delete(check);
+        resolve(result);
+      };
+      const check = (): void => (holds() ? finish(true) : undefined);
+      const timer = setTimeout(finish, limitMs, false).unref();
+      this.#waiting.add(check);
+    });
+  }
+}
+
+function isCount(value: number): boolean {
+  return Number.isSafeInteger(value) && value >= 0;
+}
