@@ -171,7 +171,7 @@ export interface StoreRules {
   anchoredHeight(): number;
   anchor(head: Anchor): Promise<void>;
   report(batch: RefusedBatch): void;
-  createCheck(store: StoreView & { isUsed(record: string): boolean }): WriteCheck;
+  createCheck(store: StoreView & Pick<KeyValueStore, 'barrier'> & { isUsed(record: string): boolean }): WriteCheck;
 }
 
 /** `admission/rules.ts` exports it as `createStoreRules`. The main height is `host.app.info().height`; `host.allowedAreRecorded()` waits for records. */

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { Equivocation } from '../vote-formats.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import type { StoreService } from '../etcd/service.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
-import type { ValidatorId } from '../types/brand.ts';
+import type { ClusterId, ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';
 import { NodeApiBackend } from './api-backend.ts';
@@ -71,6 +72,8 @@ export class ChainNode {
   readonly #tls: TlsReload;
   readonly #expiry: CertificateExpiry;
   readonly #tasks: readonly BackgroundTask[];
+  readonly #core: NodeCore;
+  #store: StoreService | undefined;
   #stopMetrics: (() => Promise<void>) | undefined;
 
   /** Checks keys and data, and applies all blocks on disk. Does not listen yet. Throws coded errors. */
@@ -138,6 +141,7 @@ export class ChainNode {
     this.#own = own;
 
     const core: NodeCore = { config, genesis, self, identity, host, own, log, info, warn, now };
+    this.#core = core;
     this.#offChain = offChainParts(core);
     this.#validator = validatorDuties(core);
     const { bodies, clusterKeys, commandLines, retention } = this.#offChain;
@@ -241,6 +245,7 @@ export class ChainNode {
     await this.#api.start();
     if (config.metrics !== undefined)
       this.#stopMetrics = await serveMetrics(this.#metrics.registry, config.metrics.listen);
+    await this.#startStore();
     await beforeWebhook?.();
     await this.#hook.start();
     this.#readiness.markStarted();
@@ -261,10 +266,29 @@ export class ChainNode {
     for (const task of this.#tasks) task.stop();
     for (const observer of this.#observers) observer.stop();
     await this.#hook.stop();
+    await this.#store?.stop();
     await this.#api.stop();
     this.#offChain.bodies.stop();
     await this.#host.stop();
     await this.#stopMetrics?.();
+  }
+
+  /** A node without a store loads none of its code. */
+  async #startStore(): Promise<void> {
+    const { config, ports, fatal } = this.#options;
+    if (config.store === undefined || config.cluster === undefined) return;
+    const cluster = config.cluster.name as ClusterId;
+    const { StoreService } = await import('../etcd/service.ts');
+    this.#store = new StoreService({
+      ...this.#core,
+      settings: config.store,
+      cluster,
+      clusterKey: () => this.#offChain.clusterKeys.get(cluster)?.key,
+      metrics: this.#metrics,
+      fatal,
+      wrap: ports.wrapStore,
+    });
+    this.#store.start();
   }
 
   async #observe(): Promise<void> {

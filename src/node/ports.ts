@@ -1,4 +1,5 @@
 import { createWebhook } from '../../webhook/index.ts';
+import type { StorePorts } from '../etcd/service.ts';
 import type { startObserver } from '../observer/observer.ts';
 import type { HostOptions } from '../replica/host-options.ts';
 import { ConsensusHost } from '../replica/host.ts';
@@ -10,6 +11,8 @@ export interface NodePorts {
   readonly createWebhook: typeof createWebhook;
   /** Only nodes that observe load the observer. */
   readonly loadObserver: () => Promise<{ readonly startObserver: typeof startObserver }>;
+  /** Changes the ports of the store, which only a node with a store loads. */
+  readonly wrapStore?: (ports: StorePorts) => StorePorts;
   /** Holds the spool of the record hook. */
   readonly spoolDisk: Disk;
 }

@@ -177,6 +177,17 @@ export function createMetrics() {
       'Pods and claims that the meter of this observer counts now; absent without a tariff. Only clusters in `observe` have the label `cluster`',
       ['cluster'] as const,
     ),
+    storeHasQuorum: computed(
+      'store_has_quorum',
+      '1 if a quorum of the store has answered this node in the last 5 s; 0 otherwise, and on a node without a store',
+    ),
+    storeHeight: computed('store_height', 'Height of the last block of the store'),
+    storeRevision: computed('store_revision', 'Revision of the store on this node'),
+    storeBytes: computed(
+      'store_bytes',
+      'Size of the `keys` of the store with their values and history, of the `quota` for them, and of the `blocks` that are kept',
+      ['of'] as const,
+    ),
     network: counter('network_events_total', 'Connections and frames refused, dropped or lost', ['event'] as const),
   };
 }

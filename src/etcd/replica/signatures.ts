@@ -47,7 +47,9 @@ export class SignatureCollector {
 
   #ask(body: Uint8Array, hash: Hash, needed: number): Promise<Signature[] | Unsigned> {
     const { chain, self, app, network, sign, verify } = this.#deps;
-    const request = encodeRequest(sign(batchSignBytes(chain, self, hash)), body);
+    const org = app.validators.find(({ id }) => id === self)?.org;
+    if (org === undefined) return Promise.resolve({ objections: [] });
+    const request = encodeRequest(sign(batchSignBytes(chain, org, hash)), body);
     const connected = network.connected();
     const rank = ({ id }: Validator): number => Number(!this.#preferred.includes(id));
     const unasked = app.validators.filter(({ id }) => connected.includes(id)).sort((a, b) => rank(a) - rank(b));

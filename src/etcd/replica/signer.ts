@@ -74,7 +74,7 @@ export class BatchSigner {
     if (!isReady() && !(await until(isReady, catchUpMs)))
       throw new ChainError('NODE_NOT_READY', { reason: 'it is behind the sender of the batch' });
     const sender = app.validators.find(({ id }) => id === from);
-    if (sender?.id !== batch.sender || !verify(sender.voteKey, batchSignBytes(chain, from, hash), signature))
+    if (sender?.id !== batch.sender || !verify(sender.voteKey, batchSignBytes(chain, sender.org, hash), signature))
       throw new ChainError('ETCD_INVALID', { height: view.height + 1, reason: 'its sender has not signed the request' });
     const verdicts = batch.operations.map(async (operation, at) => {
       const found = await this.#objection(operation, batch, sender.org);
@@ -84,7 +84,7 @@ export class BatchSigner {
     if (objection === undefined) return new ByteWriter().u8(0).bytes(sign(approvalBytes(chain, hash))).finish();
     const { reason, at, detail } = objection;
     if (reason === 'denied' && batch.operations[at]?.type === 'write')
-      main.refused({ sender, batch: hash, signature, reason: detail });
+      main.report({ sender: sender.org, hash, signature, reason: detail });
     const text = utf8Encode(detail.slice(0, detailCharactersMax).toWellFormed());
     return new ByteWriter().u8(answers.indexOf(reason)).u16(at).bytes(text).finish();
   }

@@ -70,7 +70,7 @@ export function quietMain(validators: readonly Validator[]): MainChain {
     validators: () => validators,
     anchoredHeight: () => 0,
     anchor: async () => undefined,
-    refused: () => undefined,
+    report: () => undefined,
     createCheck: () => () => ({ ok: true, record: null }),
   };
 }
