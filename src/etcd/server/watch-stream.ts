@@ -25,6 +25,11 @@ interface Watch {
   readonly id: number;
   readonly range: KeyRange;
   readonly request: WatchCreateRequest;
+  /**
+   * The compacted revision when the watch began. As in etcd, its events have no previous values, which were compacted then: the API server's tests
+   * demand that such a watch fails. A later compaction takes none from a watch.
+   */
+  readonly compactedAtStart: number;
   /** All events below this revision were sent. */
   next: number;
   /** No event was sent since the last tick. */
@@ -109,7 +114,8 @@ export class WatchStream {
     while (this.#watches.has(this.#nextId)) this.#nextId++;
     const id = request.watchId || this.#nextId++;
     const next = request.startRevision || this.#store.revision + 1;
-    this.#watches.set(id, { id, range, request, next, isQuiet: true, isProgressDue: false });
+    const compactedAtStart = this.#store.compactedRevision;
+    this.#watches.set(id, { id, range, request, compactedAtStart, next, isQuiet: true, isProgressDue: false });
     this.#send({ watchId: id, created: true });
   }
 
@@ -139,7 +145,8 @@ export class WatchStream {
         break;
       }
       const kv = keyValueMessage(current);
-      const prevKv = watch.request.prevKv && previous ? keyValueMessage(previous) : null;
+      const withPrevious = watch.request.prevKv && current.modRevision > watch.compactedAtStart;
+      const prevKv = withPrevious && previous ? keyValueMessage(previous) : null;
       events.push({ type: EventType[event.type], kv, prevKv });
       bytes += kv.value.length + (prevKv?.value.length ?? 0);
     }
