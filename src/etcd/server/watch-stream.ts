@@ -1,5 +1,5 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import type { KeyRange, StoreEvent, StoreView } from '../ports.ts';
+import { StoreRefusal, type KeyRange, type StoreEvent, type StoreView } from '../ports.ts';
 import { etcdError, headerAt, keyValueMessage } from './messages.ts';
 import {
   EventType,
@@ -10,7 +10,7 @@ import {
 } from './protocol.ts';
 
 export type WatchCall = ServerDuplexStream<WatchRequest, WatchResponse>;
-/** The events of all keys, of some whole revisions from this one on. */
+/** The events of all keys, of some whole revisions from this one on. Throws StoreRefusal if they are compacted. */
 export type ReadEvents = (from: number) => ReturnType<StoreView['events']>;
 
 /** A response ends with the revision in which it reaches this size. */
@@ -128,12 +128,16 @@ export class WatchStream {
   }
 
   #step(watch: Watch, readEvents: ReadEvents): void {
-    const { compactedRevision } = this.#store;
-    if (watch.next < compactedRevision) {
+    let read: ReturnType<ReadEvents>;
+    try {
+      read = readEvents(watch.next);
+    } catch (error) {
+      if (!(error instanceof StoreRefusal)) throw error;
       this.#watches.delete(watch.id);
-      return this.#send({ watchId: watch.id, canceled: true, compactRevision: compactedRevision });
+      // Where the client can begin again. A snapshot has the keys of its revision, but not its events.
+      const compactRevision = Math.max(this.#store.compactedRevision, watch.next + 1);
+      return this.#send({ watchId: watch.id, canceled: true, compactRevision });
     }
-    const read = readEvents(watch.next);
     watch.next = read.next;
     const events: WatchEvent[] = [];
     let bytes = 0;

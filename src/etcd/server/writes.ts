@@ -59,8 +59,6 @@ export async function txn(store: KeyValueStore, { compare, success, failure }: T
 }
 
 export async function compact(store: KeyValueStore, request: { revision: number }): Promise<{ header: Header }> {
-  if (request.revision < 0) throw etcdError('compacted');
-  if (!Number.isSafeInteger(request.revision)) throw etcdError('future-revision');
   return { header: headerAt((await store.compact(request.revision)).revision) };
 }
 
@@ -77,15 +75,8 @@ function comparisonOf({ key, rangeEnd, result, target, modRevision = 0, version 
   const isMod = target === CompareTarget.mod;
   if (rangeEnd.length > 0 || result !== CompareResult.equal || (!isMod && target !== CompareTarget.version))
     throw unimplemented(OTHER_TXN);
-  const equals = isMod ? modRevision : version;
-  // The API server passes on any resourceVersion that a user states. No key reaches this version, so the comparison fails, as it must.
-  if (!isCounter(equals)) return { target: 'version', equals: COUNTER_MAX };
-  return { target: isMod ? 'mod' : 'version', equals };
+  return isMod ? { target: 'mod', equals: modRevision } : { target: 'version', equals: version };
 }
-
-/** Revisions, versions and ids of leases count up from 0, while a request can name any 64-bit number. */
-const COUNTER_MAX = 2 ** 48 - 1;
-const isCounter = (value: number): boolean => value >= 0 && value <= COUNTER_MAX;
 
 function putOf({ key, value, lease, ignoreValue, ignoreLease }: PutRequest, compare: Write['compare']): Write {
   if (key.length === 0) throw etcdError('empty-key');
@@ -93,7 +84,9 @@ function putOf({ key, value, lease, ignoreValue, ignoreLease }: PutRequest, comp
   if (ignoreLease && lease !== 0) throw etcdError('lease-provided');
   if (key.length + value.length > REQUEST_BYTES_MAX) throw etcdError('too-large');
   if (ignoreValue || ignoreLease) throw unimplemented('a put that keeps the value or the lease');
-  return { key: key.toString('latin1'), compare, value, lease: isCounter(lease) ? lease : COUNTER_MAX };
+  // A lease that cannot exist is treated as any missing one: only after the comparison.
+  const id = lease < 0 ? Number.MAX_SAFE_INTEGER : Math.min(lease, Number.MAX_SAFE_INTEGER);
+  return { key: key.toString('latin1'), compare, value, lease: id };
 }
 
 function deletionOf({ key, rangeEnd }: DeleteRangeRequest, compare: Write['compare']): Write {
