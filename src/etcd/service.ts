@@ -130,6 +130,7 @@ export class StoreService {
       ...rules,
       height: () => app.info().height,
       validators: () => app.info().validators,
+      validatorsAt: (height) => app.validatorsAt(height),
       changedAtHeight: () => Math.max(rules.changedAtHeight(), app.validatorSet().fromHeight - 1),
     };
   }

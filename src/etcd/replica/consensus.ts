@@ -63,7 +63,12 @@ export class StoreConsensus {
   #fetches = 0;
   #isStopped = false;
 
-  constructor(options: ReplicaOptions, database: StoreDatabase, createOrdering: CreateOrdering, listener: ConsensusListener) {
+  constructor(
+    options: ReplicaOptions,
+    database: StoreDatabase,
+    createOrdering: CreateOrdering,
+    listener: ConsensusListener,
+  ) {
     const { genesis, vote, log, fatal, world = realWorld } = options;
     const signatures = new RememberedSignatures(world.verify, signaturesRemembered);
     this.#options = options;

@@ -245,7 +245,8 @@ export function encodeHead({ last, counters, sum }: Head): Uint8Array {
   const set = encodedSets.get(validators) ?? canonicalJson(validators);
   encodedSets.set(validators, set);
   for (const part of [set, sum]) writer.lengthPrefixed(part, partBytesMax);
-  if (last !== null) for (const part of [headerBytes(last.header), last.certificate]) writer.lengthPrefixed(part, partBytesMax);
+  if (last !== null)
+    for (const part of [headerBytes(last.header), last.certificate]) writer.lengthPrefixed(part, partBytesMax);
   return writer.finish();
 }
 

@@ -16,7 +16,9 @@ import type { Dump, StoreRules } from '../ports.ts';
 export interface MainChain extends Omit<StoreRules, 'definition'> {
   height(): number;
   validators(): readonly Validator[];
-  /** The last height that changed the validators, or what signers answer. */
+  /** Of a height up to the next one. */
+  validatorsAt(height: number): readonly Validator[];
+  /** Neither the validators nor what signers answer have changed after this height. Nodes may name different ones. */
   changedAtHeight(): number;
 }
 

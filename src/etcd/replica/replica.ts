@@ -16,6 +16,9 @@ import { BatchSigner, grows } from './signer.ts';
 import { Upkeep } from './upkeep.ts';
 import { View } from './view.ts';
 
+const attemptsMax = 5;
+const mainChainWaitMs = 2_000;
+
 /** One node of the store. */
 export class StoreReplica extends View implements KeyValueStore {
   readonly consensus: StoreConsensus;
@@ -40,7 +43,12 @@ export class StoreReplica extends View implements KeyValueStore {
       const cipher = new ValueCipher(clusterKey);
       await prepareDatabase(database, cipher, options);
       const { openWal } = world;
-      const createOrdering = await openTendermint({ store: database, dir: join(dir, 'wal'), openWal, trace: undefined });
+      const createOrdering = await openTendermint({
+        store: database,
+        dir: join(dir, 'wal'),
+        openWal,
+        trace: undefined,
+      });
       const replica = new StoreReplica(options, database, cipher, createOrdering);
       await replica.consensus.engine.recover();
       return replica;
@@ -50,7 +58,12 @@ export class StoreReplica extends View implements KeyValueStore {
     }
   }
 
-  private constructor(options: ReplicaOptions, database: StoreDatabase, cipher: ValueCipher, createOrdering: CreateOrdering) {
+  private constructor(
+    options: ReplicaOptions,
+    database: StoreDatabase,
+    cipher: ValueCipher,
+    createOrdering: CreateOrdering,
+  ) {
     const listener: ConsensusListener = {
       onApplied: (execution) => {
         if (execution === null) this.#sender.abandon();
@@ -72,7 +85,11 @@ export class StoreReplica extends View implements KeyValueStore {
     this.#options = options;
     this.#database = database;
     this.#cipher = cipher;
-    this.#barrier = new ReadBarrier({ ...common, reached: () => consensus.reached(), onLeaderChange: () => this.#notify() });
+    this.#barrier = new ReadBarrier({
+      ...common,
+      reached: () => consensus.reached(),
+      onLeaderChange: () => this.#notify(),
+    });
     this.#sender = new BatchSender({ ...common, gossip, hasLeader: () => this.hasLeader, fatal });
     this.#upkeep = new Upkeep({ ...options, consensus, database, view: this, sender: this.#sender });
     this.#signer = new BatchSigner({
@@ -123,23 +140,27 @@ export class StoreReplica extends View implements KeyValueStore {
     const { key, compare, value, lease } = write;
     if (key.length + (value?.length ?? 0) > WRITE_BYTES_MAX) throw new StoreRefusal('too-large');
     if (!isCount(lease)) throw new StoreRefusal('lease-not-found');
-    if (compare !== null && (!isCount(compare.equals) || (compare.target === 'mod' && compare.equals > this.revision))) {
+    if (
+      compare !== null &&
+      (!isCount(compare.equals) || (compare.target === 'mod' && compare.equals > this.revision))
+    ) {
       await this.barrier();
       // No key has that number, so the write is only a read.
       if (!isCount(compare.equals) || compare.equals > this.revision)
         return { succeeded: false, revision: this.revision, previous: this.get(key) };
     }
-    const verdict = await this.#signer.judge(write, this.#org(), undefined);
-    if (!verdict.ok) throw new StoreRefusal('denied', verdict.reason);
-    const encrypted = value && this.#cipher.encrypt(key, value);
-    const operation = { type: 'write', key, compare, value: encrypted, lease, record: verdict.record } as const;
-    const { succeeded, revision, previous } = await this.#submit(operation);
+    const { succeeded, revision, previous } = await this.#submit(async () => {
+      const verdict = await this.#signer.judge(write, this.#org(), undefined);
+      if (!verdict.ok) throw new StoreRefusal('denied', verdict.reason);
+      const encrypted = value && this.#cipher.encrypt(key, value);
+      return { type: 'write', key, compare, value: encrypted, lease, record: verdict.record };
+    });
     return { succeeded, revision, previous: previous && this.keyValue(previous) };
   }
 
   async grant(ttlSeconds: number): ReturnType<KeyValueStore['grant']> {
     const seconds = Math.min(Math.max(0, Math.ceil(ttlSeconds)), Number.MAX_SAFE_INTEGER);
-    const { lease = 0, revision } = await this.#submit({ type: 'grant', ttlSeconds: seconds });
+    const { lease = 0, revision } = await this.#submit(() => ({ type: 'grant', ttlSeconds: seconds }));
     return { id: lease, revision };
   }
 
@@ -147,8 +168,9 @@ export class StoreReplica extends View implements KeyValueStore {
     if (revision > this.revision) await this.barrier();
     if (revision > this.revision) throw new StoreRefusal('future-revision');
     if (revision <= this.consensus.app.state.counters.compacted) throw new StoreRefusal('compacted');
-    if (!this.#upkeep.mayCompact(revision)) throw new StoreRefusal('denied', 'that history is too young to be compacted');
-    return this.#submit({ type: 'compact', revision });
+    if (!this.#upkeep.mayCompact(revision))
+      throw new StoreRefusal('denied', 'that history is too young to be compacted');
+    return this.#submit(() => ({ type: 'compact', revision }));
   }
 
   subscribe(listener: () => void): () => void {
@@ -156,9 +178,19 @@ export class StoreReplica extends View implements KeyValueStore {
     return () => void this.#listeners.delete(listener);
   }
 
-  #submit(operation: Operation): Promise<Applied> {
-    if (grows(operation) && this.sizeBytes > this.#options.limits.quotaBytes) throw new StoreRefusal('no-space');
-    return this.#sender.submit(operation);
+  /** `checked` is called again if the rules change before a block has its operation. */
+  async #submit(checked: () => Operation | Promise<Operation>): Promise<Applied> {
+    const { main, limits } = this.#options;
+    const hasRules = (): boolean => main.height() >= this.consensus.app.state.counters.mainHeight;
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      if (!hasRules() && !(await this.#until(hasRules, mainChainWaitMs))) break;
+      const checkedAt = main.height();
+      const operation = await checked();
+      if (grows(operation) && this.sizeBytes > limits.quotaBytes) throw new StoreRefusal('no-space');
+      const result = await this.#sender.submit(operation, checkedAt);
+      if (result !== 'outdated') return result;
+    }
+    throw new StoreRefusal('no-leader', 'this node is behind on the main chain');
   }
 
   #org(): OrgId {
@@ -188,7 +220,7 @@ export class StoreReplica extends View implements KeyValueStore {
         resolve(result);
       };
       const check = (): void => (holds() ? finish(true) : undefined);
-      const timer = setTimeout(finish, limitMs, false).unref();
+      const timer = setTimeout(finish, limitMs, false);
       this.#waiting.add(check);
     });
   }

@@ -36,7 +36,8 @@ interface Deps extends CollectorDeps {
   readonly fatal: (error: unknown) => void;
 }
 
-interface Request extends PromiseWithResolvers<Applied> {
+interface Request extends PromiseWithResolvers<Applied | 'outdated'> {
+  readonly checkedAt: number;
   readonly operation: Operation;
   readonly bytes: number;
   readonly sinceTick: number;
@@ -69,15 +70,18 @@ export class BatchSender {
     this.#collector = new SignatureCollector(deps);
   }
 
-  /** Rejects with StoreRefusal. */
-  submit(operation: Operation): Promise<Applied> {
+  /**
+   * `checkedAt`: the main height at which this node checked it. The sender is one of the f+1 signers, and may be the only honest one. So if the
+   * rules have changed since, nothing is stored and the caller must check again. Rejects with StoreRefusal.
+   */
+  submit(operation: Operation, checkedAt: number): Promise<Applied | 'outdated'> {
     const isWrite = operation.type === 'write';
     const bytes = operationBytes + (isWrite ? operation.key.length + (operation.value?.length ?? 0) : 0);
     const lane = isWrite && operation.record !== null ? this.#lanes.recorded : this.#lanes.plain;
     if (this.#isStopped || !this.#deps.hasLeader()) return Promise.reject(new StoreRefusal('no-leader'));
     if (lane.length >= waitingMax || this.#waitingBytes + bytes > waitingBytesMax)
       return Promise.reject(new StoreRefusal('too-many-requests'));
-    const request = { ...Promise.withResolvers<Applied>(), operation, bytes, sinceTick: this.#tick };
+    const request = { ...Promise.withResolvers<Applied | 'outdated'>(), operation, checkedAt, bytes, sinceTick: this.#tick };
     lane.push(request);
     this.#waitingBytes += bytes;
     this.#flushSoon();
@@ -96,7 +100,7 @@ export class BatchSender {
       const found = outcomes.get(hash);
       if (found === undefined && (!flight.isSent || flight.mainHeight >= mainHeight)) continue;
       this.#flights.delete(hash);
-      // No block can contain it any more, so it is signed again under the new rules.
+      // No block can contain it any more, so it is checked again under the new rules.
       if (found === undefined) this.#requeue(flight.lane, flight.requests);
       else
         for (const [at, outcome] of found.entries())
@@ -130,6 +134,11 @@ export class BatchSender {
     for (const lane of Object.values(this.#lanes)) refuse(this.#take(lane, lane.length), 'no-leader');
   }
 
+  /** The lowest that its signers must have executed. */
+  get #mainHeight(): number {
+    return Math.max(this.#deps.app.state.counters.mainHeight, this.#deps.main.changedAtHeight());
+  }
+
   #giveUp(hash: Hash, { requests, isSent }: Flight): void {
     this.#flights.delete(hash);
     refuse(requests, isSent ? 'timed-out' : 'no-leader');
@@ -154,16 +163,19 @@ export class BatchSender {
       const over = lane.findIndex((each, at) => at >= BATCH_OPERATIONS_MAX || (bytes += each.bytes) > BATCH_BYTES_MAX);
       const isBusy = flights.some(({ sinceTick }) => this.#tick - sinceTick < 2);
       if (flights.length >= underWayMax || (isBusy && over < 0)) return;
-      const requests = this.#take(lane, over < 0 ? lane.length : over);
+      const mainHeight = this.#mainHeight;
+      const taken = this.#take(lane, over < 0 ? lane.length : over);
+      for (const { checkedAt, resolve } of taken) if (checkedAt < mainHeight) resolve('outdated');
+      const requests = taken.filter(({ checkedAt }) => checkedAt >= mainHeight);
+      if (requests.length === 0) continue;
       const operations = requests.map(({ operation }) => operation);
       this.#send(lane, requests, operations).catch(this.#deps.fatal);
     }
   }
 
   async #send(lane: Request[], requests: readonly Request[], operations: readonly Operation[]): Promise<void> {
-    const { self: sender, app, main, gossip } = this.#deps;
-    const { revision, mainHeight: followed } = app.state.counters;
-    const mainHeight = Math.max(followed, main.changedAtHeight());
+    const { self: sender, app, gossip } = this.#deps;
+    const [{ revision }, mainHeight] = [app.state.counters, this.#mainHeight];
     const notAfterMs = Date.now() + BATCH_LIFE_MS;
     const body = encodeBatch({ sender, nonce: ++this.#nonce, notAfterMs, mainHeight, revision, operations });
     const hash = batchHash(body);
@@ -190,7 +202,8 @@ export class BatchSender {
 
   /** Refuses the operation that most signers object to. The others get another batch. */
   #unsigned({ lane, requests }: Flight, objections: readonly Objection[]): void {
-    const [objection] = [...Map.groupBy(objections, ({ at }) => at).values()].sort((a, b) => b.length - a.length)[0] ?? [];
+    const [objection] =
+      [...Map.groupBy(objections, ({ at }) => at).values()].sort((a, b) => b.length - a.length)[0] ?? [];
     const refused = objection && requests[objection.at];
     if (objection === undefined || refused === undefined) return refuse(requests, 'no-leader');
     refuse([refused], objection.reason, objection.detail);

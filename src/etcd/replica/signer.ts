@@ -58,7 +58,8 @@ export class BatchSigner {
     const { view, check } = this.#deps;
     const { key, compare, value, lease } = write;
     const compared = compare?.target === 'mod' ? compare.equals : undefined;
-    if (compared !== undefined && compared > view.revision) return { ok: false, reason: 'it compares with a future revision' };
+    if (compared !== undefined && compared > view.revision)
+      return { ok: false, reason: 'it compares with a future revision' };
     const previous = compared === 0 ? undefined : view.held(key);
     if (compared !== undefined && compared !== (previous?.modRevision ?? 0))
       return claimed ? { ok: true, record: claimed } : unchecked;
@@ -75,13 +76,20 @@ export class BatchSigner {
       throw new ChainError('NODE_NOT_READY', { reason: 'it is behind the sender of the batch' });
     const sender = app.validators.find(({ id }) => id === from);
     if (sender?.id !== batch.sender || !verify(sender.voteKey, batchSignBytes(chain, sender.org, hash), signature))
-      throw new ChainError('ETCD_INVALID', { height: view.height + 1, reason: 'its sender has not signed the request' });
+      throw new ChainError('ETCD_INVALID', {
+        height: view.height + 1,
+        reason: 'its sender has not signed the request',
+      });
     const verdicts = batch.operations.map(async (operation, at) => {
       const found = await this.#objection(operation, batch, sender.org);
       return found && { ...found, at };
     });
     const objection = (await Promise.all(verdicts)).find((each) => each !== undefined);
-    if (objection === undefined) return new ByteWriter().u8(0).bytes(sign(approvalBytes(chain, hash))).finish();
+    if (objection === undefined)
+      return new ByteWriter()
+        .u8(0)
+        .bytes(sign(approvalBytes(chain, hash)))
+        .finish();
     const { reason, at, detail } = objection;
     if (reason === 'denied' && batch.operations[at]?.type === 'write')
       main.report({ sender: sender.org, hash, signature, reason: detail });
@@ -100,10 +108,7 @@ export class BatchSigner {
       case 'compact':
         return mayCompact(operation.revision) ? undefined : denied('that history is too young to be compacted');
       case 'follow':
-        return batch.mainHeight === main.changedAtHeight() &&
-          bytesEqual(operation.validators, canonicalJson(main.validators()))
-          ? undefined
-          : denied('the main chain is at another change');
+        return bytesEqual(operation.validators, canonicalJson(main.validatorsAt(batch.mainHeight + 1))) ? undefined : denied('the main chain has other validators');
       case 'write': {
         const value = this.#decrypted(operation);
         if (value === undefined) return denied('the value is not encrypted for its key');

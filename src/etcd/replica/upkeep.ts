@@ -35,7 +35,9 @@ export class Upkeep {
 
   mayCompact(revision: number): boolean {
     const { limits, view } = this.#deps;
-    return limits.historyMinMs === 0 || revision <= Math.max(view.compactedRevision, this.#revisionAgo(limits.historyMinMs));
+    return (
+      limits.historyMinMs === 0 || revision <= Math.max(view.compactedRevision, this.#revisionAgo(limits.historyMinMs))
+    );
   }
 
   tick(): void {
@@ -92,6 +94,8 @@ export class Upkeep {
     const isNeeded = anchoredHeight <= this.#anchored.height && last.header.height > anchoredHeight;
     this.#anchored = { atMs: Date.now(), height: isNeeded ? last.header.height : anchoredHeight };
     if (isNeeded)
-      main.anchor(last).catch((error: Error) => log.warn({ reason: error.message }, 'the head of the store was not recorded'));
+      main
+        .anchor(last)
+        .catch((error: Error) => log.warn({ reason: error.message }, 'the head of the store was not recorded'));
   }
 }

@@ -4,7 +4,13 @@ import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { txBytesOf, txRootOf } from '../../ledger/block.ts';
 import { blockIdOf, paramsHashOf, transactionHash, validatorsHashOf, ZERO_HASH } from '../../ledger/index.ts';
 import { faultyMax } from '../../math/quorum.ts';
-import type { Application, ApplicationInfo, CheckResult, ExecutedBlock, ProposeInput } from '../../ports/application.ts';
+import type {
+  Application,
+  ApplicationInfo,
+  CheckResult,
+  ExecutedBlock,
+  ProposeInput,
+} from '../../ports/application.ts';
 import type { VerifyEd25519 } from '../../ports/crypto.ts';
 import type { BlockWrites } from '../../ports/state.ts';
 import type { Hash, Height } from '../../types/brand.ts';

@@ -1,4 +1,4 @@
-import { utf8Decode } from '../../codec/index.ts';
+import { bytesEqual, canonicalJson, utf8Decode } from '../../codec/index.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
 import type { Key, RefusalReason } from '../ports.ts';
@@ -89,6 +89,7 @@ export class Execution {
       case 'follow': {
         if (batch.mainHeight <= counters.mainHeight) return done;
         counters.mainHeight = batch.mainHeight;
+        if (bytesEqual(operation.validators, canonicalJson(counters.validators))) return done;
         // An honest signer has compared these bytes with its main chain.
         counters.validators = JSON.parse(utf8Decode(operation.validators)) as Validator[];
         counters.validatorsSince = this.#height + 1;

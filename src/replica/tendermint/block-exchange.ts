@@ -130,7 +130,9 @@ export class BlockExchange {
   serveBlock(request: Uint8Array): Uint8Array {
     const blockId = toHex(request) as Hash;
     const block = this.#blocks.get(blockId);
-    return block === undefined ? (this.#deps.lastBlock(blockId) ?? new Uint8Array()) : encodeBlock(block, this.#deps.txBytesMax);
+    return block === undefined
+      ? (this.#deps.lastBlock(blockId) ?? new Uint8Array())
+      : encodeBlock(block, this.#deps.txBytesMax);
   }
 
   serveTransactions(request: Uint8Array): Uint8Array {

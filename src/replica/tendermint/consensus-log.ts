@@ -16,7 +16,11 @@ export interface ConsensusLog {
  * Opens the consensus log of a store. If the log is damaged or missing, the node does not know what it has signed: it is fenced. It follows the chain,
  * signs nothing, and reports why, until an operator decides. The log is not changed.
  */
-export async function openConsensusLog(store: Pick<Store, 'local'>, dir: string, open: typeof openWal): Promise<ConsensusLog> {
+export async function openConsensusLog(
+  store: Pick<Store, 'local'>,
+  dir: string,
+  open: typeof openWal,
+): Promise<ConsensusLog> {
   const isKnown = store.local.get(walCreatedKey) !== undefined;
   const { wal, replay } = await open(dir, { mode: isKnown ? 'resume' : 'create' });
   if (!isKnown) await store.local.put(walCreatedKey, new Uint8Array([1]));

@@ -68,6 +68,7 @@ export function quietMain(validators: readonly Validator[]): MainChain {
     height: () => 0,
     changedAtHeight: () => 0,
     validators: () => validators,
+    validatorsAt: () => validators,
     anchoredHeight: () => 0,
     anchor: async () => undefined,
     report: () => undefined,
