@@ -81,7 +81,13 @@ export class BatchSender {
     if (this.#isStopped || !this.#deps.hasLeader()) return Promise.reject(new StoreRefusal('no-leader'));
     if (lane.length >= waitingMax || this.#waitingBytes + bytes > waitingBytesMax)
       return Promise.reject(new StoreRefusal('too-many-requests'));
-    const request = { ...Promise.withResolvers<Applied | 'outdated'>(), operation, checkedAt, bytes, sinceTick: this.#tick };
+    const request = {
+      ...Promise.withResolvers<Applied | 'outdated'>(),
+      operation,
+      checkedAt,
+      bytes,
+      sinceTick: this.#tick,
+    };
     lane.push(request);
     this.#waitingBytes += bytes;
     this.#flushSoon();

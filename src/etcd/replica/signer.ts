@@ -15,6 +15,8 @@ const catchUpMs = 2_000;
 const detailCharactersMax = 1_000;
 /** Nodes compact at different moments, so a signer allows more than a sender. */
 const quotaMargin = 1.1;
+/** Each block looks at all deadlines. An API server needs one lease a minute, or one for a thousand events. */
+const deadlinesMax = 100_000;
 const unchecked: Verdict = { ok: true, record: null };
 const answers = ['signed', 'denied', 'no-space'] as const;
 
@@ -28,7 +30,7 @@ export interface Objection {
 
 interface Deps {
   readonly chain: Hash;
-  readonly app: Pick<StoreApplication, 'validators'>;
+  readonly app: Pick<StoreApplication, 'validators' | 'state'>;
   readonly view: View;
   readonly cipher: ValueCipher;
   readonly main: MainChain;
@@ -104,11 +106,15 @@ export class BatchSigner {
       return { reason: 'no-space', detail: 'the quota of a signer is used up' };
     switch (operation.type) {
       case 'grant':
-        return undefined;
+        return this.#deps.app.state.deadlines.size < deadlinesMax
+          ? undefined
+          : { reason: 'no-space', detail: 'the store has too many leases' };
       case 'compact':
         return mayCompact(operation.revision) ? undefined : denied('that history is too young to be compacted');
       case 'follow':
-        return bytesEqual(operation.validators, canonicalJson(main.validatorsAt(batch.mainHeight + 1))) ? undefined : denied('the main chain has other validators');
+        return bytesEqual(operation.validators, canonicalJson(main.validatorsAt(batch.mainHeight + 1)))
+          ? undefined
+          : denied('the main chain has other validators');
       case 'write': {
         const value = this.#decrypted(operation);
         if (value === undefined) return denied('the value is not encrypted for its key');

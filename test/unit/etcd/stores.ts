@@ -37,6 +37,8 @@ export interface StorePlan {
 
 interface Settings {
   readonly nodes?: number;
+  /** The nodes that are validators at the start. Default: all. */
+  readonly voting?: readonly number[];
   readonly limits?: Partial<StoreSettings['limits']>;
   readonly createCheck?: MainChain['createCheck'];
   /** Changes the options of a node, for example to wrap its ports. */
@@ -110,13 +112,14 @@ export interface Stores {
   stop(): Promise<void>;
 }
 
-/** Four nodes in this process, without a main chain. Resolves when all of them vote. */
+/** Four nodes in this process, without a main chain. Resolves when the validators vote. */
 export async function startStores(settings: Settings = {}): Promise<Stores> {
   const plan = await planStores(settings);
   const stores = await Promise.all(plan.nodes.map((_, index) => startStore(plan, index, settings)));
   const running = new Set(stores.keys());
   const stopNode = async (index: number): Promise<void> => (running.delete(index) ? stores[index]?.stop() : undefined);
-  while (stores.some(({ consensus }) => consensus.reached() === null)) await sleep(10);
+  const { voting = [...running] } = settings;
+  while (voting.some((index) => stores[index]?.consensus.reached() === null)) await sleep(10);
   return {
     plan,
     stores,

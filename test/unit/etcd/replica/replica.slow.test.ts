@@ -1,0 +1,166 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Anchor, RefusedBatch, Write, WriteResult } from '../../../../src/etcd/ports.ts';
+import type { StoreReplica } from '../../../../src/etcd/replica/replica.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import { beat, filesOf, forgetfulLimits } from '../heartbeats.ts';
+import { startStores, type Stores } from '../stores.ts';
+
+const everything = { key: '', end: '\0' };
+
+async function start(
+  settings?: Parameters<typeof startStores>[0],
+): Promise<Stores & { at(index: number): StoreReplica }> {
+  const cluster = await startStores(settings);
+  onTestFinished(() => cluster.stop());
+  return { ...cluster, at: (index) => cluster.stores[index] as StoreReplica };
+}
+
+function put(store: StoreReplica, key: string, value: string | null, more: Partial<Write> = {}): Promise<WriteResult> {
+  return store.write({ key, compare: null, value: value === null ? null : Buffer.from(value), lease: 0, ...more });
+}
+
+async function read(store: StoreReplica): Promise<Record<string, string>> {
+  await store.barrier();
+  const found = store.range(everything, store.revision, Infinity);
+  return Object.fromEntries(found.map(({ key, value }) => [key, value().toString()]));
+}
+
+describe('four nodes of the store', () => {
+  it('keep what they acknowledged over a restart of all, with no value readable in any file', async () => {
+    const { at, plan, stopNode, startNode } = await start();
+    const [secret, large] = ['correct-horse-battery', 'x'.repeat(1_500_000)];
+    await Promise.all([put(at(0), 'secret', secret), put(at(1), 'large', large)]);
+    await expect(put(at(0), 'larger', large + large)).rejects.toMatchObject({ reason: 'too-large' });
+    await Promise.all([0, 1, 2, 3].map(stopNode));
+    const readable = (text: string): string[] => filesOf(plan.dir).filter((file) => readFileSync(file).includes(text));
+    expect(readable('secret')).not.toEqual([]);
+    expect(readable(secret)).toEqual([]);
+    await Promise.all([0, 1, 2, 3].map(startNode));
+    await expect.poll(() => read(at(3))).toEqual({ secret, large });
+    expect(at(3).get('large')?.org).toBe('org-1');
+  });
+
+  it('end a lease and compact old history while no client writes', async () => {
+    const { at } = await start({ limits: { historyMaxMs: 500 } });
+    const { id: lease } = await at(0).grant(3);
+    await put(at(1), 'event', 'x', { lease });
+    await expect.poll(() => at(2).revision).toBe(3);
+    expect(await read(at(2))).toEqual({});
+    await expect.poll(() => at(2).compactedRevision).toBe(3);
+    const { events } = at(2).events(everything, 3, 10);
+    expect(events.map(({ type, previous }) => [type, previous?.value().toString()])).toEqual([['delete', 'x']]);
+  });
+
+  it('refuse to compact young history, and with a full quota allow only deletions', async () => {
+    const { at } = await start({ limits: { historyMinMs: 600_000, quotaBytes: 1024 } });
+    const { revision } = await put(at(0), 'a', 'x'.repeat(2_000));
+    await expect(at(0).compact(revision)).rejects.toMatchObject({ reason: 'denied' });
+    await expect(put(at(0), 'b', 'x')).rejects.toMatchObject({ reason: 'no-space' });
+    expect(await put(at(0), 'a', null)).toMatchObject({ succeeded: true });
+  });
+
+  it('refuse only the bad write of a node that checks nothing, and report it', async () => {
+    const reports: RefusedBatch[] = [];
+    const { at } = await start({
+      change: (options, index) => ({
+        ...options,
+        main: {
+          ...options.main,
+          report: (batch) => reports.push(batch),
+          createCheck: () => (write) =>
+            index > 0 && write.key === 'bad' ? { ok: false, reason: 'no record' } : { ok: true, record: null },
+        },
+      }),
+    });
+    const results = await Promise.allSettled(['a', 'bad', 'b'].map((key) => put(at(0), key, key)));
+    expect(results[1]).toMatchObject({ reason: { reason: 'denied', message: 'no record' } });
+    expect(await read(at(1))).toEqual({ a: 'a', b: 'b' });
+    expect(reports.slice(0, 2)).toMatchObject(Array(2).fill({ sender: 'org-0', reason: 'no record' }));
+  });
+
+  it('refuse reads and writes without a quorum, and never store those writes', async () => {
+    const { at, stopNode, startNode } = await start();
+    await put(at(0), 'before', 'x');
+    await Promise.all(
+      [2, 3].map((index) =>
+        at(index)
+          .barrier()
+          .then(() => stopNode(index)),
+      ),
+    );
+    await expect.poll(() => at(0).consensus.mesh.connected()).toHaveLength(1);
+    const results = await Promise.allSettled([put(at(0), 'lost', 'x'), at(0).barrier()]);
+    expect(results).toMatchObject(Array(2).fill({ reason: { reason: 'no-leader' } }));
+    await Promise.all([2, 3].map(startNode));
+    await expect.poll(() => at(0).hasLeader).toBe(true);
+    await put(at(0), 'after', 'x');
+    expect(await read(at(0))).toEqual({ before: 'x', after: 'x' });
+  });
+
+  it('stop growing under heartbeats, and give a snapshot to a node that has lost its folder', async () => {
+    const cluster = await start({ limits: forgetfulLimits });
+    const { at, plan, stopNode, startNode } = cluster;
+    await put(at(0), 'old', 'x');
+    await stopNode(3);
+    rmSync(join(plan.dir, 'org-3'), { recursive: true });
+    const sizes = await beat(cluster, 10, 1_000);
+    // Without pruning, the last five rounds add as much as the first five.
+    expect(sizes.at(-1)).toBeLessThan(1.6 * (sizes[4] ?? 0));
+    const back = await startNode(3);
+    await expect.poll(() => back.consensus.reached()).not.toBeNull();
+    await stopNode(2);
+    await expect.poll(() => back.hasLeader).toBe(true);
+    await put(back, 'new', 'x');
+    expect(await read(back)).toEqual(await read(at(0)));
+    expect(() => back.events(everything, 2, 1)).toThrow('compacted');
+  });
+
+  it('begin with an import, and anchor their head', async () => {
+    const entry = { key: 'a', value: Buffer.from('x'), createRevision: 7, modRevision: 40, version: 3 };
+    const imported = { hash: 'cd'.repeat(32) as Hash, read: async () => ({ revision: 50, entries: [entry] }) };
+    const anchors: Anchor[] = [];
+    const { at } = await start({
+      limits: { anchorEveryMs: 100 },
+      change: (options) => ({
+        ...options,
+        genesis: { ...options.genesis, imported },
+        main: { ...options.main, anchor: async (head) => void anchors.push(head) },
+      }),
+    });
+    expect(at(0).compactedRevision).toBe(51);
+    expect(await put(at(0), 'a', 'y', { compare: { target: 'mod', equals: 40 } })).toMatchObject({ revision: 52 });
+    await at(1).barrier();
+    expect(at(1).get('a')).toMatchObject({ createRevision: 7, version: 4 });
+    await expect.poll(() => anchors.at(-1)?.header.height).toBe(at(0).height);
+  });
+
+  it('follow the main chain when it replaces a validator', async () => {
+    let [mainHeight, all] = [0, [] as StoreReplica['consensus']['app']['validators']];
+    const setAfter = (height: number) => (height === 0 ? all.slice(0, 4) : all.slice(1));
+    const { at, stopNode } = await start({
+      nodes: 5,
+      change: (options) => {
+        all = options.genesis.validators;
+        const main = {
+          ...options.main,
+          height: () => mainHeight,
+          changedAtHeight: () => mainHeight,
+          validators: () => setAfter(mainHeight),
+          validatorsAt: (height: number) => setAfter(height - 1),
+        };
+        return { ...options, genesis: { ...options.genesis, validators: setAfter(0) }, main };
+      },
+      voting: [0, 1, 2, 3],
+    });
+    await put(at(0), 'before', 'x');
+    mainHeight = 1;
+    await expect.poll(() => at(4).consensus.app.validators).toEqual(setAfter(1));
+    await expect.poll(() => at(4).consensus.reached()).not.toBeNull();
+    await Promise.all([0, 1].map(stopNode));
+    await expect.poll(() => at(4).hasLeader).toBe(true);
+    await put(at(4), 'after', 'x');
+    expect(await read(at(2))).toEqual({ before: 'x', after: 'x' });
+  });
+});

@@ -1,0 +1,16 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+it('a node loads no code of the store, and no gRPC, until it is configured for one', () => {
+  const script = `
+    import { registerHooks } from 'node:module';
+    registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+    await import('./src/node/run.ts');
+    process.argv = [process.argv[0], 'chain-node', 'start', '--help'];
+    await import('./cmd/chain-node.ts');`;
+  const cwd = join(import.meta.dirname, '..', '..', '..');
+  const loaded = execFileSync(process.execPath, ['--input-type=module', '-e', script], { cwd, encoding: 'utf8' });
+  expect(loaded).toContain('src/node/node.ts');
+  expect(loaded.split('\n').filter((url) => /\/src\/etcd\/|\/@grpc\//.test(url))).toEqual([]);
+});
