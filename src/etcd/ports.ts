@@ -19,7 +19,7 @@ export interface KeyValue {
   /** Who wrote it; '' for an imported value. */
   readonly org: string;
   /** Reads and decrypts, at each call. Call it in the turn of the event loop that gave you this object. */
-  value(): Buffer;
+  readonly value: () => Buffer;
 }
 
 /** A put or deletion of one key, if the comparison holds. A missing key has revision 0 and version 0. */
@@ -85,7 +85,7 @@ export interface StoreView {
    * (`compacted`, `future-revision`), as `count` does.
    */
   range(range: KeyRange, revision: number, limit: number): KeyValue[];
-  /** From memory: about 2 ms for 100,000 keys. */
+  /** Reads no value, and no disk. */
   count(range: KeyRange, revision: number): number;
   /**
    * The events in the range from revision `from` on, of at most `revisionsMax` whole revisions. Continue at `next`, which is above `revision`

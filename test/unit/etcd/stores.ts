@@ -106,10 +106,10 @@ export async function startStore(plan: StorePlan, index: number, settings: Setti
 export interface Stores {
   readonly plan: StorePlan;
   readonly stores: StoreReplica[];
-  stopNode(index: number): Promise<void>;
-  startNode(index: number): Promise<StoreReplica>;
+  readonly stopNode: (index: number) => Promise<void>;
+  readonly startNode: (index: number) => Promise<StoreReplica>;
   /** Stops all nodes and deletes their folders. */
-  stop(): Promise<void>;
+  readonly stop: () => Promise<void>;
 }
 
 /** Four nodes in this process, without a main chain. Resolves when the validators vote. */

@@ -54,6 +54,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'webhook/ledger': [...plain, 'webhook', 'change', 'files', 'store', 'replica', 'replica/pool'],
   observer: [...plain, 'change', 'governance', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
   broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
+  'etcd/ports.ts': [...pure, 'config', 'replica', 'replica/signing'],
+  'etcd/state': [...plain, 'app', 'etcd/ports.ts'],
+  'etcd/replica': [
+    ...[...plain, 'vote-formats.ts', 'files', 'store', 'net', 'config', 'etcd/ports.ts', 'etcd/state'],
+    ...['replica', 'replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing', 'replica/tendermint'],
+  ],
   operate: [
     ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'store', 'net', 'config'],
     ...['replica/blocks', 'replica/signing'],

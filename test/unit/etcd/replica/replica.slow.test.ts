@@ -11,7 +11,7 @@ const everything = { key: '', end: '\0' };
 
 async function start(
   settings?: Parameters<typeof startStores>[0],
-): Promise<Stores & { at(index: number): StoreReplica }> {
+): Promise<Stores & { at: (index: number) => StoreReplica }> {
   const cluster = await startStores(settings);
   onTestFinished(() => cluster.stop());
   return { ...cluster, at: (index) => cluster.stores[index] as StoreReplica };
@@ -106,8 +106,8 @@ describe('four nodes of the store', () => {
     await stopNode(3);
     rmSync(join(plan.dir, 'org-3'), { recursive: true });
     const sizes = await beat(cluster, 10, 1_000);
-    // Without pruning, the last five rounds add as much as the first five.
-    expect(sizes.at(-1)).toBeLessThan(1.6 * (sizes[4] ?? 0));
+    // Blocks and history of each round have 2 MB together.
+    expect(sizes.at(-1)).toBeLessThan(14_000_000);
     const back = await startNode(3);
     await expect.poll(() => back.consensus.reached()).not.toBeNull();
     await stopNode(2);
