@@ -22,6 +22,7 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
     ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
     ...['helm', 'helm4', 'argocd', 'flux'],
   ] as const,
+  fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests'],
   install: ['krew', ...MACHINE_BINARIES],
 };
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [

@@ -38,10 +38,13 @@ func check(histories []history, picture string) {
 // are checked against another source. Only a write that got no answer is looked up by its event.
 func storedWrites(t *testing.T, histories []history) (writes []model.EtcdRequest) {
 	byRevision := map[int64]model.EtcdRequest{}
+	compacted := map[int64]bool{}
 	var unanswered []model.EtcdRequest
 	for _, h := range histories {
 		for _, op := range h.Operations {
 			switch {
+			case op.Request.Type == model.Compact:
+				compacted[op.Request.Compact.Revision] = true
 			case op.Request.Type != model.Txn:
 			case op.Response.Error != "":
 				unanswered = append(unanswered, op.Request)
@@ -57,8 +60,8 @@ func storedWrites(t *testing.T, histories []history) (writes []model.EtcdRequest
 		for _, watch := range h.Watches {
 			for _, response := range watch.Responses {
 				for _, event := range response.Events {
-					// etcd's rules allow this; the API server does not.
-					if !event.IsCreate && event.PrevValue == nil {
+					// etcd's rules allow this at any revision, but it ends a watch of the API server.
+					if !event.IsCreate && event.PrevValue == nil && !compacted[event.Revision] {
 						t.Fatalf("the event of revision %d lacks the previous value", event.Revision)
 					}
 					for _, request := range unanswered {
@@ -85,5 +88,5 @@ func causes(txn *model.TxnRequest, event model.WatchEvent) bool {
 	if event.Type == model.PutOperation {
 		return op.Type == event.Type && op.Put.Key == event.Key && op.Put.Value == event.Value
 	}
-	return op.Type == event.Type && op.Delete.Key == event.Key && txn.Conditions[0].ExpectedRevision == event.PrevValue.ModRevision
+	return op.Type == event.Type && op.Delete.Key == event.Key && event.PrevValue != nil && txn.Conditions[0].ExpectedRevision == event.PrevValue.ModRevision
 }

@@ -1,0 +1,87 @@
+import { execFile } from 'node:child_process';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ensureBinaries } from '../../../tools/control-plane/build.ts';
+import { Certificates, startServedStore, type ServedStore } from './harness/endpoint.ts';
+
+const certificates = new Certificates();
+let served: ServedStore;
+let program: string;
+
+beforeAll(async () => {
+  program = (await ensureBinaries(['etcdctl'])).etcdctl;
+  served = await startServedStore(await certificates.issue());
+});
+
+afterAll(async () => {
+  await served.stop();
+  certificates[Symbol.dispose]();
+});
+
+/** Its output; of a failure, the line with the error. */
+function etcdctl(command: string, input = ''): Promise<string> {
+  const { url, caFile, certFile, keyFile } = served.endpoint;
+  const access = [`--endpoints=${url}`, `--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+  const args = [...access, '--dial-timeout=60s', '--command-timeout=60s', ...command.split(' ')];
+  return new Promise((resolve) => {
+    const child = execFile(program, args, { env: {} }, (error, stdout, stderr) =>
+      resolve(error ? stdout + (/^Error: .*/m.exec(stderr)?.[0] ?? stderr) : stdout),
+    );
+    child.stdin?.on('error', () => {}).end(input);
+    // A watch never ends by itself.
+    child.stdout?.on('data', (text: string) => text.includes('last') && child.kill());
+  });
+}
+
+test('endpoint status shows an empty store', async () => {
+  expect(await etcdctl('endpoint status')).toContain(`${served.endpoint.url}, 1, 3.6.0, `);
+});
+
+test('put, get, txn, del, watch and compaction', async () => {
+  expect(await etcdctl('put /a one')).toBe('OK\n');
+  expect(await etcdctl('put /b two')).toBe('OK\n');
+  expect(await etcdctl('get --prefix /')).toBe('/a\none\n/b\ntwo\n');
+  const txn = 'mod("/a") = "2"\n\nput /a three\n\nget /a\n\n';
+  expect(await etcdctl('txn', txn)).toBe('SUCCESS\n\nOK\n');
+  expect(await etcdctl('txn', txn)).toBe('FAILURE\n\n/a\nthree\n');
+  expect(await etcdctl('get --rev 2 --print-value-only /a')).toBe('one\n');
+  expect(await etcdctl('del /b')).toBe('1\n');
+  expect(await etcdctl('del /b')).toBe('0\n');
+  await etcdctl('put /c last');
+  expect(await etcdctl('watch --prefix --rev 4 /')).toMatch(/^PUT\n\/a\nthree\nDELETE\n\/b\n\nPUT\n\/c\nlast\n/);
+  expect(await etcdctl('compaction 4')).toBe('compacted revision 4\n');
+  expect(await etcdctl('get --rev 2 /a')).toBe('Error: etcdserver: mvcc: required revision has been compacted');
+});
+
+test('a key goes with its lease', async () => {
+  const grant = async (seconds: number) => /^lease (\w+) granted/.exec(await etcdctl(`lease grant ${seconds}`))?.[1];
+  expect(await etcdctl(`put --lease ${await grant(600)} /kept x`)).toBe('OK\n');
+  const short = await grant(2);
+  await expect.poll(() => etcdctl(`put --lease ${short} /gone x`), { interval: 500 }).toMatch(/lease not found$/);
+  expect(await etcdctl('get /gone /z')).toBe('/kept\nx\n');
+});
+
+test.each([
+  ['del --prefix /', 'the deletion of a range'],
+  ['get --prefix --order DESCEND /', 'another order'],
+  ['put --ignore-value /a', 'a put that keeps the value'],
+  ['member list', 'MemberList'],
+  ['lease revoke 1', 'LeaseRevoke'],
+])('%s says that it is not implemented', async (command, what) => {
+  expect(await etcdctl(command)).toMatch(new RegExp(`code = Unimplemented .* does not implement .*${what}`));
+});
+
+test.each([
+  '\nput /a x\n\n\n',
+  'value("/a") = "x"\n\nput /a x\n\n\n',
+  'mod("/a") > "0"\n\nput /a x\n\n\n',
+  'mod("/a") = "4"\nmod("/b") = "0"\n\nput /a x\n\n\n',
+  'mod("/b") = "0"\n\nput /a x\n\n\n',
+  'mod("/b") = "0"\n\nput /b x\nput /a x\n\n\n',
+  'mod("/b") = "0"\n\nget /b\n\n\n',
+  'mod("/b") = "0"\n\nput /b x\n\nput /b y\n\n',
+  'mod("/b") = "0"\n\nput /b x\n\nget /a\n\n',
+])('the transaction %j is refused, and writes nothing', async (txn) => {
+  const { revision } = served.store;
+  expect(await etcdctl('txn', txn)).toContain('does not implement this transaction');
+  expect(served.store.revision).toBe(revision);
+});

@@ -1,0 +1,53 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { ensureBinaries } from '../../../../tools/control-plane/build.ts';
+import { Certificates, startServedStore } from './endpoint.ts';
+
+/** Of `k8s.io/apiserver/pkg/storage/etcd3`, in the version that is built. */
+export const STORAGE_TEST_COUNT = 74;
+
+/**
+ * Runs the API server's own tests of its storage, each on an empty store of four nodes. `flags` are those of a Go test program. Returns the seconds of each
+ * test that passed. @throws Error with their output if one fails.
+ */
+export async function runStorageTests(
+  flags: readonly string[],
+  onOutput?: (text: string) => void,
+): Promise<Record<string, number>> {
+  const program = (await ensureBinaries(['storage-tests']))['storage-tests'];
+  using certificates = await new Certificates().issue();
+  const stores: Promise<void>[] = [];
+  const provider = createServer((socket) => {
+    const closed = new Promise((resolve) =>
+      socket
+        .on('error', () => {})
+        .once('close', resolve)
+        .resume(),
+    );
+    const lend = async (): Promise<void> => {
+      const store = await startServedStore(certificates);
+      socket.write(`${JSON.stringify(store.endpoint)}\n`);
+      await closed;
+      await store.stop();
+    };
+    stores.push(lend().finally(() => socket.destroy()));
+  });
+  const path = join(certificates.dir, 'provider');
+  await once(provider.listen(path), 'listening');
+
+  const child = spawn(program, ['-test.v', '-test.timeout=14m', ...flags], { env: { STORE_PROVIDER: path } });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => {
+      output += text;
+      onOutput?.(text);
+    });
+  const [code] = await once(child, 'close');
+  provider.close();
+  await Promise.all(stores);
+  if (code !== 0) throw new Error(output.replaceAll(/^(?:=== | *--- PASS| +feature_gate\.go).*\n/gm, ''));
+  const passed = output.matchAll(/^--- PASS: (\w+) \(([\d.]+)s\)$/gm);
+  return Object.fromEntries(passed.map(([, name, seconds]) => [name, Number(seconds)]));
+}
