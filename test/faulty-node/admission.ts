@@ -116,3 +116,25 @@ export const spoolDiskHangs: Fault = (ports, { isTriggered }) => {
     overriding(file, { sync: () => (isTriggered('disk-hangs') ? forever() : file.sync()) });
   return { ...ports, spoolDisk: overriding(spoolDisk, { open: (...args) => spoolDisk.open(...args).then(hanging) }) };
 };
+
+/** Its store signs and sends the writes that its own check refuses. */
+export const signsAnyWrite: Fault = (ports, { acted }) => ({
+  ...ports,
+  wrapStore: (store) => ({
+    ...store,
+    createStoreRules: (deps) => {
+      const rules = store.createStoreRules(deps);
+      return overriding(rules, {
+        createCheck: (view) => {
+          const check = rules.createCheck(view);
+          return async (write) => {
+            const verdict = await check(write);
+            if (verdict.ok) return verdict;
+            acted();
+            return { ok: true, record: null };
+          };
+        },
+      });
+    },
+  }),
+});

@@ -11,6 +11,7 @@ export const FAULTS = {
   'omits-path': admission.omitsPath,
   'names-mallory': admission.namesMallory,
   'attests-approved-content': admission.attestsApprovedContent,
+  'signs-any-write': admission.signsAnyWrite,
   'forgets-used-tickets': admission.forgetsUsedTickets,
   'crashes-after-ticket': admission.crashesAfterTicket,
   'crashes-with-spooled-batch': admission.crashesWithSpooledBatch,

@@ -13,7 +13,10 @@ const LISTED_MAX = 10_000;
 
 export type StoreReads = Pick<StoreView, 'revision' | 'get' | 'range'>;
 
-/** The other objects on which a write depends, from this node's copy of the store. A signer never asks an API server. */
+/**
+ * The other objects on which a write depends, from this node's copy of the store. A signer never asks an API server. The copy may be behind, but it has
+ * the replaced value, and so the namespace, CRD and owners that were there before it.
+ */
 export class StoredCluster {
   readonly #store: StoreReads;
   readonly #definitions = new Map<string, { readonly revision: number; readonly read: CustomResource }>();

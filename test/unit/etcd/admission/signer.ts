@@ -82,7 +82,7 @@ export class Signer {
     const [version, group = ''] = (apiVersion as string).split('/').toReversed() as [string, string?];
     const review: Review = {
       ...{ admissionUid: 'review', group, version, resource, subresource: '', kind, dryRun: false, options: null },
-      ...{ namespace: metadata.namespace ?? '', name: metadata.name, user: 'ci', groups: [] },
+      ...{ namespace: metadata.namespace ?? '', name: metadata.name, user: 'ann@alpha', groups: [] },
       operation: before === null ? 'CREATE' : after === null ? 'DELETE' : 'UPDATE',
       object: after,
       oldObject: before && { ...before, metadata: { resourceVersion: '5', ...metadata } },

@@ -69,9 +69,15 @@ describe('every value must be where it says that it is', () => {
 
 describe('P1: a governed object', () => {
   test('changes only as an admitted record says: on its base, once, and within a minute', async () => {
-    const signer = (await Signer.start([SHOP])).has(MAP, map);
+    const signer = (await Signer.start([SHOP]))
+      .has(MAP, map)
+      .has('namespaces/shop', objectOf('v1', 'Namespace', 'shop'));
     expect(await signer.review('configmaps', map, changed)).toBe('REFUSED');
-    const { attributes, commitment } = signer.change('configmaps', map, changed);
+    const {
+      attributes,
+      commitment: { diff, strict },
+    } = signer.change('configmaps', map, changed);
+    const commitment = { diff, strict };
     expect(signer.chain.verdict(spooled(0, '', [{ attributes, commitment, owners: [], receivedMs: 1 }]))).toBe(
       'RECORDED OK',
     );
@@ -119,7 +125,9 @@ describe('P1: a governed object', () => {
 
   test('gets nothing from a made-up review that no policy holds back', async () => {
     const policy = policyOf('apps', 'deployments', { paths: ['/spec/template/**'] });
-    const signer = (await Signer.start([policy])).has(WEB, web);
+    const signer = (await Signer.start([policy]))
+      .has(WEB, web)
+      .has('namespaces/shop', objectOf('v1', 'Namespace', 'shop'));
     const evil = withSpec(web, template('evil'));
     const lies: Parameters<Signer['review']>[] = [
       ['deployments', evil, withSpec(evil, { replicas: 2 })],
