@@ -67,14 +67,19 @@ function isConverted(version: string, { resource, custom }: ObjectWrite): boolea
   return resource.group === 'apiextensions.k8s.io' || (resource.group === 'autoscaling' && resource.version === 'v2');
 }
 
-/** Bound by key, base and count. Metadata has one form in all versions, so a review of it alone admits nothing else. */
+/** Bound by key, base and count, and by the parts that the review says it changes: policies go by these. */
 function fitsConverted({ operation, resourceVersion, paths }: ChangeAttributes, write: ObjectWrite): boolean {
   if (operation === 'DELETE') return resourceVersion === String(write.revision);
+  if (operation === 'CREATE') return true;
+  const [after, before] = normalSides(write);
+  const isDeclared = (part: readonly string[]): boolean => {
+    const pointer = `/${part.join('/')}/`;
+    const isNamed = paths.some((path) => pointer.startsWith(`${path}/`) || path.startsWith(pointer));
+    return isNamed || jsonEqual(at(after, ...part), at(before, ...part));
+  };
   // Version 1 of an autoscaler keeps parts of its spec in annotations.
-  if (operation === 'CREATE' || write.resource.group === 'autoscaling') return true;
-  return (
-    paths.some((path) => !path.startsWith('/metadata')) || differOnlyIn(...normalSides(write), ['metadata'], ['status'])
-  );
+  const content = write.resource.group === 'autoscaling' ? [] : [['spec']];
+  return [...content, ['metadata', 'ownerReferences'], ['metadata', 'finalizers']].every(isDeclared);
 }
 
 function isScale({ attributes, commitment }: ChangeAttestation, write: ObjectWrite, context: AttestContext): boolean {

@@ -177,6 +177,7 @@ function operationOf(before: JsonObject | null, after: JsonObject | null): Objec
 /** What no API server does, whatever a record says. */
 function flawOf(change: ObjectWrite): string | undefined {
   const { operation, before, after } = change;
+  if (after !== null && !isStorageVersion(change)) return 'its value is in another version than the API server stores';
   if (before === null) return undefined;
   if (after === null) {
     const isHeld = !isTerminating(before) && at(withoutDeletionMarks(before), 'metadata', 'finalizers') !== undefined;
@@ -190,6 +191,13 @@ function flawOf(change: ObjectWrite): string | undefined {
   const free = change.custom === undefined ? [['status']] : [];
   const isOnlyMarked = differOnlyIn(withoutDeletionMarks(marked), withoutDeletionMarks(unmarked), ...free);
   return isOnlyMarked ? undefined : 'it begins a deletion and also changes the object';
+}
+
+/** The same fields can mean something else in another version. Kubernetes itself only moves on from an alpha or beta, and has not for CRDs. */
+function isStorageVersion({ resource: { group, version }, custom, before }: ObjectWrite): boolean {
+  const former = before === null ? undefined : versionOf(before);
+  if (custom !== undefined) return version === former || custom.isStoredIn(version);
+  return former === undefined || version === former || (/alpha|beta/.test(former) && group !== 'apiextensions.k8s.io');
 }
 
 function findRecord(

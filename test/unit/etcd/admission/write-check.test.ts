@@ -248,6 +248,29 @@ test('a custom resource is compared as the API server reads it, and its status i
   expect(await other.has(KEY, widget({ size: 1 })).verdict(KEY, reported)).toBe('free');
 });
 
+test('an object that the API server converts is bound by its base, and cannot be moved into another version', async () => {
+  const definition = (spec: Plain, version = 'v1beta1') =>
+    objectOf(`apiextensions.k8s.io/${version}`, 'CustomResourceDefinition', 'widgets.example.com', { spec });
+  const versions = [{ name: 'v1', storage: true }, { name: 'v2' }];
+  const names = { plural: 'widgets', kind: 'Widget' };
+  const spec = { group: 'example.com', scope: 'Namespaced', names, versions, conversion: { strategy: 'Webhook' } };
+  const [CRD, KEY] = [
+    'apiextensions.k8s.io/customresourcedefinitions/widgets.example.com',
+    'example.com/widgets/shop/w',
+  ];
+  const widget = (version: string) => objectOf(`example.com/${version}`, 'Widget', 'shop/w');
+  const signer = (await Signer.start([policyOf('example.com', 'widgets')]))
+    .has(CRD, definition(spec))
+    .has(KEY, widget('v1'));
+  expect(await signer.verdict(KEY, widget('v2'))).toContain('another version');
+  expect(await signer.verdict(CRD, definition(spec, 'v1'))).toContain('another version');
+  const [shown, rewritten] = [definition(spec, 'v1'), definition({ ...spec, validation: {} })];
+  expect(await signer.review('customresourcedefinitions', shown, { ...shown, harmless: true })).toBe('ADMITTED');
+  expect(await signer.verdict(CRD, rewritten)).toContain(NO_RECORD);
+  await signer.admit('customresourcedefinitions', shown, withSpec(shown, { other: 'form' }));
+  expect(await signer.verdict(CRD, rewritten)).toBe('recorded');
+});
+
 describe('the configuration of admission', () => {
   const KEY = 'validatingwebhookconfigurations/kubectl-chain';
   const withEntry = (more: Plain): Plain => ({ ...GATE, webhooks: [{ ...GATE['webhooks'][0], ...more }] });
