@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { EtcdClient, keyBytes } from '../../src/etcd/transfer/etcd-client.ts';
 import { expectedHooksKey } from '../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../src/modules/findings/types.ts';
@@ -58,7 +58,7 @@ const world = withPlayground(
     await committee.enforce('alice', { ...rest, match, exclude: [{ users: ['alice'] }] });
     const expected = async () =>
       (await stateOf<ExpectedHooks>(committee.reader, expectedHooksKey(CLUSTER_NAME)))?.hooks.length;
-    await expect.poll(expected, WAIT).toBe(3);
+    await vi.waitFor(async () => expect(await expected()).toBe(3), WAIT);
     await review('configmaps', null, mapOf('late', 'admitted'));
     await committee.decidedEverywhere();
     lateFromMs = Date.now() + 65_000;
@@ -137,7 +137,7 @@ async function kubectl(line: string, ...objects: readonly Plain[]): Promise<stri
     stdin,
     timeoutMs: 180_000,
   });
-  expect(code, `${line}: ${stderr}`).toBe(0);
+  expect.soft(code, `${line}: ${stderr}`).toBe(0);
   return stdout;
 }
 
@@ -244,7 +244,7 @@ test('P1 each write around the gate is refused by the own node, and by the other
   async function isRefused(reason: string, ...write: Parameters<typeof honest.put>): Promise<void> {
     const before = await honest.read(write[0]);
     for (const answer of await Promise.all([honest.put(...write), changed.put(...write)]))
-      expect(answer, `${write[0]}: ${reason}`).toContain('permission denied');
+      expect.soft(answer, `${write[0]}: ${reason}`).toContain('permission denied');
     expect(await honest.read(write[0])).toEqual(before);
   }
 
