@@ -32,7 +32,7 @@ export class StoreReplica extends View implements KeyValueStore {
   readonly #listeners = new Set<() => void>();
   /** Requests of peers that wait until this node has caught up with their sender. */
   readonly #waiting = new Set<() => void>();
-  #notifying: NodeJS.Immediate | undefined;
+  #isNotifying = false;
   #ticker: NodeJS.Timeout | undefined;
 
   /** Opens its files and applies all decided blocks. Connects to nobody yet. */
@@ -201,9 +201,10 @@ export class StoreReplica extends View implements KeyValueStore {
 
   /** Not inside a step of consensus, which a listener must neither delay nor break. */
   #notify(): void {
-    if (this.#listeners.size === 0) return;
-    this.#notifying ??= setImmediate(() => {
-      this.#notifying = undefined;
+    if (this.#listeners.size === 0 || this.#isNotifying) return;
+    this.#isNotifying = true;
+    setImmediate(() => {
+      this.#isNotifying = false;
       for (const listener of [...this.#listeners]) listener();
     });
   }

@@ -4,8 +4,11 @@ import { expect, it } from 'vitest';
 
 it('a node loads no code of the store, and no gRPC, until it is configured for one', () => {
   const script = `
-    import { registerHooks } from 'node:module';
-    registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+    import { Session } from 'node:inspector';
+    const session = new Session();
+    session.connect();
+    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url));
+    session.post('Debugger.enable');
     await import('./src/node/run.ts');
     process.argv = [process.argv[0], 'chain-node', 'start', '--help'];
     await import('./cmd/chain-node.ts');`;
