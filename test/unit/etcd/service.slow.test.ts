@@ -4,10 +4,12 @@ import { expect, it } from 'vitest';
 
 it('a node loads no code of the store, and no gRPC, until it is configured for one', () => {
   const script = `
+    import { writeFileSync } from 'node:fs';
     import { Session } from 'node:inspector';
-    const session = new Session();
+    const [session, urls] = [new Session(), []];
+    process.on('exit', () => writeFileSync(1, urls.filter((url) => /src|grpc/.test(url)).join('\\n')));
     session.connect();
-    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url));
+    session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
     session.post('Debugger.enable');
     await import('./src/node/run.ts');
     process.argv = [process.argv[0], 'chain-node', 'start', '--help'];
