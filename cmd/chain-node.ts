@@ -17,6 +17,11 @@ function height(text: string): number {
   return Number(text);
 }
 
+function revision(text: string): number {
+  if (!/^[1-9]\d{0,14}$/.test(text)) throw new InvalidArgumentError('must be a revision of etcd');
+  return Number(text);
+}
+
 function address(text: string, portMin: number): string {
   const port = Number(/^(?:\[[0-9a-fA-F:.]+\]|[\w.-]+):(\d{1,5})$/.exec(text)?.[1]);
   if (!(port >= portMin && port <= 65_535 && URL.canParse(`https://${text}`)))
@@ -261,6 +266,13 @@ const etcdOf = (endpoint: string, flags: EtcdFlags) => ({
   keyFile: flags.etcdKeyfile,
 });
 
+/** The first signal lets a copy clean up; a second one ends the process. */
+function progress() {
+  const interrupted = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupted.abort());
+  return { say: console.error, signal: interrupted.signal };
+}
+
 store
   .command('setup')
   .description("create the certificates for the organisation's API servers if they are missing, and print their flags")
@@ -286,10 +298,11 @@ withEtcdFiles(
     .command('import')
     .description('read the etcd of a stopped cluster into the file that the store starts from, and print its hash')
     .requiredOption('--out <file>', 'new file; it contains all Secrets')
-    .requiredOption('--etcd <url>', 'etcd to read; it is not changed'),
-).action(async (options: EtcdFlags & { etcd: string; out: string }) => {
+    .requiredOption('--etcd <url>', 'etcd to read; it is not changed')
+    .option('--revision <n>', "revision of another organisation's import, to get the same hash", revision),
+).action(async (options: EtcdFlags & { etcd: string; out: string; revision?: number }) => {
   const { importFromEtcd } = await import('../src/etcd/transfer/commands.ts');
-  const summary = await importFromEtcd(etcdOf(options.etcd, options), options.out, console.error);
+  const summary = await importFromEtcd(etcdOf(options.etcd, options), options.out, progress(), options.revision);
   console.log(JSON.stringify(summary));
   console.error(
     `wrote ${options.out}, with all Secrets. Each node needs it as store.importFile; then: kubectl chain propose store --import-sha256 ${summary.sha256}`,
@@ -312,9 +325,9 @@ withEtcdFiles(
   ]);
   const node = () => accessTo(readNodeConfig(options.config ?? command.error('error: missing --config (or --from)')));
   if (options.out !== undefined)
-    return console.log(JSON.stringify(await exportToFile(node(), options.out, console.error)));
+    return console.log(JSON.stringify(await exportToFile(node(), options.out, progress())));
   const target = etcdOf(options.etcd ?? command.error('error: missing --out or --etcd'), options);
-  console.log(JSON.stringify({ keys: await exportToEtcd(options.from ?? node(), target, console.error) }));
+  console.log(JSON.stringify({ keys: await exportToEtcd(options.from ?? node(), target, progress()) }));
 });
 
 try {

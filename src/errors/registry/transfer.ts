@@ -58,6 +58,11 @@ export const transferErrors = {
       `the export failed, and ${p.endpoint} ${p.isEmpty ? 'is empty again' : 'may hold a part of it'}: ${p.reason}`,
     'Do not start an API server on it. Remove the cause, and export again into an empty etcd.',
   ),
+  TRANSFER_INTERRUPTED: entry<{ keys: number }>(
+    500,
+    (p) => `interrupted after ${p.keys} keys`,
+    'Nothing was kept. Run the command again.',
+  ),
   STORE_NOT_CONFIGURED: entry<{ file: string }>(
     400,
     (p) => `${p.file} has no section \`store\``,

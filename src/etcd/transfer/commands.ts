@@ -1,11 +1,15 @@
-/** `chain-node store import` and `export`. Each reports its progress through `say`. */
+/** `chain-node store import` and `export`. */
 import { ChainError } from '../../errors/chain-error.ts';
 import type { Dump, DumpEntry } from '../ports.ts';
 import { fillEtcd, readKeys, type Source } from './copy.ts';
 import { openDump, writeDump, type DumpSummary } from './dump-file.ts';
 import { below, EtcdClient, type EtcdAccess } from './etcd-client.ts';
 
-type Say = (line: string) => void;
+export interface Progress {
+  readonly say: (line: string) => void;
+  /** Ends the copy like any failure, so that no part of it stays. */
+  readonly signal: AbortSignal;
+}
 
 const REGISTRY = '/registry/';
 /** A running API server renews a key here every 10 s, with a lease of 15 s. */
@@ -19,7 +23,12 @@ const PROGRESS_EVERY_MS = 1_000;
  * Reads the etcd of a stopped cluster into the file that a store can start from. It changes nothing in that etcd. Throws IMPORT_SOURCE_IN_USE,
  * IMPORT_NO_CLUSTER, IMPORT_NOT_JSON, and the errors of `EtcdClient` and `writeDump`; then there is no file.
  */
-export function importFromEtcd(access: EtcdAccess, file: string, say: Say): Promise<DumpSummary> {
+export function importFromEtcd(
+  access: EtcdAccess,
+  file: string,
+  progress: Progress,
+  at?: number,
+): Promise<DumpSummary> {
   return withClient(access, async (client) => {
     const { endpoint } = client;
     const count = async (prefix: string): Promise<number> =>
@@ -30,7 +39,7 @@ export function importFromEtcd(access: EtcdAccess, file: string, say: Say): Prom
     };
     if ((await count(REGISTRY)) === 0) throw new ChainError('IMPORT_NO_CLUSTER', { endpoint });
     await refuseIfInUse();
-    const { revision, entries } = withProgress(await readKeys(client, false), say);
+    const { revision, entries } = withProgress(await readKeys(client, false, at), progress);
     async function* checked(): AsyncGenerator<DumpEntry> {
       const examples: string[] = [];
       let keys = 0;
@@ -47,13 +56,13 @@ export function importFromEtcd(access: EtcdAccess, file: string, say: Say): Prom
 }
 
 /** The copy of the own node, which needs no quorum. */
-export function exportToFile(node: EtcdAccess, file: string, say: Say): Promise<DumpSummary> {
-  return withClient(node, async (client) => writeDump(file, withProgress(await readKeys(client, true), say)));
+export function exportToFile(node: EtcdAccess, file: string, progress: Progress): Promise<DumpSummary> {
+  return withClient(node, async (client) => writeDump(file, withProgress(await readKeys(client, true), progress)));
 }
 
 /** From the own node, or from the file of an earlier export. Returns the number of keys. */
-export function exportToEtcd(from: EtcdAccess | string, target: EtcdAccess, say: Say): Promise<number> {
-  const fill = (source: Source) => withClient(target, (client) => fillEtcd(client, withProgress(source, say)));
+export function exportToEtcd(from: EtcdAccess | string, target: EtcdAccess, progress: Progress): Promise<number> {
+  const fill = (source: Source) => withClient(target, (client) => fillEtcd(client, withProgress(source, progress)));
   if (typeof from === 'string') return fill(openDump(from));
   return withClient(from, async (client) => fill(await readKeys(client, true)));
 }
@@ -67,12 +76,13 @@ async function withClient<T>(access: EtcdAccess, use: (client: EtcdClient) => Pr
   }
 }
 
-function withProgress({ revision, keys, entries }: Source, say: Say): Dump {
+function withProgress({ revision, keys, entries }: Source, { say, signal }: Progress): Dump {
   async function* counted(): AsyncGenerator<DumpEntry> {
     say(`reading up to ${keys} keys at revision ${revision}`);
     let done = 0;
     let saidAtMs = performance.now();
     for await (const entry of entries) {
+      if (signal.aborted) throw new ChainError('TRANSFER_INTERRUPTED', { keys: done });
       yield entry;
       done += 1;
       if (performance.now() - saidAtMs < PROGRESS_EVERY_MS) continue;

@@ -17,12 +17,12 @@ export interface Source extends Dump {
 }
 
 /**
- * The keys without a lease at the present revision; those with one are events and the heartbeats of API servers. `serializable` reads the copy of
+ * The keys without a lease at one revision, by default the present one; those with one are events and the heartbeats of API servers. `serializable` reads the copy of
  * that one server, also without a quorum.
  */
-export async function readKeys(client: EtcdClient, serializable: boolean): Promise<Source> {
-  const { header, count } = await client.call('Range', { ...ALL_KEYS, countOnly: true, serializable });
-  const { revision } = header;
+export async function readKeys(client: EtcdClient, serializable: boolean, at?: number): Promise<Source> {
+  const { header, count } = await client.call('Range', { ...ALL_KEYS, countOnly: true, serializable, revision: at });
+  const revision = at ?? header.revision;
   async function* entries(): AsyncGenerator<DumpEntry> {
     for (let from = '\0', more = true; more;) {
       const request = { ...ALL_KEYS, key: keyBytes(from), limit: PAGE_KEYS, revision, serializable };

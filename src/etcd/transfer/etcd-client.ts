@@ -1,4 +1,5 @@
-import { createSecureContext } from 'node:tls';
+import { isIP } from 'node:net';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import {
   Client,
   credentials,
@@ -42,14 +43,21 @@ export class EtcdClient {
     const url = URL.parse(access.endpoint);
     if (url === null || !['http:', 'https:'].includes(url.protocol) || url.port === '')
       throw new ChainError('ETCD_ACCESS_INVALID', { problem: 'the address must be one URL with a port' });
-    this.#client = new Client(url.host, url.protocol === 'https:' ? tlsOf(access) : credentials.createInsecure(), {
-      'grpc.max_receive_message_length': -1,
-      // Secrets go to the address that the operator named, and not through a proxy of the environment.
-      'grpc.enable_http_proxy': 0,
-      'grpc.service_config_disable_resolution': 1,
-      'grpc.use_local_subchannel_pool': 1,
-      'grpc.max_reconnect_backoff_ms': 1_000,
-    });
+    const host = url.hostname.replace(/^\[|\]$/g, '');
+    this.#client = new Client(
+      url.host,
+      url.protocol === 'https:' ? tlsOf(access, host) : credentials.createInsecure(),
+      {
+        // The library would send an IP address as the server name of TLS, which Node.js warns of. `tlsOf` checks the real host.
+        ...(isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'etcd' }),
+        'grpc.max_receive_message_length': -1,
+        // Secrets go to the address that the operator named, and not through a proxy of the environment.
+        'grpc.enable_http_proxy': 0,
+        'grpc.service_config_disable_resolution': 1,
+        'grpc.use_local_subchannel_pool': 1,
+        'grpc.max_reconnect_backoff_ms': 1_000,
+      },
+    );
   }
 
   /** Rejects with ETCD_REQUEST_FAILED; its cause has the code of gRPC. */
@@ -75,7 +83,7 @@ export class EtcdClient {
   }
 }
 
-function tlsOf({ caFile, certFile, keyFile }: EtcdAccess): ChannelCredentials {
+function tlsOf({ caFile, certFile, keyFile }: EtcdAccess, host: string): ChannelCredentials {
   if ((certFile === undefined) !== (keyFile === undefined))
     throw new ChainError('ETCD_ACCESS_INVALID', {
       problem: 'a client certificate needs its key, and a key its certificate',
@@ -86,7 +94,9 @@ function tlsOf({ caFile, certFile, keyFile }: EtcdAccess): ChannelCredentials {
     ...(keyFile === undefined ? {} : { key: readText('client key', keyFile) }),
   };
   try {
-    return credentials.createFromSecureContext(createSecureContext(pem));
+    return credentials.createFromSecureContext(createSecureContext(pem), {
+      checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
+    });
   } catch (cause) {
     const problem = `cannot use the certificate ${certFile} with the key ${keyFile}: ${(cause as Error).message}`;
     throw new ChainError('ETCD_ACCESS_INVALID', { problem }, { cause });
