@@ -3,6 +3,7 @@
  *   (nothing)          the quick part
  *   rest, all          the other part, or both
  *   TIER [ARGUMENTS]   a whole tier; the arguments are for vitest, such as a part of a file name
+ *   store [ARGUMENTS]  cluster tests with the store in place of etcd
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -12,7 +13,7 @@ import type { BinaryName } from '../tools/control-plane/binaries.ts';
 import { ensureBinaries } from '../tools/control-plane/build.ts';
 import { MACHINE_BINARIES } from './install/machine/machine.ts';
 import { faults } from './mutants/faults.ts';
-import { filesOf, PARTS, TIERS, type Batch, type Stage, type Tier } from './tiers.ts';
+import { filesOf, PARTS, STORE_FILES, TIERS, type Batch, type Stage, type Tier } from './tiers.ts';
 
 const root = dirname(import.meta.dirname);
 /** Built before the first test of the tier, because a test that waits for a compiler would time out. */
@@ -154,6 +155,10 @@ function runJob(job: Stage[number]): Promise<void> {
 
 function stagesOf([name, ...options]: readonly string[]): readonly Stage[] {
   if (name !== undefined && name in TIERS) return [[{ tiers: [name as Tier], options }]];
+  if (name === 'store') {
+    process.env['PLAYGROUND_STORE'] = 'chain';
+    return [[{ tiers: ['cluster'], options: options.length > 0 ? options : STORE_FILES }]];
+  }
   if (name === undefined) return PARTS.quick;
   if (name === 'rest' && options.length === 0) return PARTS.rest;
   if (name === 'all' && options.length === 0) return [...PARTS.quick, ...PARTS.rest];

@@ -39,6 +39,11 @@ const isQuick = (file: string): boolean => !isSlow(file);
 export const EXCLUSIVE_FILES = ['attribution', 'bypass', 'mutations'].map((name) => `test/cluster/${name}.test.ts`);
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 
+/** What `npm run test:store` runs without etcd. The other files need an etcd, a cluster that works without a quorum, or earlier rules. */
+export const STORE_FILES = ['approvals', 'mutations', 'peers', 'taken-names', 'workflow'].map(
+  (name) => `test/cluster/${name}.test.ts`,
+);
+
 /** `npm test` is the first part, `npm run test:rest` the second. Nothing in the first one needs Go. */
 export const PARTS: Readonly<Record<'quick' | 'rest', readonly Stage[]>> = {
   quick: [

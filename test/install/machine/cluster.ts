@@ -1,6 +1,6 @@
 /**
  * Runs on the machine of `machine.sh`: a complete cluster with one real node, until the machine ends. If the folder already has a cluster, it
- * continues with that one, as after a power failure. Arguments: image archives.
+ * continues with that one, as after a power failure. Arguments: image archives. With STORE=chain, it is the cluster of a playground without etcd.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { attachCluster, startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
+import { startPlayground } from '../../../tools/playground/playground.ts';
 
-const { DIR = '', NODE_IP = '' } = process.env;
+const { DIR = '', NODE_IP = '', STORE } = process.env;
 const dir = join(DIR, 'cluster');
 /** Identities of kubelet and kube-proxy. */
 const users = [
@@ -17,26 +18,26 @@ const users = [
   { name: 'system:kube-proxy', groups: [] },
 ];
 
+const options = {
+  components: ['controller-manager', 'scheduler'],
+  users,
+  extraApiServerArgs: [
+    '--bind-address=0.0.0.0',
+    `--advertise-address=${NODE_IP}`,
+    '--endpoint-reconciler-type=lease',
+    `--kubelet-client-certificate=${dir}/pki/admin.crt`,
+    `--kubelet-client-key=${dir}/pki/admin.key`,
+    '--kubelet-preferred-address-types=InternalIP',
+  ],
+} as const;
+
 async function control(): Promise<Cluster> {
-  if (existsSync(join(dir, 'cluster.json'))) {
-    const cluster = await attachCluster(dir);
-    await Promise.all([cluster.start('etcd'), cluster.start('kube-apiserver')]);
-    await Promise.all([cluster.start('kube-controller-manager'), cluster.start('kube-scheduler')]);
-    return cluster;
-  }
-  return startCluster({
-    dir,
-    components: ['controller-manager', 'scheduler'],
-    users,
-    extraApiServerArgs: [
-      '--bind-address=0.0.0.0',
-      `--advertise-address=${NODE_IP}`,
-      '--endpoint-reconciler-type=lease',
-      `--kubelet-client-certificate=${dir}/pki/admin.crt`,
-      `--kubelet-client-key=${dir}/pki/admin.key`,
-      '--kubelet-preferred-address-types=InternalIP',
-    ],
-  });
+  if (STORE === 'chain')
+    return (await startPlayground({ dir: DIR, store: 'chain', steady: true, cluster: options })).cluster;
+  if (!existsSync(join(dir, 'cluster.json'))) return startCluster({ dir, ...options });
+  const cluster = await attachCluster(dir);
+  await cluster.startAll();
+  return cluster;
 }
 
 const binaries = await ensureBinaries(['kubelet', 'kube-proxy']);

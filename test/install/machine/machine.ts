@@ -2,6 +2,7 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
+import type { Store } from '../../../tools/playground/state.ts';
 import { ensurePackages } from './packages.ts';
 import { writePauseImage } from './pause-image.ts';
 
@@ -31,23 +32,30 @@ export class Machine {
   readonly #dir: string;
   readonly #images: readonly string[];
   readonly #path: string;
+  readonly #store: Store;
   #process: ChildProcess | undefined;
 
-  private constructor(dir: string, images: readonly string[], path: string) {
+  private constructor(dir: string, images: readonly string[], path: string, store: Store) {
     this.#dir = dir;
     this.#images = images;
     this.#path = path;
+    this.#store = store;
   }
 
   /** `images` are archives that the node imports. Programs are searched in `path` first, then in the folders of the system. */
-  static async start(dir: string, images: readonly string[], path: readonly string[]): Promise<Machine> {
+  static async start(
+    dir: string,
+    images: readonly string[],
+    path: readonly string[],
+    store: Store = 'etcd',
+  ): Promise<Machine> {
     ensurePackages();
     const binaries = await ensureBinaries(MACHINE_BINARIES);
     mkdirSync(dir, { recursive: true });
     const pause = join(dir, 'pause.tar');
     writePauseImage(binaries.pause, pause);
     const folders = [...path, dirname(binaries.kubectl), dirname(binaries.helm), process.env['PATH']];
-    const machine = new Machine(dir, [pause, ...images], folders.join(delimiter));
+    const machine = new Machine(dir, [pause, ...images], folders.join(delimiter), store);
     await machine.up();
     return machine;
   }
@@ -55,7 +63,10 @@ export class Machine {
   /** Also after `kill`: the disk is unchanged. */
   async up(): Promise<void> {
     const cluster = [process.execPath, join(sources, 'cluster.ts'), ...this.#images];
-    const machine = spawn(join(sources, 'machine.sh'), [this.#dir, ...cluster], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const machine = spawn(join(sources, 'machine.sh'), [this.#dir, ...cluster], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, STORE: this.#store },
+    });
     this.#process = machine;
     let said = '';
     await new Promise<void>((resolve, reject) => {
