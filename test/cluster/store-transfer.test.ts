@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { exportToEtcd } from '../../src/etcd/transfer/commands.ts';
 import { openDump } from '../../src/etcd/transfer/dump-file.ts';
 import { ALL_KEYS, EtcdClient, keyBytes } from '../../src/etcd/transfer/etcd-client.ts';
@@ -38,7 +38,12 @@ const dumps = (): string[] => readdirSync(dir).filter((name) => name.startsWith(
 /** By uid, without the revision. The API server itself rewrites what is in kube-system. */
 async function objectsIn({ request }: Pick<HttpsClient, 'request'>): Promise<Readonly<Record<string, unknown>>> {
   type Item = { metadata: { uid: string; namespace?: string } };
-  const lists = await Promise.all(RESOURCES.map(async (path) => (await request(path)).json<{ items: Item[] }>().items));
+  const list = async (path: string): Promise<Item[]> => {
+    // A new API server answers 429 until it has filled the cache of a custom resource.
+    await vi.waitUntil(async () => (await request(path)).status === 200, { timeout: 60_000, interval: 200 });
+    return (await request(path)).json<{ items: Item[] }>().items;
+  };
+  const lists = await Promise.all(RESOURCES.map(list));
   const items = lists.flat().filter(({ metadata }) => metadata.namespace !== 'kube-system');
   return Object.fromEntries(
     items.map((item) => [item.metadata.uid, { ...item, metadata: { ...item.metadata, resourceVersion: '' } }]),
