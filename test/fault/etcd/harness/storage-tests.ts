@@ -9,13 +9,10 @@ import { Certificates, startServedStore } from './endpoint.ts';
 export const STORAGE_TEST_COUNT = 74;
 
 /**
- * Runs the API server's own tests of its storage, each on an empty store of four nodes. `flags` are those of a Go test program. Returns the seconds of each
+ * Runs the API server's own tests of its storage, each on an empty store of four nodes. `flags` are those of a Go test program. Returns the name of each
  * test that passed. @throws Error with their output if one fails.
  */
-export async function runStorageTests(
-  flags: readonly string[],
-  onOutput?: (text: string) => void,
-): Promise<Record<string, number>> {
+export async function runStorageTests(flags: readonly string[], onOutput?: (text: string) => void): Promise<string[]> {
   const program = (await ensureBinaries(['storage-tests']))['storage-tests'];
   using certificates = await new Certificates().issue();
   const stores: Promise<void>[] = [];
@@ -48,6 +45,5 @@ export async function runStorageTests(
   provider.close();
   await Promise.all(stores);
   if (code !== 0) throw new Error(output.replaceAll(/^(?:=== | *--- PASS| +feature_gate\.go).*\n/gm, ''));
-  const passed = output.matchAll(/^--- PASS: (\w+) \(([\d.]+)s\)$/gm);
-  return Object.fromEntries(passed.map(([, name, seconds]) => [name, Number(seconds)]));
+  return output.match(/(?<=^--- PASS: )\w+/gm) ?? [];
 }
