@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runStorageTests, STORAGE_TEST_COUNT } from './harness/storage-tests.ts';
+import { listStorageTests, runStorageTests, STORAGE_TEST_COUNT } from './harness/storage-tests.ts';
 
 /** They fail if the machine is busy, so only `npm run soak -- store-storage` runs them. */
 const TIMED = [
@@ -13,6 +13,7 @@ const TIMED = [
 ];
 
 test("the API server's own storage tests pass, each on an empty store of four nodes", async () => {
-  const passed = await runStorageTests([`-test.skip=^(${TIMED.join('|')})$`]);
-  expect(passed).toHaveLength(STORAGE_TEST_COUNT - TIMED.length);
+  const names = (await listStorageTests()).filter((name) => !TIMED.includes(name));
+  expect(names).toHaveLength(STORAGE_TEST_COUNT - TIMED.length);
+  expect(await runStorageTests([`-test.run=^(${names.join('|')})$`])).toEqual(names);
 }, 900_000);

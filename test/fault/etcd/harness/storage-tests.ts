@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -8,12 +8,20 @@ import { Certificates, startServedStore } from './endpoint.ts';
 /** Of `k8s.io/apiserver/pkg/storage/etcd3`, in the version that is built. */
 export const STORAGE_TEST_COUNT = 74;
 
+const built = async (): Promise<string> => (await ensureBinaries(['storage-tests']))['storage-tests'];
+
+export async function listStorageTests(): Promise<string[]> {
+  return execFileSync(await built(), ['-test.list=^Test'], { encoding: 'utf8' })
+    .trim()
+    .split('\n');
+}
+
 /**
  * Runs the API server's own tests of its storage, each on an empty store of four nodes. `flags` are those of a Go test program. Returns the name of each
  * test that passed. @throws Error with their output if one fails.
  */
 export async function runStorageTests(flags: readonly string[], onOutput?: (text: string) => void): Promise<string[]> {
-  const program = (await ensureBinaries(['storage-tests']))['storage-tests'];
+  const program = await built();
   using certificates = await new Certificates().issue();
   const stores: Promise<void>[] = [];
   const provider = createServer((socket) => {
