@@ -15,6 +15,7 @@ import { clusterErrors } from './registry/cluster.ts';
 import { nodeErrors } from './registry/node.ts';
 import { brokerErrors } from './registry/broker.ts';
 import { cliErrors } from './registry/cli.ts';
+import { transferErrors } from './registry/transfer.ts';
 import type { ErrorEntry } from './define.ts';
 import { admissionErrors } from '../modules/admission/errors.ts';
 import { clockErrors } from '../modules/clock/errors.ts';
@@ -24,6 +25,7 @@ import { findingsErrors } from '../modules/findings/errors.ts';
 import { meteringErrors } from '../modules/metering/errors.ts';
 import { proposalsErrors } from '../modules/proposals/errors.ts';
 import { receiptsErrors } from '../modules/receipts/errors.ts';
+import { sharedStoreErrors } from '../modules/store/errors.ts';
 import { tasksErrors } from '../modules/tasks/errors.ts';
 
 /** Every code, each once. A code keeps its meaning forever, and the name of a removed one is not used again. */
@@ -45,6 +47,7 @@ export const registry = {
   ...meteringErrors,
   ...proposalsErrors,
   ...receiptsErrors,
+  ...sharedStoreErrors,
   ...tasksErrors,
   ...changeErrors,
   ...webhookErrors,
@@ -53,6 +56,7 @@ export const registry = {
   ...clusterErrors,
   ...nodeErrors,
   ...brokerErrors,
+  ...transferErrors,
   ...cliErrors,
 } as const;
 

@@ -34,4 +34,6 @@ export const SINCE_VERSION = {
   comments: 7,
   /** The role that proposes and does not vote. */
   proposers: 7,
+  /** The nodes can keep a cluster in place of etcd. */
+  store: 7,
 } as const;

@@ -54,6 +54,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'webhook/ledger': [...plain, 'webhook', 'change', 'files', 'store', 'replica', 'replica/pool'],
   observer: [...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
   broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
+  'etcd/ports.ts': [...pure, 'config', 'replica', 'replica/signing'],
+  'etcd/state': [...plain, 'app', 'etcd/ports.ts'],
+  'etcd/replica': [
+    ...[...plain, 'vote-formats.ts', 'files', 'store', 'net', 'config', 'etcd/ports.ts', 'etcd/state'],
+    ...['replica', 'replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing', 'replica/tendermint'],
+  ],
   operate: [
     ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'store', 'net', 'config'],
     ...['replica/blocks', 'replica/signing'],
@@ -69,6 +75,7 @@ const pluginFolders = [
     'releases',
     'tasks',
     'metering',
+    'store',
     'notary',
     'service-bindings',
     'audit',
@@ -147,6 +154,7 @@ const tendermint = /^src\/(?:consensus\/|replica\/tendermint\/|codec\/consensus-
 /** The only files outside of the engine that may import it, and what: the composition root, and the formats that verifiers need. */
 const mayImportTendermint: Readonly<Record<string, RegExp>> = {
   'src/replica/host.ts': /^src\/replica\/tendermint\/open\.ts$/,
+  'src/etcd/replica/replica.ts': /^src\/replica\/tendermint\/open\.ts$/,
   'src/vote-formats.ts': /^src\/consensus\//,
 };
 
