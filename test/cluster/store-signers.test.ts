@@ -54,7 +54,7 @@ const world = withPlayground(
       ...rest,
       match: [{ resources: [{ group: '*', resource: '*/*' }], users: ['nobody'] }],
     });
-    const match = [{ resources: [{ group: '', resource: 'configmaps' }], names: ['only-alice'] }];
+    const match = [{ resources: [{ group: '', resource: 'configmaps' }], namespaces: ['shop'], names: ['only-alice'] }];
     await committee.enforce('alice', { ...rest, match, exclude: [{ users: ['alice'] }] });
     const expected = async () =>
       (await stateOf<ExpectedHooks>(committee.reader, expectedHooksKey(CLUSTER_NAME)))?.hooks.length;

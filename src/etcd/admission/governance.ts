@@ -70,9 +70,11 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
     if (current !== undefined && found.every((source, i) => source === sources[i])) return current;
     sources = found;
     const { hooks = [], namespaces } = JSON.parse(record) as Partial<ClusterRecord>;
-    const { hooks: expected = [] } = JSON.parse(gate) as Partial<ExpectedHooks>;
+    const { hooks: expected = [], throughVersion = '0' } = JSON.parse(gate) as Partial<ExpectedHooks>;
     const hookNames = [...hooks.map(({ name }) => name), RECORD_HOOK];
-    const specs = expected.length === 0 ? [] : policies.filter(({ spec }) => spec.mode !== 'warn').map(widened);
+    // A vote that accepts a missing hook must not end the rules.
+    const wasInstalled = expected.length > 0 || throughVersion !== '0';
+    const specs = !wasInstalled ? [] : policies.filter(({ spec }) => spec.mode !== 'warn').map(widened);
     current = {
       sinceHeight: height,
       policies,

@@ -1,4 +1,4 @@
-import { textAt, type ControllerPrecondition } from '../../change/index.ts';
+import { at, textAt, type ControllerPrecondition } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { ControllerWriteCheck } from '../../observer/drift/controller-write-check.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -36,11 +36,13 @@ export class StoredCluster {
     return read?.resource.group === group && read?.resource.resource === plural ? read : undefined;
   }
 
-  isAutoscaled(kind: string, { namespace, name }: ObjectKey): boolean {
+  /** Whether an autoscaler of the object may ask for this number. */
+  isAutoscaled(kind: string, { namespace, name }: ObjectKey, replicas: number): boolean {
     return this.#list(`horizontalpodautoscalers/${namespace}`).some((stored) => {
       const autoscaler = objectOf(stored);
       const target = (field: string): string => textAt(autoscaler, 'spec', 'scaleTargetRef', field);
-      return target('kind') === kind && target('name') === name;
+      const [min, max] = [at(autoscaler, 'spec', 'minReplicas') ?? 1, at(autoscaler, 'spec', 'maxReplicas')];
+      return target('kind') === kind && target('name') === name && replicas >= Number(min) && replicas <= Number(max);
     });
   }
 

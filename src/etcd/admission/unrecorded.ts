@@ -1,4 +1,4 @@
-import { jsonEqual, preconditionOf, type ControllerPrecondition, type Exclusion } from '../../change/index.ts';
+import { at, jsonEqual, preconditionOf, type ControllerPrecondition, type Exclusion } from '../../change/index.ts';
 import { excludedWrites } from '../../observer/drift/excluded-writes.ts';
 import { keepsWorkload } from '../../observer/drift/judge.ts';
 import { withoutPartialWrites } from '../../observer/drift/partial-writes.ts';
@@ -47,7 +47,12 @@ function ofUpdate(write: ObjectWrite, governance: Governance, cluster: StoredClu
     byExclusions(excludedWrites(exclusions, 'UPDATE', resource, object, before, subresources));
   const replicas = replicasPathOf(write);
   const isScale = replicas !== undefined && differOnlyIn(after, before, replicas, ...free);
-  if (isScale && (cluster.isAutoscaled(resource.kind, key) || by(operators, before, ['scale']) === true)) return true;
+  if (
+    isScale &&
+    (cluster.isAutoscaled(resource.kind, key, Number(at(after, ...replicas))) ||
+      by(operators, before, ['scale']) === true)
+  )
+    return true;
   const subresources = isApproval ? ['approval'] : ['', 'status'];
   if (by(operators, after, subresources) === true) return true;
   return keepsWorkload(resource, after, before) ? by(controlPlane, after, subresources) : [];

@@ -19,7 +19,7 @@ import type { ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
-import { asRead, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
+import { approvesCertificate, asRead, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
 import { recentRecords, type MainLeaves, type RecentRecord } from './recent-records.ts';
 import { admits } from './record-match.ts';
 import { StoredCluster, type StoreReads } from './stored-cluster.ts';
@@ -178,7 +178,7 @@ function operationOf(before: JsonObject | null, after: JsonObject | null): Objec
 function flawOf(change: ObjectWrite): string | undefined {
   const { operation, before, after } = change;
   if (after !== null && !isStorageVersion(change)) return 'its value is in another version than the API server stores';
-  if (before === null) return undefined;
+  if (before === null) return approvesCertificate(change) ? 'it creates a request that is approved already' : undefined;
   if (after === null) {
     const isHeld = !isTerminating(before) && at(withoutDeletionMarks(before), 'metadata', 'finalizers') !== undefined;
     return isHeld ? 'it deletes an object before its finalizers have run' : undefined;

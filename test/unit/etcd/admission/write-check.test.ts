@@ -160,8 +160,11 @@ describe('P1: a governed object', () => {
     await signer.review('deployments', scale({ replicas: 1 }), scale({}), { group: 'apps', subresource: 'scale' });
     expect(await signer.verdict(WEB, withSpec(web, { replicas: 0 }))).toBe('recorded');
     expect(await signer.verdict(WEB, withSpec(web, { replicas: 9 }))).toContain(NO_RECORD);
-    signer.has('horizontalpodautoscalers/shop/h', { spec: { scaleTargetRef: { kind: 'Deployment', name: 'web' } } });
+    signer.has('horizontalpodautoscalers/shop/h', {
+      spec: { maxReplicas: 9, scaleTargetRef: { kind: 'Deployment', name: 'web' } },
+    });
     expect(await signer.verdict(WEB, withSpec(web, { replicas: 9 }))).toBe('free');
+    expect(await signer.verdict(WEB, withSpec(web, { replicas: 10 }))).toContain(NO_RECORD);
     expect(await signer.verdict(WEB, withSpec(web, { replicas: 0, ...template('evil') }))).toContain(NO_RECORD);
   });
 
@@ -213,6 +216,8 @@ describe('P1: a governed object', () => {
       ['replicasets/shop/set', withSpec(set, template('evil'))],
       ['certificatesigningrequests/r', { ...request, status: { conditions: [{ type: 'Approved' }] } }],
     ];
+    const approved = { ...withMetadata(request, { name: 'new' }), status: { conditions: [{ type: 'Approved' }] } };
+    expect(await signer.verdict('certificatesigningrequests/new', approved)).toContain('approved already');
     for (const write of dishonest) expect(await signer.verdict(...write), write[0]).toContain(NO_RECORD);
   });
 });
