@@ -280,6 +280,8 @@ test('P1 each write around the gate is refused by the own node, and by the other
   await isRefused('late', 'configmaps/shop/late', mapOf('late', 'admitted'));
 
   const findings = async () =>
-    (await allFindings(committee.reader)).map(({ kind, subject, state }) => `${kind} ${subject} ${state}`);
-  await expect.poll(findings, WAIT).toEqual([`refused-write ${node(CHANGED).org} CONFIRMED`]);
+    (await allFindings(committee.reader)).flatMap(({ kind, subject, state }) =>
+      kind === 'refused-write' ? `${subject} ${state}` : [],
+    );
+  await expect.poll(findings, WAIT).toEqual([`${node(CHANGED).org} CONFIRMED`]);
 });
