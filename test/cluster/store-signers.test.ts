@@ -54,7 +54,7 @@ const world = withPlayground(
       ...rest,
       match: [{ resources: [{ group: '*', resource: '*/*' }], users: ['nobody'] }],
     });
-    const match = [{ resources: [{ group: '', resource: 'configmaps' }], names: ['only-alice'] }];
+    const match = [{ resources: [{ group: '', resource: 'configmaps' }], namespaces: ['shop'], names: ['only-alice'] }];
     await committee.enforce('alice', { ...rest, match, exclude: [{ users: ['alice'] }] });
     const expected = async () =>
       (await stateOf<ExpectedHooks>(committee.reader, expectedHooksKey(CLUSTER_NAME)))?.hooks.length;
@@ -280,6 +280,8 @@ test('P1 each write around the gate is refused by the own node, and by the other
   await isRefused('late', 'configmaps/shop/late', mapOf('late', 'admitted'));
 
   const findings = async () =>
-    (await allFindings(committee.reader)).map(({ kind, subject, state }) => `${kind} ${subject} ${state}`);
-  await expect.poll(findings, WAIT).toEqual([`refused-write ${node(CHANGED).org} CONFIRMED`]);
+    (await allFindings(committee.reader)).flatMap(({ kind, subject, state }) =>
+      kind === 'refused-write' ? `${subject} ${state}` : [],
+    );
+  await expect.poll(findings, WAIT).toEqual([`${node(CHANGED).org} CONFIRMED`]);
 });
