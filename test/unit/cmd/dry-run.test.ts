@@ -198,6 +198,7 @@ test('no other command has --dry-run', () => {
   const tested = [
     ...commands,
     'propose receipts',
+    'propose store',
     'propose tariff',
     'propose correction',
     'dispute',
