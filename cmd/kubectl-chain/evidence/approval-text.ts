@@ -15,8 +15,11 @@ export function approvalText(approval: ProvenApproval): string {
   const policies = `${requirements.length === 1 ? 'policy' : 'policies'} ${list.format(requirements.map(({ policy }) => policy))}`;
   const by = `by ${list.format(approvers)}, as ${policies} required (proposal/${proposal})`;
   const asOf = new Date(asOfMs).toISOString();
+  // Escaped, so that an incident cannot close its quotes and go on as a verdict.
   const emergency =
-    incident === null ? '' : `made without votes${incident === '' ? '' : ` for incident "${incident}"`}; `;
+    incident === null
+      ? ''
+      : `made without votes${incident === '' ? '' : ` for incident ${JSON.stringify(incident)}`}; `;
   const remarks = ballots.flatMap(({ org, member, choice, status: counts }) => {
     const verb = { approve: 'approved', reject: 'rejected', abstain: 'abstained' }[choice];
     if (counts === 'void') return `; ${org}/${member} ${verb} with a key or role that is void by now`;

@@ -15,6 +15,7 @@ import { configTitle } from '../../../src/client/config-title.ts';
 import { blocksIn, type RawLeaf } from '../../../src/client/log-range.ts';
 import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { LEAF_BYTES_MAX, subjectNameOf, type LoadedGenesis } from '../../../src/ledger/index.ts';
+import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import { periodOf } from '../audit/audit-filters.ts';
 import { counted } from '../config/change-review.ts';
 import { jsonText } from '../output/json.ts';
@@ -83,6 +84,8 @@ export async function verifyPeriod(
   await checkLeaves(period, leaves());
   const approvals = new Approvals(folder, period);
   const counts = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, unproven: 0 };
+  // A change with a ticket is in the cluster from its first record on, even if no other node ever records it.
+  const ticketsNotAdmitted = new Set<string>();
   for await (const { block, records } of blocksIn(leaves()))
     for (const record of records) {
       const approval = approvals.of(record);
@@ -94,6 +97,13 @@ export async function verifyPeriod(
         if (approval === undefined) counts.withoutVotes += 1;
         else if (approval.incident !== null) counts.emergencies += 1;
         else if (approval.status !== 'UNPROVEN') counts.approved += 1;
+      }
+      const { payload } = record.transaction;
+      if (payload.kind === 'mutation' && payload.ticket !== undefined) {
+        const { decision } = record.leaf.result;
+        const use = `${ticketName(payload.ticket)} ${payload.attestation.digest.strict}`;
+        if (decision === 'ADMITTED') ticketsNotAdmitted.delete(use);
+        else ticketsNotAdmitted.add(decision === 'WAITING' ? use : String(record.index));
       }
       if (approval === undefined) continue;
       const line = {
@@ -111,14 +121,19 @@ export async function verifyPeriod(
     }
   await approvals.checkAllUsed();
   const [since, until] = [timeText(Math.max(sinceMs, period.sinceMs)), timeText(Math.min(untilMs, period.untilMs))];
-  const isCovered = period.sinceMs <= sinceMs && untilMs <= period.untilMs;
+  const isOutside = sinceMs > period.untilMs || untilMs < period.sinceMs;
+  const isCovered = !isOutside && period.sinceMs <= sinceMs && untilMs <= period.untilMs;
   const unproven = counts.unproven === 0 ? '' : `; ${counts.unproven} unproven`;
+  const { size } = ticketsNotAdmitted;
+  const tickets = size === 0 ? '' : `; ${counted(size, 'more change')} made with a ticket, without a decision to admit`;
   return {
     subject: folder,
     record: null,
     outcome: !isCovered ? 'INCOMPLETE' : counts.unproven > 0 ? 'UNPROVEN' : 'MATCH',
-    reason: `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${unproven}`,
-    period: { chain: period.genesis.hash, since, until, ...counts },
+    reason: isOutside
+      ? `the export covers nothing of the period: it reaches from ${timeText(period.sinceMs)} to ${timeText(period.untilMs)}`
+      : `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${tickets}${unproven}`,
+    period: { chain: period.genesis.hash, since, until, ...counts, ticketsNotAdmitted: size },
   };
 }
 

@@ -260,7 +260,7 @@ function settled({ values, atMs }: Proven, statement: Statement, { file }: Bundl
 function actText(payload: Payload): string {
   if (payload.kind === 'ballot') return `ballot to ${payload.choice} proposal/${payload.proposal}`;
   if (payload.kind === 'breakglass' && payload.open !== null)
-    return `break-glass for incident "${payload.open.incident}"`;
+    return `break-glass for incident ${JSON.stringify(payload.open.incident)}`;
   if (payload.kind === 'proposal')
     return `proposal of ${[payload.title, ...payload.config.map(configTitle)].filter(Boolean).join(', ')}`;
   return 'proposal' in payload ? `${payload.kind} on proposal/${payload.proposal}` : payload.kind;
