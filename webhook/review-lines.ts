@@ -18,7 +18,7 @@ export function reviewLines(
   const rejections = votes.filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
   const lines = rejections.slice(-REJECTIONS_MAX).map(({ org, member, reason }) => {
     const why = reason.trim() === '' ? 'no reason given' : `"${cut(visibleText(reason), REASON_CHARS_MAX)}"`;
-    const verb = state === 'OPEN' ? 'votes against' : 'rejected';
+    const verb = state === 'OPEN' ? 'votes against' : state === 'REJECTED' ? 'rejected' : 'voted against';
     return `${org}/${cut(visibleText(member), NAME_CHARS_MAX)} ${verb} proposal/${id}: ${why}`;
   });
   const more = [

@@ -206,6 +206,10 @@ describe('a change that lacks votes', () => {
     expect(message).toContain('\nproposal/3 has 2 comments: kubectl chain show proposal/3\n');
     expect(message).toMatch(/\nb\/ben votes against proposal\/7: ".{400}\.\.\."\n[^]*kubectl chain vote 7/);
     expect(message).not.toContain('thief');
+    const outvoted = proposal({ id: 3, state: 'APPROVED', votes } as never);
+    expect((await ask(scaled(), answering({ ...refused, previous: outvoted }))).status.message).toContain(
+      'b/bob voted against proposal/3',
+    );
   });
 
   it.each([
