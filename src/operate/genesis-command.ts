@@ -18,7 +18,7 @@ import type { ChainParams, Genesis } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
 
-const paramsDefault: ChainParams = {
+export const paramsDefault: ChainParams = {
   timeoutProposeMs: 500,
   timeoutProposeDeltaMs: 250,
   timeoutVoteMs: 250,

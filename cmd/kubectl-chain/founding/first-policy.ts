@@ -11,7 +11,10 @@ const workloads = [
 ];
 
 /** The policy with which a chain of these organisations begins. */
-export function firstPolicy(orgs: readonly string[], namespaces: readonly string[]): object {
+export function firstPolicy(
+  orgs: readonly string[],
+  namespaces: readonly string[],
+): { readonly name: string; readonly spec: object } {
   const pods = resourcesOf('', 'pods');
   return {
     name: 'workloads',

@@ -1,15 +1,21 @@
 import { join as joinPath } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import type { Organisation } from '../../../src/types/chain.ts';
+import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
+import { paramsDefault } from '../../../src/operate/genesis-command.ts';
+import type { ChainParams, Genesis, Organisation } from '../../../src/types/chain.ts';
+import { keyNames } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
+import { descriptorOf } from '../keys/key-files.ts';
 import { addTrust } from '../keys/trust.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { confirm } from '../terminal/confirm.ts';
-import { homeFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
+import { homeFolder, keysFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { invitationText, isInsideCluster, readInvitation, refuse, type Invitation } from './exchange.ts';
+import { firstPolicy } from './first-policy.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
 import { acceptedFile, foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
 import { configurePod } from './pod-node.ts';
@@ -24,20 +30,36 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const invitation = readInvitation(file);
   const name = options.chain ?? invitation.genesis.chainName;
   terminal.stderr(describeInvitation(invitation));
+  for (const org of orgsWithoutOwnKey(homeFolder(terminal.env), invitation))
+    terminal.stderr(
+      `warning: no member of ${org} has a key of yours. If your name is listed, somebody else may vote as you: compare with \`kubectl chain keys list\`\n`,
+    );
   await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
   const steps = await accept(terminal, invitation, options);
   terminal.stdout(`chain/${name} joined\n`);
   terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next, see who votes:\n  kubectl chain members\n'}`);
 }
 
+/** Whoever collects the descriptors of colleagues could put keys of their own in their place, and the fingerprint would be the same for all. */
+function orgsWithoutOwnKey(home: string, { nodes }: Invitation): readonly string[] {
+  const own = keyNames(home).map((name) => descriptorOf(joinPath(keysFolder(home), `${name}.descriptor.json`)));
+  return nodes.flatMap(({ org, members }) => {
+    const ids = own.filter((key) => key.org === org).map(({ keyId }) => keyId);
+    return ids.length === 0 || members.some(({ key }) => ids.includes(keyIdOf(key))) ? [] : [org];
+  });
+}
+
 /** Everything that somebody agrees to by joining. */
 export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invitation): string {
   const { rule, delayMs } = genesis.configPolicy;
   const lines = [
-    `chain ${genesis.chainName}, genesis ${hash}`,
+    `chain ${genesis.chainName}, rules ${genesis.appVersion}, genesis ${hash}`,
     ...nodes.flatMap(({ org, validator, members, votesRequired }) => [
       `  organisation ${org} at ${validator.peerAddress}; its vote needs ${votesRequired} of:`,
       ...members.map(({ name, key, roles }) => `    ${name}, key ${keyIdOf(key).slice(0, 16)} (${roles.join(', ')})`),
+      ...(genesis.orgs.some(({ name }) => name === org)
+        ? []
+        : [`    ${org} is NOT a founder: it has no vote until the others admit it`]),
     ]),
     ...genesis.clusters.flatMap(({ name, hooks, observers, namespaces, operators = [] }) => [
       `  cluster ${name}${namespaces === undefined ? '' : `, only ${namespaces.join(', ')}`}; observers ${observers.join(', ')}`,
@@ -47,7 +69,10 @@ export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invita
     ...genesis.bindings.map(
       ({ user, org, member }) => `  user ${user} is ${org}${member === null ? '' : `/${member}`}`,
     ),
-    ...genesis.policies.map(({ name, spec }) => `  policy ${name}: ${policyText(spec)}`),
+    ...genesis.policies.map(({ name, spec }) => `  policy ${name}: ${policyText(genesis, spec)}`),
+    ...Object.entries(genesis.params)
+      .filter(([name, value]) => value !== paramsDefault[name as keyof ChainParams])
+      .map(([name, value]) => `  parameter ${name}: ${value}, which is not the default`),
     `  changes of all this need the rule ${rule}${delayMs === 0 ? '' : `, and take effect after ${delayMs / 1000} s`}`,
     ...warningsAbout(genesis.orgs).map((warning) => `warning: ${warning}`),
     `fingerprint: ${fingerprint}`,
@@ -55,11 +80,17 @@ export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invita
   return lines.map((line) => `${printable(line)}\n`).join('');
 }
 
-/** The whole text of a policy is in `kubectl chain policies`. */
-function policyText(spec: unknown): string {
-  const { match = [], require } = spec as { match?: { namespaces?: string[] }[]; require?: unknown };
-  const namespaces = new Set(match.flatMap((entry) => entry.namespaces ?? ['*']));
-  return `in ${[...namespaces].join(', ')}, requires ${JSON.stringify(require)}`;
+/** Only the policy that `init` writes is shortened: a summary of any other could hide its exceptions. */
+function policyText({ orgs, appVersion }: Genesis, spec: unknown): string {
+  const parsed = parsePolicySpec(spec, appVersion);
+  const namespaces = parsed.match[0]?.namespaces ?? ['*'];
+  const usual = firstPolicy(
+    orgs.map(({ name }) => name),
+    namespaces,
+  ).spec;
+  if (!isDeepStrictEqual(parsed, { ...parsePolicySpec(usual, appVersion), binding: 'result' }))
+    return `not the one that init writes: ${JSON.stringify(spec)}`;
+  return `in ${namespaces.join(', ')}, requires ${JSON.stringify((spec as { require: unknown }).require)}`;
 }
 
 function warningsAbout(orgs: readonly Organisation[]): readonly string[] {

@@ -190,7 +190,7 @@ function ignored(terminal: Terminal, error: Error): [] {
   return [];
 }
 
-function descriptorOf(file: string): { readonly org: string; readonly keyId: string } {
+export function descriptorOf(file: string): { readonly org: string; readonly keyId: string } {
   const text = readIfExists(file);
   if (text === undefined) return { org: '', keyId: '' };
 

@@ -7,8 +7,10 @@ import {
   sealSecrets,
   type InvitationFile,
 } from '../../../../cmd/kubectl-chain/founding/exchange.ts';
+import { firstPolicy } from '../../../../cmd/kubectl-chain/founding/first-policy.ts';
 import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/founding/prepare.ts';
 import { committeePlan } from '../../../../cmd/kubectl-chain/committee/genesis-plan.ts';
+import { canonicalText } from '../../../../src/codec/index.ts';
 import { readNodeConfig } from '../../../../src/config/config.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
 import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
@@ -87,6 +89,30 @@ test.each([
 ])('an invitation with %s is refused, and nothing is trusted', async (_what, content, problem) => {
   expect(await beta.accept(content)).toMatchObject({ code: 1, err: expect.stringContaining(problem) });
   expect([join(beta.dir, 'genesis.json'), join(beta.world.home, 'chain', 'genesis')].filter(existsSync)).toEqual([]);
+});
+
+test('join shows what a founder has changed in the plan, and who is no founder', async () => {
+  const gamma = await host('gamma');
+  const shown = async (change: object, params: object = {}): Promise<string> => {
+    const genesis = JSON.parse(invitation.genesis) as { params: object };
+    const { name, spec } = firstPolicy(['alpha', 'beta'], ['shop', 'bank']);
+    const policies = [{ name, spec: { binding: 'result', ...spec, ...change } }];
+    const text = canonicalText({ ...genesis, policies, params: { ...genesis.params, ...params } });
+    return (await gamma.accept({ ...invitation, genesis: text })).err;
+  };
+  const usual = await shown({});
+  expect(usual).toMatch(/policy workloads: in (shop, bank|bank, shop), requires/);
+  expect(usual).not.toMatch(/not the default|NOT a founder/);
+  const changed = await shown({ exclude: [{ namespaces: ['bank'] }] }, { blockTxsMax: 1_000 });
+  expect(changed).toMatch(/not the one that init writes: .*"exclude":\[\{"namespaces":\["bank"\]/);
+  expect(changed).toContain('parameter blockTxsMax: 1000');
+  const descriptors = [...invitation.descriptors, gamma.request.line];
+  expect((await gamma.accept({ ...invitation, descriptors })).err).toContain('gamma is NOT a founder');
+});
+
+test('join warns a member in whose place the invitation has another key', async () => {
+  expect((await impostor.accept(invitation)).err).toContain('no member of beta has a key of yours');
+  expect((await beta.accept({ ...invitation, secrets: {} })).err).not.toContain('key of yours');
 });
 
 test('join writes a valid configuration and private secrets, and a repetition keeps what the operator has added', async () => {
