@@ -111,7 +111,9 @@ test('the signature of a proposer is void once a vote has taken its role', () =>
 
 test('P9 the role proposer needs version 7, in a genesis and in a vote', () => {
   const { genesis } = withPipelines({});
-  expect(() => validateGenesis({ ...genesis, appVersion: 5 }, () => true)).toThrow('the role proposer needs appVersion 7');
+  expect(() => validateGenesis({ ...genesis, appVersion: 5 }, () => true)).toThrow(
+    'the role proposer needs appVersion 7',
+  );
   const chain = alone({ appVersion: 5 });
   const member = { name: 'ci', key: signerOf('ci').publicKey, roles: ['proposer' as const] };
   chain.configure('alpha', [{ type: 'member-put', org: 'alpha' as OrgId, member, replaces: null }]);
