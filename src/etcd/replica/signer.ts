@@ -5,7 +5,15 @@ import type { VerifyEd25519 } from '../../ports/crypto.ts';
 import type { Hash, OrgId, ValidatorId } from '../../types/brand.ts';
 import type { RecordUse, Verdict, Write, WriteCheck } from '../ports.ts';
 import type { StoreApplication } from '../state/application.ts';
-import { approvalBytes, batchHash, decodeBatch, oneOf, type Batch, type Operation } from '../state/batch.ts';
+import {
+  approvalBytes,
+  BATCH_LIFE_MS,
+  batchHash,
+  decodeBatch,
+  oneOf,
+  type Batch,
+  type Operation,
+} from '../state/batch.ts';
 import type { ValueCipher } from '../state/cipher.ts';
 import type { MainChain } from './options.ts';
 import type { View } from './view.ts';
@@ -73,6 +81,9 @@ export class BatchSigner {
     const { chain, app, view, main, until, sign, verify } = this.#deps;
     const [signature, body] = [request.slice(0, SIGNATURE_BYTES), request.subarray(SIGNATURE_BYTES)];
     const [batch, hash] = [decodeBatch(body), batchHash(body)];
+    // Otherwise its sender could keep the signature until the verdict is out of date.
+    if (batch.notAfterMs > Date.now() + 2 * BATCH_LIFE_MS)
+      throw new ChainError('NODE_NOT_READY', { reason: 'by its clock, the batch would be valid for too long' });
     const isReady = (): boolean => view.revision >= batch.revision && main.height() >= batch.mainHeight;
     if (!isReady() && !(await until(isReady, catchUpMs)))
       throw new ChainError('NODE_NOT_READY', { reason: 'it is behind the sender of the batch' });
