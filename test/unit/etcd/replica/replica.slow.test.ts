@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Anchor, RefusedBatch, Write, WriteResult } from '../../../../src/etcd/ports.ts';
 import type { StoreReplica } from '../../../../src/etcd/replica/replica.ts';
-import type { Hash } from '../../../../src/types/brand.ts';
+import { decodeAnswer, encodeRequest } from '../../../../src/etcd/replica/signer.ts';
+import { BATCH_LIFE_MS, batchHash, encodeBatch } from '../../../../src/etcd/state/batch.ts';
+import { batchSignBytes } from '../../../../src/modules/store/batch-signature.ts';
+import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { beat, filesOf, forgetfulLimits } from '../heartbeats.ts';
 import { startStores, type Stores } from '../stores.ts';
 
@@ -40,6 +43,20 @@ describe('four nodes of the store', () => {
     await Promise.all([0, 1, 2, 3].map(startNode));
     await expect.poll(() => read(at(3))).toEqual({ secret, large });
     expect(at(3).get('large')?.org).toBe('org-1');
+  });
+
+  it('sign no batch that its sender could keep for later', async () => {
+    const { at } = await start();
+    const { mesh, sign } = at(0).consensus;
+    await expect.poll(() => mesh.connected().length).toBe(3);
+    const ask = (lifeMs: number): Promise<Uint8Array> => {
+      const batch = { nonce: 1, notAfterMs: Date.now() + lifeMs, mainHeight: 0, revision: 0, operations: [] };
+      const body = encodeBatch({ ...batch, sender: 'org-0' as ValidatorId });
+      const signature = sign(batchSignBytes('ab'.repeat(32) as Hash, 'org-0' as OrgId, batchHash(body)));
+      return mesh.request('org-1' as ValidatorId, 'sign', encodeRequest(signature, body), 30_000);
+    };
+    expect(decodeAnswer(await ask(BATCH_LIFE_MS))).toHaveLength(64);
+    await expect(ask(3_600_000)).rejects.toMatchObject({ code: 'NET_REFUSED' });
   });
 
   it('end a lease and compact old history while no client writes', async () => {
