@@ -34,9 +34,13 @@ const isQuick = (file: string): boolean => !isSlow(file);
 
 /**
  * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
- * five seconds, an answer of the record hook within two, a decision on a review of 12 MiB within eight.
+ * five seconds, an answer of the record hook within two, a decision on a review of 12 MiB within eight, the store's signatures within four. Kubernetes'
+ * storage tests have limits of their own.
  */
-export const EXCLUSIVE_FILES = ['attribution', 'bypass', 'mutations'].map((name) => `test/cluster/${name}.test.ts`);
+export const EXCLUSIVE_FILES = [
+  ...['attribution', 'bypass', 'mutations', 'store', 'store-signers'].map((name) => `test/cluster/${name}.test.ts`),
+  'test/fault/etcd/storage.test.ts',
+];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 
 /** What `npm run test:store` runs without etcd. The other files need an etcd, a cluster that works without a quorum, or earlier rules. */
@@ -63,7 +67,7 @@ export const PARTS: Readonly<Record<'quick' | 'rest', readonly Stage[]>> = {
     ],
     // These wait for much of their time. The simulator has its own clock, so it can use that time.
     [
-      { tiers: ['cluster'], takes: isExclusive },
+      { tiers: ['cluster', 'fault'], takes: isExclusive },
       { tiers: ['sim'], takes: isSlow, isBackground: true },
     ],
     ['planted faults'],

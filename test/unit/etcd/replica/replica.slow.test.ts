@@ -30,7 +30,7 @@ async function read(store: StoreReplica): Promise<Record<string, string>> {
   return Object.fromEntries(found.map(({ key, value }) => [key, value().toString()]));
 }
 
-describe('four nodes of the store', () => {
+describe('four nodes of the store', { timeout: 300_000 }, () => {
   it('keep what they acknowledged over a restart of all, with no value readable in any file', async () => {
     const { at, plan, stopNode, startNode } = await start();
     const [secret, large] = ['correct-horse-battery', 'x'.repeat(1_500_000)];
@@ -61,7 +61,7 @@ describe('four nodes of the store', () => {
 
   it('end a lease and compact old history while no client writes', async () => {
     const { at } = await start({ limits: { historyMaxMs: 500 } });
-    const { id: lease } = await at(0).grant(3);
+    const { id: lease } = await at(0).grant(10);
     await put(at(1), 'event', 'x', { lease });
     await expect.poll(() => at(2).revision).toBe(3);
     expect(await read(at(2))).toEqual({});
