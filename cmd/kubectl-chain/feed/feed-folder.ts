@@ -6,6 +6,7 @@ import { parseCursor, type Cursor, type Line } from './lines.ts';
 
 const FILE_BYTES_MAX = 16 * 1024 * 1024;
 const FILE_NAME = /^([0-9a-f]{16})-(\d{15})-(\d{6})\.jsonl$/;
+const SINCE_NAME = /^\.since-(\d+)$/;
 
 const nameOf = ({ chain, index, entry }: Cursor): string =>
   `${chain}-${String(index).padStart(15, '0')}-${String(entry).padStart(6, '0')}.jsonl`;
@@ -43,6 +44,22 @@ export class FeedFolder {
     this.cursor = cursorIn(last ?? '') ?? { chain, index: Number(index), entry: Number(entry) - 1 };
   }
 
+  /**
+   * Where a folder without lines begins: at the earliest time that any run was given, because `--since 1h` means a later one at each restart. The time is
+   * the name of an empty file, which no crash can leave half written.
+   */
+  beginAt(sinceMs: number): number {
+    const earliestMs = Math.max(0, Math.min(sinceMs, ...this.#sinceTimes()));
+    closeSync(openSync(join(this.#folder, `.since-${earliestMs}`), 'a', 0o640));
+    return earliestMs;
+  }
+
+  #sinceTimes(): readonly number[] {
+    return readdirSync(this.#folder)
+      .flatMap((name) => SINCE_NAME.exec(name)?.[1] ?? [])
+      .map(Number);
+  }
+
   /** The lines are on the disk when this returns. */
   append(lines: readonly Line[]): void {
     const [first] = lines;
@@ -62,6 +79,8 @@ export class FeedFolder {
     } finally {
       closeSync(file);
     }
+    if (this.#size === 0)
+      for (const ms of this.#sinceTimes()) rmSync(join(this.#folder, `.since-${ms}`), { force: true });
     [this.#size, this.#torn] = [this.#size + bytes.length, Buffer.alloc(0)];
   }
 }

@@ -35,14 +35,13 @@ export async function feed(terminal: Terminal, options: FeedOptions): Promise<vo
   try {
     const folder = out === undefined ? undefined : new FeedFolder(out);
     const cursor = folder?.cursor ?? given;
+    const fromMs = cursor !== undefined || sinceMs === null ? null : (folder?.beginAt(sinceMs) ?? sinceMs);
     const write = async (lines: readonly Line[]): Promise<void> => {
       if (folder !== undefined) return folder.append(lines);
       terminal.stdout(lines.map(({ text }) => text).join(''));
       await terminal.drained?.();
     };
-    await withSession(terminal, options, (session) =>
-      stream(session, cursor, cursor === undefined ? sinceMs : null, write, options),
-    );
+    await withSession(terminal, options, (session) => stream(session, cursor, fromMs, write, options));
   } finally {
     lock?.close();
   }

@@ -1,10 +1,12 @@
+import { recordOf } from '../../../src/client/answer.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { matchedPolicies, warningPolicies } from '../../../src/governance/match.ts';
 import type { MutationPayload } from '../../../src/modules/admission/types.ts';
 import { ticketName } from '../../../src/modules/emergency/tickets.ts';
+import type { TicketUse } from '../../../src/modules/emergency/types.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import type { ChangeAttributes } from '../../../src/types/change.ts';
+import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
 import type { TxResult } from '../../../src/types/transaction.ts';
 import { when } from '../config/change-review.ts';
 import { amendmentText, resourceCell } from '../records/record.ts';
@@ -40,6 +42,18 @@ export class Changes {
     this.#scope = scope;
     this.#decisions = decisions;
     this.#emit = emit;
+  }
+
+  /** A change with a ticket belongs to the period of its first record, which is the one that its ratification names. Call this before `add`. */
+  async recallTicketUses(before: number): Promise<void> {
+    const earlier = [...this.#decisions.emergencyUses].flatMap(([index, { incident }]) =>
+      index < before && incident.startsWith('ticket ') ? [index] : [],
+    );
+    for (const leaf of await this.#reader.leaves(earlier)) {
+      const { payload } = recordOf(leaf).transaction;
+      if (payload.kind === 'mutation' && payload.ticket !== undefined)
+        this.#ticketUses.add(useKey(payload.ticket, payload.attestation));
+    }
   }
 
   add({ index, leaf: { result }, transaction: { payload } }: LoggedRecord, timeMs: number): void {
@@ -86,14 +100,14 @@ export class Changes {
   }
 
   #addMutation(index: number, { attestation, ticket }: MutationPayload, result: TxResult, timeMs: number): void {
-    const { attributes, bodyHash, digest } = attestation;
+    const { attributes, bodyHash } = attestation;
     const { decision, code } = result;
     const { configuration, emergencyUses } = this.#decisions;
     // With a ticket, the node admits the change before the chain decides anything.
     const isTicket =
       ticket !== undefined && (decision === 'ADMITTED' || decision === 'WAITING' || code === 'GOVERNANCE_TICKET_TWICE');
     if (isTicket) {
-      const key = `${ticketName(ticket)} ${digest.strict}`;
+      const key = useKey(ticket, attestation);
       if (this.#ticketUses.has(key) && decision !== 'REFUSED') return;
       this.#ticketUses.add(key);
     } else if (decision !== 'ADMITTED') {
@@ -131,6 +145,8 @@ export class Changes {
     this.#waiting.push(row);
   }
 }
+
+const useKey = (ticket: TicketUse, { digest }: ChangeAttestation): string => `${ticketName(ticket)} ${digest.strict}`;
 
 function fieldsOf(attributes: ChangeAttributes): Partial<Row> {
   const { cluster, namespace, operation, name, user, paths, subresource } = attributes;

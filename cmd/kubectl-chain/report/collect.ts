@@ -7,6 +7,7 @@ import { readDecisions, type Decisions } from './decisions.ts';
 import { eventsIn, Findings } from './events.ts';
 import { Observers } from './observers.ts';
 import type { Progress } from './progress.ts';
+import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeOf, timeText, type Exception, type Row } from './row.ts';
 import { coversCluster, isInPeriod, type Scope } from './scope.ts';
 import { Spool } from './spool.ts';
@@ -124,6 +125,7 @@ export class Report {
       this.#spools.set(change.row.exception, spool);
       spool.add(change);
     });
+    await changes.recallTicketUses(period.from);
     for await (const { index, block, records } of blocksIn(reader.range(scope.head, read))) {
       for (const record of records) {
         const { payload } = record.transaction;
@@ -145,6 +147,7 @@ export class Report {
       this.#others.push(...observers.gaps());
       for await (const row of findings.rows(reader, cluster, scope)) this.#others.push(row);
     }
+    this.#others.push(...(await recordingGaps(reader, scope, progress)));
     const problems = this.#problems();
     for (const problem of problems) {
       const fields = {

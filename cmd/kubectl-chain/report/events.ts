@@ -7,7 +7,7 @@ import type { Finding, FindingPayload } from '../../../src/modules/findings/type
 import { FINDING_OBJECTS_MAX } from '../../../src/schema/limits.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { scopeText } from '../cluster/scope.ts';
-import { counted, when } from '../config/change-review.ts';
+import { counted } from '../config/change-review.ts';
 import { resourceCell } from '../records/record.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
@@ -20,7 +20,7 @@ export function eventsIn(
   timeMs: number,
   scope: Scope,
 ): readonly Row[] {
-  if (leaf.result.decision !== 'DONE' && leaf.result.decision !== 'RECORDED') return [];
+  if (leaf.result.decision !== 'DONE') return [];
   const event = (isMeant: boolean, fields: Partial<Row>): readonly Row[] => {
     const author = 'node' in payload ? `node ${payload.node}` : `${payload.org}/${payload.member}`;
     return isMeant ? [newRow('event', timeMs, { record, author, ...fields })] : [];
@@ -57,18 +57,6 @@ export function eventsIn(
       return event(isInPeriod(scope, timeMs), {
         exception: 'finding',
         object: `validator ${payload.validator} signed two conflicting votes`,
-      });
-    case 'spooled-record':
-      return payload.entries.flatMap((gap, entry) => {
-        if (!('gap' in gap)) return [];
-        const lost = `${gap.count ?? 'an unknown number of'} writes are missing`;
-        return event(coversCluster(scope, payload.cluster) && isInPeriod(scope, timeMs), {
-          exception: 'unobserved',
-          entry,
-          cluster: payload.cluster,
-          object: `writes of the control plane were ${gap.gap === 'open' ? 'no longer recorded' : 'recorded again'}`,
-          notes: [`from ${timeText(gap.atMs)}`, ...when(gap.gap === 'closed', lost)],
-        });
       });
     default:
       return [];

@@ -53,3 +53,19 @@ test('begins a new file when one is full, and needs only the newest', () => {
   rmSync(join(out, readdirSync(out).toSorted()[0]!));
   expect(new FeedFolder(out).cursor).toEqual({ chain: id, index: leaves[1], entry: 0 });
 });
+
+test('keeps the start of a relative --since while the folder has no line', async () => {
+  const out = join(world.home, 'quiet');
+  const run = async (): Promise<readonly string[]> => {
+    expect((await world.run('feed', '--out', out, '--since', '1h')).code).toBe(0);
+    return readdirSync(out).filter((name) => name !== '.lock');
+  };
+  chain.advance(86_400_000);
+  expect((await run()).filter((name) => name.endsWith('.jsonl'))).toEqual([]);
+  const { leaf } = chain.review(changeOf('late', { namespace: 'dev', name: 'late' }));
+  chain.advance(86_400_000);
+  const files = await run();
+  expect(files.map((name) => JSON.parse(readFileSync(join(out, name), 'utf8')) as unknown)).toMatchObject([
+    { index: leaf },
+  ]);
+});

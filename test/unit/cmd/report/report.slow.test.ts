@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { SpoolGap } from '../../../../src/modules/admission/types.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { CLUSTER, notPersisted } from '../../app/test-chain.ts';
 import { FakeTransport, tampering } from '../../client/fake-node.ts';
@@ -81,6 +82,8 @@ describe('a change', () => {
     expect((await audited.report()).rows.filter(({ type }) => type === 'change')).toMatchObject([
       { exception: 'ticket', reason: 'ticket 1.1', ratification: { state: 'overdue' } },
     ]);
+    const changesIn = async (period: string): Promise<number> => (await audited.report(period)).summary.changes;
+    expect([await changesIn('--until=3d'), await changesIn('--since=3d')]).toEqual([1, 0]);
   });
 
   test('under break-glass has its incident while that is open, and later the rejection', async () => {
@@ -132,6 +135,30 @@ describe('the period', () => {
     const blindMs = says('gamma', 2, false);
     says('beta', 3, true);
     expect((await audited.report()).rows).toMatchObject([{ exception: 'unobserved', time: iso(blindMs) }]);
+  });
+
+  test('shows a gap in the records of the control plane by when it was, not by when it was recorded', async () => {
+    const audited = Audited.found();
+    const { chain } = audited;
+    const startMs = chain.nowMs;
+    const day = (n: number): number => startMs + n * DAY_MS;
+    const { keyId } = audited.written('dev').change;
+    const record = (spool: string, ...entries: SpoolGap[]): void => {
+      const place = { spool: spool.repeat(32), first: 0, previous: '' } as const;
+      chain.run({ kind: 'spooled-record', node: 'alpha' as ValidatorId, cluster: CLUSTER, keyId, ...place, entries });
+    };
+    const gapsOn = async (n: number): Promise<readonly string[]> =>
+      (await audited.report(`--since=${iso(day(n))}`, `--until=${iso(day(n) + 60_000)}`)).rows.map(({ time }) => time);
+    audited.later(5 * DAY_MS);
+    record('a', { gap: 'open', atMs: day(1), count: 0 }, { gap: 'closed', atMs: day(3), count: 7 });
+    audited.later(2 * DAY_MS);
+    record('b', { gap: 'open', atMs: day(6), count: 0 });
+    audited.later(3 * DAY_MS);
+    for (const n of [1, 2]) expect(await gapsOn(n)).toEqual([iso(day(1)), iso(day(3))]);
+    expect(await gapsOn(5)).toEqual([]);
+    expect(await gapsOn(8)).toEqual([iso(day(6))]);
+    record('c', { gap: 'closed', atMs: day(9), count: null });
+    expect(await gapsOn(8)).toEqual([iso(day(6)), iso(day(9))]);
   });
 
   test.each([

@@ -37,6 +37,11 @@ test('a question and its answer are shown as text: in show, in vote, and from th
   expect((await as('ann of beta', 'comment', '1', '-m', 'late', '--yes')).err).toContain('and archived');
 });
 
+test('a comment with wide characters does not wrap on a terminal of 80 columns', async () => {
+  await as('ann of beta', 'comment', '1', '-m', `${'漢'.repeat(38)}Vote:approve`, '--yes');
+  expect((await world.run('show', 'proposal/1')).out).toContain(`  | ${'漢'.repeat(37)}\n  | 漢Vote:approve\n`);
+});
+
 test.each([' \n', 'x'.repeat(2_001)])('a comment that is empty or too long is refused: %#', async (text) => {
   expect((await as('ann of beta', 'comment', '1', '-m', text, '--yes')).err).toContain('1 to 2000 characters');
 });
