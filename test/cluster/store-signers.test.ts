@@ -6,9 +6,11 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { EtcdClient, keyBytes } from '../../src/etcd/transfer/etcd-client.ts';
 import { expectedHooksKey } from '../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../src/modules/findings/types.ts';
+import type { NodeStatus } from '../../src/ports/api-backend.ts';
 import { WEBHOOK_CLIENT } from '../../tools/control-plane/credentials.ts';
 import { layoutOf } from '../../tools/control-plane/layout.ts';
 import { createHttpsClient } from '../../tools/control-plane/request.ts';
+import { getApi } from '../../tools/playground/node-process.ts';
 import { CLUSTER_NAME } from '../../tools/playground/paths.ts';
 import type { NodeState } from '../../tools/playground/state.ts';
 import { storeAddress, waitForStore } from '../../tools/playground/store.ts';
@@ -141,6 +143,21 @@ async function kubectl(line: string, ...objects: readonly Plain[]): Promise<stri
   return stdout;
 }
 
+/** Waits until every observer follows more than so many resources, and has listed them all. Returns their number. */
+function untilWatched(moreThan: number): Promise<number> {
+  const { layout, state } = world.playground;
+  return vi.waitFor(async () => {
+    let watched = 0;
+    for (const each of state.nodes) {
+      const status = JSON.parse((await getApi(layout, each, '/v1/status')).text) as NodeStatus;
+      const { resources = 0, synced } = status.cluster?.observing?.coverage ?? {};
+      expect([resources > moreThan, synced]).toEqual([true, resources]);
+      watched = Math.max(watched, resources);
+    }
+    return watched;
+  }, WAIT);
+}
+
 function definitionOf(size: Plain): Plain {
   const spec = { type: 'object', properties: { replicas: { type: 'integer' }, size: { type: 'integer', ...size } } };
   const schema = { openAPIV3Schema: { type: 'object', properties: { spec, status: spec } } };
@@ -156,6 +173,7 @@ function definitionOf(size: Plain): Plain {
 
 test('with every object governed, no write of an honest API server is refused', async () => {
   const { playground, committee } = world;
+  const builtIn = await untilWatched(10);
   await createNamespace(playground, 'busy');
   const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   const once = { ...podOf('once'), spec: { ...podOf('once')['spec'], restartPolicy: 'Never' } };
@@ -197,6 +215,8 @@ test('with every object governed, no write of an honest API server is refused', 
     objectOf('v1', 'Secret', 'secret', { stringData: { password: 'correct horse' } }),
   ];
   await kubectl('apply -f -', ...more);
+  // An observer that first saw the widget with the new default would report it, because its record has none.
+  await untilWatched(builtIn);
   await kubectl('apply --server-side -f -', definitionOf({ default: 3 }));
   await expect.poll(() => kubectl('get widget w -o jsonpath={.spec.size}'), WAIT).toBe('3');
   await kubectl('rollout status deployment/web');
