@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** Programs of the test control plane and of a real node, programs that install charts and plugins, and the peer that the benchmarks compare with. */
+/** Programs of the test control plane and of a real node, programs that install charts and plugins, and CometBFT. */
 export const BINARY_NAMES = [
   'kube-apiserver',
   'etcd',
@@ -52,7 +52,7 @@ const HELM4_VERSION = '4.3.2';
 /** Version of the library that our few lines use. */
 const ARGOCD_VERSION = '0.0.0-20260914071520-c9c369efcc5b';
 const FLUX_VERSION = '0.78.0';
-const COMETBFT_VERSION = '0.38.26';
+const COMETBFT_VERSION = '0.38.27';
 const KREW_VERSION = '0.4.3';
 
 /** Programs of one module share the packages that they need, so each is compiled once. */
@@ -171,9 +171,10 @@ export function describeBinary(name: BinaryName): Binary {
     case 'cometbft':
       return {
         version: COMETBFT_VERSION,
-        moduleDir: join(REPOSITORY_DIR, 'test', 'peers', 'cometbft'),
+        moduleDir: join(REPOSITORY_DIR, 'tools', 'cometbft'),
         goPackage: 'github.com/cometbft/cometbft/cmd/cometbft',
-        ldflags: STRIPPED,
+        // 0.38.27 calls itself 0.38.26, in a constant. `cometbft version` prints this after a plus sign.
+        ldflags: [...STRIPPED, `-X github.com/cometbft/cometbft/version.TMGitCommitHash=v${COMETBFT_VERSION}`],
       };
     case 'krew':
       return {
