@@ -41,6 +41,8 @@ export default defineConfig({
   root: dirname(import.meta.dirname),
   test: {
     expect: { requireAssertions: true, poll: { timeout: 30_000 } },
+    // The summary at the end repeats only the first line of a failure, which must show a command's error output.
+    chaiConfig: { truncateThreshold: 1_000 },
     setupFiles: ['test/setup.ts'],
     pool: 'forks',
     maxWorkers: 2,
