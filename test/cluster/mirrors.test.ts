@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { installArguments } from '../../tools/playground/hooks.ts';
 import { putConfigMapIntoEtcd } from './harness/etcd.ts';
@@ -71,6 +72,15 @@ test('install keeps them unless it is told otherwise; with the chain down they s
   await Promise.all([1, 2, 3].map((node) => playground.kill(node)));
   expect(await table('proposals')).toContain('APPROVED');
   expect((await admin('proposals/1', { method: 'DELETE' })).status).toBe(200);
-  expect(await playground.chain(null, ['uninstall', '--yes', context])).toMatchObject({ code: 0 });
+  // The API server still calls a deleted gate for a moment. A copy of the gate makes that moment last until a call has failed.
+  const gates = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
+  const { object: gate } = await call(playground, 'admin', `${gates}/kubectl-chain`);
+  const copy = { ...gate, metadata: { name: 'lingering' } };
+  expect((await call(playground, 'admin', gates, { method: 'POST', body: copy })).status).toBe(201);
+  const uninstalled = playground.chain(null, ['uninstall', '--yes', context]);
+  const failed = /"verb":"delete".*"resource":"clusterrolebindings".*failed calling webhook/;
+  await expect.poll(() => failed.test(readFileSync(playground.cluster.auditLog, 'utf8')), SOON).toBe(true);
+  expect((await call(playground, 'admin', `${gates}/lingering`, { method: 'DELETE' })).status).toBe(200);
+  expect(await uninstalled).toMatchObject({ code: 0 });
   expect(await table('customresourcedefinitions,clusterroles', '-o=name')).not.toContain('kubectl-chain');
 }); // prettier-ignore

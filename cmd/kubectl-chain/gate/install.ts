@@ -54,8 +54,8 @@ The cluster is guarded. Next, see which changes need votes; \`kubectl chain prop
 `;
 const unreachableHook =
   'Firewalls must let the control plane reach port 7003 of the pods, and these the nodes on hosts. Until then the gate refuses changes; `kubectl chain uninstall` removes it.';
-const guardRetryMs = 1_000;
-const guardAttempts = 15;
+const retryMs = 1_000;
+const attemptsMax = 15;
 
 /**
  * Installs the gate in the API server: one entry with failurePolicy Fail for each hook of the cluster record, the record hook for the control plane,
@@ -164,7 +164,7 @@ async function applyPastGuard(
     );
     try {
       await kube.run(['delete', '--ignore-not-found', `validatingadmissionpolicybinding/${GUARD_NAME}`]);
-      return await retryWhileGuarded(terminal, kube, APPLY, text);
+      return await retryWhileEnforced(terminal, kube, GUARD_NAME, APPLY, text);
     } catch (failure) {
       await putGuard().catch((problem: unknown) =>
         terminal.stderr(`warning: ${GUARD_NAME} is still removed: ${printable((problem as Error).message)}\n`),
@@ -194,26 +194,22 @@ export async function uninstall(terminal: Terminal, options: InstallOptions): Pr
   const remove = [...(isDryRun ? ['get', '--output=name'] : DELETE), '--ignore-not-found'];
   const guard = [`validatingadmissionpolicybinding/${GUARD_NAME}`, `validatingadmissionpolicy/${GUARD_NAME}`];
   report(Buffer.from(await kube.run([...remove, ...guard])).toString('utf8'));
-  const targets = [
-    `validatingwebhookconfiguration/${options.name}`,
-    `clusterrolebinding/${observerRole}`,
-    `clusterrole/${observerRole}`,
-  ];
-  report(await retryWhileGuarded(terminal, kube, [...remove, ...targets]));
+  const gate = `validatingwebhookconfiguration/${options.name}`;
+  report(await retryWhileEnforced(terminal, kube, GUARD_NAME, [...remove, gate]));
+  const removePastGate = async (...args: readonly string[]): Promise<void> =>
+    report(await retryWhileEnforced(terminal, kube, hookEntryName(''), [...remove, ...args]));
+  await removePastGate(`clusterrolebinding/${observerRole}`, `clusterrole/${observerRole}`);
   const mirrors = await installedMirrors(kube);
-  if (mirrors.length > 0) report(Buffer.from(await kube.run([...remove, ...mirrors])).toString('utf8'));
-  for (const namespace of await canaryNamespaces(kube)) {
-    const inNamespace = [`role/${observerRole}`, `rolebinding/${observerRole}`, `--namespace=${namespace}`];
-    report(Buffer.from(await kube.run([...remove, ...inNamespace])).toString('utf8'));
-  }
+  if (mirrors.length > 0) await removePastGate(...mirrors);
+  for (const namespace of await canaryNamespaces(kube))
+    await removePastGate(`role/${observerRole}`, `rolebinding/${observerRole}`, `--namespace=${namespace}`);
   if (!isDryRun && (await installedGates(kube)).includes(options.name))
     throw new ChainError('CLI_KUBECTL', {
       command: 'delete',
-      reason: `validatingwebhookconfiguration/${options.name} is still there`,
+      reason: `${gate} is still there`,
     });
   const outcome = isDryRun ? 'would be removed (dry run)' : 'removed';
-  if (options.output !== undefined)
-    await printOutcome(terminal, options, `validatingwebhookconfiguration/${options.name}`, outcome);
+  if (options.output !== undefined) await printOutcome(terminal, options, gate, outcome);
 }
 
 /** kubectl's own output is the result only if no other format was asked for. */
@@ -245,10 +241,11 @@ export async function installedGates(kube: KubeApi): Promise<readonly string[]> 
     .map((item) => textAt(item, 'metadata', 'name'));
 }
 
-/** The API server still enforces a deleted policy for a moment. */
-async function retryWhileGuarded(
+/** The API server still enforces a deleted policy or webhook for a moment, and has its name in the refusal. */
+async function retryWhileEnforced(
   terminal: Terminal,
   kube: KubeApi,
+  deleted: string,
   args: readonly string[],
   text?: string,
 ): Promise<string> {
@@ -256,8 +253,8 @@ async function retryWhileGuarded(
     try {
       return Buffer.from(await kube.run(args, text)).toString('utf8');
     } catch (error) {
-      if (attempt === guardAttempts || !(error as Error).message.includes(GUARD_NAME)) throw error;
-      await terminal.sleep(guardRetryMs);
+      if (attempt === attemptsMax || !(error as Error).message.includes(deleted)) throw error;
+      await terminal.sleep(retryMs);
     }
   }
 }
