@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { decodePrivateKeyPem } from '../crypto/index.ts';
+import { decodePrivateKeyPem, decodePublicKeyPem, decodeSeedPem, signerFromSeed } from '../crypto/index.ts';
 import { publicKeyHexOf } from '../pki/read-certificate.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { Signer } from '../ports/crypto.ts';
@@ -16,7 +16,10 @@ export interface CertificateFiles {
 
 /** All secrets of a node, read once and checked against the keys that the chain registers for it. */
 export interface NodeIdentity {
+  /** Without `voteSeed`, its `sign` throws NODE_VOTE_KEY_ABSENT. */
   readonly vote: Signer;
+  /** The private vote key, which CometBFT gets; null if only a remote signer has it. */
+  readonly voteSeed: Uint8Array | null;
   readonly tx: RotatingKey;
   readonly checkpoint: RotatingKey;
   /** Key of the mesh certificate. */
@@ -26,11 +29,11 @@ export interface NodeIdentity {
   readonly webhook: (CertificateFiles & { readonly clientCa?: string; readonly pathSecret?: string }) | null;
 }
 
-/** Reads all secrets of a node. Throws NODE_FILE_UNREADABLE, NODE_KEY_UNUSABLE or NODE_TLS_PAIR. */
+/** Reads all secrets of a node. Throws NODE_FILE_UNREADABLE, NODE_KEY_UNUSABLE, NODE_VOTE_KEY_ABSENT or NODE_TLS_PAIR. */
 export function loadIdentity(config: NodeConfig): NodeIdentity {
-  const passphrase =
-    config.keys.passphraseFile === undefined ? null : readSecret('passphrase file', config.keys.passphraseFile);
-  const vote = readSigningKey('vote', config.keys.vote, passphrase);
+  const passphrase = passphraseOf(config);
+  const { vote, voteSeed } = readVoteKey(config);
+  if (voteSeed === null && config.store !== undefined) throw absentVoteKey(config, 'the store');
   const held = (purpose: 'tx' | 'checkpoint'): RotatingKey =>
     new RotatingKey(config.keys[purpose], (file) => readSigningKey(purpose, file, passphrase));
   const [tx, checkpoint] = [held('tx'), held('checkpoint')];
@@ -38,12 +41,35 @@ export function loadIdentity(config: NodeConfig): NodeIdentity {
   const tlsKey = publicKeyHexOf(peer.cert);
   return {
     vote,
+    voteSeed,
     tx,
     checkpoint,
     tlsKey,
     peer,
     ...serverFiles(config),
   };
+}
+
+function passphraseOf({ keys }: NodeConfig): string | null {
+  return keys.passphraseFile === undefined ? null : readSecret('passphrase file', keys.passphraseFile);
+}
+
+/** `keys.vote` names the private key or, with a remote signer, the public one. Throws NODE_FILE_UNREADABLE, NODE_KEY_UNUSABLE. */
+export function readVoteKey(config: NodeConfig): Pick<NodeIdentity, 'vote' | 'voteSeed'> {
+  const passphrase = passphraseOf(config);
+  const sign = (): never => {
+    throw absentVoteKey(config, 'a signature');
+  };
+  return readKey('vote', config.keys.vote, (pem) => {
+    const publicKey = decodePublicKeyPem(pem);
+    if (publicKey !== undefined) return { vote: { publicKey, sign }, voteSeed: null };
+    const voteSeed = decodeSeedPem(pem, passphrase);
+    return { vote: signerFromSeed(voteSeed), voteSeed };
+  });
+}
+
+export function absentVoteKey({ keys }: NodeConfig, neededBy: string): ChainError {
+  return new ChainError('NODE_VOTE_KEY_ABSENT', { file: keys.vote, neededBy });
 }
 
 /** Throws NODE_KEY_MISMATCH unless these are the keys that are registered. */
@@ -76,11 +102,15 @@ export function serverFiles(config: NodeConfig): Pick<NodeIdentity, 'api' | 'web
   };
 }
 
-/** Three keys share one passphrase, so the error must name the file. */
 export function readSigningKey(purpose: string, file: string, passphrase: string | null): Signer {
+  return readKey(purpose, file, (pem) => decodePrivateKeyPem(pem, passphrase));
+}
+
+/** Three keys share one passphrase, so the error must name the file. */
+function readKey<T>(purpose: string, file: string, decode: (pem: string) => T): T {
   const pem = readText(`${purpose} key`, file);
   try {
-    return decodePrivateKeyPem(pem, passphrase);
+    return decode(pem);
   } catch (cause) {
     if (!isChainError(cause)) throw cause;
     throw new ChainError('NODE_KEY_UNUSABLE', { purpose, file, reason: `${cause.message} [${cause.code}]` }, { cause });

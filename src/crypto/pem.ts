@@ -1,9 +1,19 @@
-import { createCipheriv, createPrivateKey, randomBytes, scryptSync, type KeyObject } from 'node:crypto';
+import {
+  createCipheriv,
+  createPrivateKey,
+  createPublicKey,
+  randomBytes,
+  scryptSync,
+  type KeyObject,
+} from 'node:crypto';
 import { ChainError } from '../errors/chain-error.ts';
 import type { Signer } from '../ports/crypto.ts';
+import type { PublicKeyHex } from '../types/brand.ts';
+import { rawPublicKeyOf } from './public-key.ts';
 import { pkcs8OfSeed, signerFromKey } from './signer.ts';
 
 const LABEL_PLAIN = 'PRIVATE KEY';
+const LABEL_PUBLIC = 'PUBLIC KEY';
 const LABEL_ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
 /** A PKCS#8 Ed25519 key has about 300 bytes. An RSA key fits too, so that it is refused because of its type. */
 const PEM_CHARS_MAX = 16_384;
@@ -39,18 +49,43 @@ export function encodePrivateKeyPem(seed: Uint8Array, passphrase: string | null)
  * the passphrase if the key is not encrypted.
  */
 export function decodePrivateKeyPem(pem: string, passphrase: string | null): Signer {
+  return signerFromKey(readPrivateKey(pem, passphrase));
+}
+
+/** The same as 32 bytes of seed, for a program that signs by itself. */
+export function decodeSeedPem(pem: string, passphrase: string | null): Uint8Array {
+  const key = readPrivateKey(pem, passphrase);
+  if (key.asymmetricKeyType !== 'ed25519')
+    throw new ChainError('CRYPTO_KEY_TYPE', { type: key.asymmetricKeyType ?? key.type });
+  return new Uint8Array(Buffer.from(key.export({ format: 'jwk' }).d ?? '', 'base64url'));
+}
+
+/** The key of a SubjectPublicKeyInfo PEM; undefined if the text has another label. Throws CRYPTO_PEM, CRYPTO_KEY_TYPE. */
+export function decodePublicKeyPem(pem: string): PublicKeyHex | undefined {
+  if (labelOf(pem) !== LABEL_PUBLIC) return undefined;
+  const key = readPlain(pem, createPublicKey);
+  const publicKey = rawPublicKeyOf(key);
+  if (publicKey === undefined) throw new ChainError('CRYPTO_KEY_TYPE', { type: key.asymmetricKeyType ?? key.type });
+  return publicKey;
+}
+
+function labelOf(pem: string): string | undefined {
   if (pem.length > PEM_CHARS_MAX)
     throw new ChainError('CRYPTO_PEM', { reason: `longer than ${PEM_CHARS_MAX} characters` });
-  const label = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(pem)?.[1];
+  return /-----BEGIN ([A-Z0-9 ]+)-----/.exec(pem)?.[1];
+}
+
+function readPrivateKey(pem: string, passphrase: string | null): KeyObject {
+  const label = labelOf(pem);
   if (label !== LABEL_PLAIN && label !== LABEL_ENCRYPTED) {
     throw new ChainError('CRYPTO_PEM', { reason: label === undefined ? 'no BEGIN line' : `it is a ${label}` });
   }
-  return signerFromKey(label === LABEL_PLAIN ? readPlain(pem) : readEncrypted(pem, passphrase));
+  return label === LABEL_PLAIN ? readPlain(pem, createPrivateKey) : readEncrypted(pem, passphrase);
 }
 
-function readPlain(pem: string): KeyObject {
+function readPlain(pem: string, create: (pem: string) => KeyObject): KeyObject {
   try {
-    return createPrivateKey({ key: pem, format: 'pem' });
+    return create(pem);
   } catch (cause) {
     throw new ChainError('CRYPTO_PEM', { reason: 'its content does not decode' }, { cause });
   }

@@ -37,6 +37,11 @@ export const nodeErrors = {
     (p) => `cannot use the ${p.purpose} key ${p.file}: ${p.reason}`,
     'Configure the key file that `chain-node keygen` wrote. If it is encrypted, set `keys.passphraseFile` to the file with its passphrase.',
   ),
+  NODE_VOTE_KEY_ABSENT: entry<{ file: string; neededBy: string }>(
+    500,
+    (p) => `${p.neededBy} needs the private vote key, but ${p.file} contains only the public one`,
+    'Set `keys.vote` to the private key. Only a node that has `engine.signer` and no `store` can run without it.',
+  ),
   NODE_TLS_PAIR: entry<{ purpose: string; key: string; certificate: string; reason: string }>(
     500,
     (p) => `the ${p.purpose} key ${p.key} does not match the certificate ${p.certificate}: ${p.reason}`,
