@@ -11,7 +11,7 @@ import type { Chain } from '../machine/execution.ts';
 import { KEY } from '../machine/state-keys.ts';
 import { proposalDigestsKey, proposalKey } from '../modules/proposals/state-keys.ts';
 import { appHashOf, blockIdOf, paramsHashOf, validatorsHashOf } from '../ledger/header.ts';
-import { blockLeafBytes } from '../ledger/leaf.ts';
+import { blockLeafBytes, setChangeLeafBytes } from '../ledger/leaf.ts';
 import { appendLeaves, leafHash } from '../ledger/log/merkle.ts';
 import type { StateOverlay } from '../ledger/state/state-overlay.ts';
 import { stateProofToJson } from '../ledger/state/state-proof.ts';
@@ -49,7 +49,7 @@ export function sealBlock(
   const stateRoot = overlay.root();
   const changed = hashesOfConfig.validatorsHash !== hashesOfConfig.nextValidatorsHash;
   const fields = { height, timeMs, appVersion, stateRoot, ...hashesOfConfig, previous };
-  const blockLeaf = blockLeafBytes(changed ? { ...fields, nextValidators } : fields);
+  const blockLeaf = changed ? setChangeLeafBytes(fields, validators, nextValidators) : blockLeafBytes(fields);
   const allLeaves = [...leaves, blockLeaf];
   const first = last.state.logSize;
   const log = appendLeaves(

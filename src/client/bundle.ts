@@ -16,6 +16,7 @@ import {
   formatTlogProof,
   keyIdOfPublicKey,
   leafHash,
+  nextValidatorsOf,
   NOTE_TYPE_COSIGNATURE_V1,
   openGenesis,
   originOf,
@@ -192,13 +193,13 @@ export function setsIn(files: BundleFiles, genesis: LoadedGenesis): readonly Val
   const sets: ValidatorSet[] = [{ fromHeight: 1, validators: genesis.genesis.validators }];
   for (let n = 1; files.has(handoverFile(n)); n += 1) {
     const name = handoverFile(n);
-    const { leaf, index, size } = proofIn(files, name, genesis, (sets.at(-1) as ValidatorSet).validators);
-    if (leaf.kind !== 'block' || leaf.leaf.block.nextValidators === undefined || index !== size - 1)
-      throw wrong(name, 'it contains no change of the validators');
-    const { height, nextValidators } = leaf.leaf.block;
-    if (height < (sets.at(-1) as ValidatorSet).fromHeight)
-      throw wrong(name, 'it is not later than the handover before');
-    sets.push({ fromHeight: height + 1, validators: nextValidators });
+    const before = sets.at(-1) as ValidatorSet;
+    const { leaf, index, size } = proofIn(files, name, genesis, before.validators);
+    const block = leaf.kind === 'block' && index === size - 1 ? leaf.leaf.block : undefined;
+    const validators = block && nextValidatorsOf(block, before.validators, sha256);
+    if (block === undefined || validators === undefined) throw wrong(name, 'it contains no change of the validators');
+    if (block.height < before.fromHeight) throw wrong(name, 'it is not later than the handover before');
+    sets.push({ fromHeight: block.height + 1, validators });
   }
   return sets;
 }

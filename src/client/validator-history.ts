@@ -3,6 +3,7 @@ import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import {
   decodeHeadJson,
+  nextValidatorsOf,
   originOf,
   validatorsHashOf,
   verifyCheckpoint,
@@ -31,7 +32,7 @@ export interface ProvenValidatorSet {
 
 /**
  * The validator sets from the pinned genesis on, each proven by the previous one. A quorum of the old set certified the block with the change, and
- * the leaf of that block contains the new set. A quorum of each has cosigned the log up to there; only for the newest change these notes may still be
+ * the leaf of that block contains the new set or its changes. A quorum of each has cosigned the log up to there; only for the newest change these notes may still be
  * missing.
  */
 export class ValidatorHistory {
@@ -100,7 +101,7 @@ export class ValidatorHistory {
     const leaf = verifiedLeaf(head, (item['leaf'] ?? {}) as JsonObject);
     if (leaf.index !== size - 1 || leaf.decoded.kind !== 'block')
       throw refuse('the record does not belong to its block');
-    const { nextValidators } = leaf.decoded.leaf.block;
+    const nextValidators = nextValidatorsOf(leaf.decoded.leaf.block, before.validators, sha256);
     if (nextValidators === undefined || validatorsHashOf(nextValidators, sha256) !== head.header.nextValidatorsHash)
       throw refuse('the block does not contain this change');
     const notes = [item['before'] ?? null, item['after'] ?? null];

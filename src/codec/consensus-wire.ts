@@ -20,7 +20,7 @@ const kindCode = { proposal: 1, vote: 2, votes: 3, commit: 4, 'round-state': 5 }
 /** Both votes of 32 validators in four rounds: three rounds of the bitmap, and the one that lets a peer follow. */
 export const votesOfMessageMax = 256;
 const bitmapsMax = 8;
-/** Above the largest message, which is a full `votes` of 256 votes of at most 111 bytes with a polka of 32 signatures. */
+/** Above the largest message, which is a full `votes` of 256 votes of at most 111 bytes with a polka of 64 signatures. */
 export const consensusMessageBytesMax = 32_768;
 
 /** version u8, kind u8, fields. Throws CODEC_TOO_LARGE or CODEC_BINARY_RANGE for messages that no peer would accept. */

@@ -4,7 +4,7 @@ import { newestPolka, roundData } from './height-state.ts';
 import { roundNumber } from './rounds.ts';
 import type { HeightState } from './state.ts';
 import { broadcast, elapsedMs, emit, sendTo, trace, type Turn } from './turn.ts';
-import { bitmapOf } from './vote-set.ts';
+import { bitmapOf, isInBitmap } from './vote-set.ts';
 
 /** A peer gets at most one answer in this time, so that questions cannot cost this node more and more work. */
 const replyIntervalMs = 200;
@@ -96,5 +96,5 @@ function mayReply(turn: Turn, h: HeightState, to: ValidatorIndex): boolean {
 }
 
 function missing(slots: ReadonlyMap<ValidatorIndex, Vote>, held: number): Vote[] {
-  return [...slots.values()].filter((vote) => ((held >>> vote.validator) & 1) === 0);
+  return [...slots.values()].filter((vote) => !isInBitmap(held, vote.validator));
 }

@@ -81,9 +81,16 @@ export function votersFor(set: VoteSet, blockId: Hash): readonly ValidatorIndex[
   return signaturesFor(set, blockId).map((each) => each.validator);
 }
 
+/** On the wire. The votes of later validators are in no bitmap, so a peer always sends them again. */
+const bitmapBits = 32;
+
+export function isInBitmap(bits: number, validator: ValidatorIndex): boolean {
+  return validator < bitmapBits && ((bits >>> validator) & 1) === 1;
+}
+
 /** Bit i is set if there is a vote of validator i. */
 export function bitmapOf(set: VoteSet): number {
   let bits = 0;
-  for (const validator of set.slots.keys()) bits |= 1 << validator;
+  for (const validator of set.slots.keys()) if (validator < bitmapBits) bits |= 1 << validator;
   return bits >>> 0;
 }

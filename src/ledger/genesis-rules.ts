@@ -3,7 +3,7 @@ import type { PublicKeyHex } from '../types/brand.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { operatorProblem } from '../governance/operators.ts';
-import { VALIDATORS_MAX } from '../schema/limits.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../schema/limits.ts';
 import { configPolicyOutOfRange, paramsOutOfRange, type OutOfRange } from './params-range.ts';
 import { LABEL_PATTERN } from '../schema/scalars.ts';
 
@@ -88,11 +88,11 @@ function checkOrganisations({ orgs, appVersion }: Genesis): void {
 }
 
 function checkValidators({ validators, orgs }: Genesis): void {
-  if (validators.length < 1 || validators.length > VALIDATORS_MAX) {
+  if (validators.length < 1 || validators.length > EMBEDDED_VALIDATORS_MAX) {
     throw new ChainError('LEDGER_GENESIS_VALIDATORS', {
       path: '/validators',
       count: validators.length,
-      max: VALIDATORS_MAX,
+      max: EMBEDDED_VALIDATORS_MAX,
     });
   }
   const known = new Set<string>(orgs.map((org) => org.name));

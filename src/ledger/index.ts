@@ -15,6 +15,7 @@ export {
 } from './transaction.ts';
 export { statementOf, subjectNameOf } from './statement.ts';
 export { blockLeafBytes, decodeLeaf, leafBytes, type DecodedLeaf } from './leaf.ts';
+export { nextValidatorsOf } from './validator-changes.ts';
 export { appHashOf, blockIdOf, decodeHeader, headerBytes, paramsHashOf, validatorsHashOf } from './header.ts';
 export {
   decodeGenesis,

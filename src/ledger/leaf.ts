@@ -1,17 +1,26 @@
 import * as z from 'zod';
+import type { Validator } from '../types/chain.ts';
 import type { BlockLeaf, Leaf } from '../types/leaf.ts';
 import type { TxResult } from '../types/transaction.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { canonicalJson, concatBytes, decodeWith, utf8Encode } from '../codec/index.ts';
 import { canonicalJsonOf, memberOf } from './canonical-structure.ts';
-import { LEAF_BYTES_MAX, SPOOL_ENTRIES_MAX, TX_BYTES_MAX, VALIDATORS_MAX } from '../schema/limits.ts';
+import {
+  EMBEDDED_VALIDATORS_MAX,
+  LEAF_BYTES_MAX,
+  SPOOL_ENTRIES_MAX,
+  TX_BYTES_MAX,
+  VALIDATORS_MAX,
+} from '../schema/limits.ts';
 import { chainSchemas } from '../schema/chain.ts';
-import { base64, count, hash, keyId, leafIndex, ms, positive, signatureText } from '../schema/scalars.ts';
+import { base64, count, hash, keyId, leafIndex, ms, positive, signatureText, validatorId } from '../schema/scalars.ts';
+import { changesBetween } from './validator-changes.ts';
 
 /**
  * A leaf is one line of RFC 8785 JSON without newline, and the log hashes SHA-256(0x00 || line).
  *   transaction: {"height":h,"index":i,"prev":{"namespace":n,"object":o},"result":{...},"tx":<envelope line>,"v":1}
- *   block:       {"block":{...},"v":1}, the last one of each block; it holds the next validator set where the block changed it
+ *   block:       {"block":{...},"v":1}, the last one of each block; it holds the next validator set, or its changes, where the block changed it
  * An envelope line is canonical JSON itself, so the leaf contains it byte for byte.
  */
 const LEAF_VERSION = 1;
@@ -59,7 +68,13 @@ const blockLeafSchema: z.ZodType<BlockLeaf> = z.strictObject({
     nextValidatorsHash: hash,
     paramsHash: hash,
     previous: hash,
-    nextValidators: z.array(chainSchemas.validator).min(1).max(VALIDATORS_MAX).optional(),
+    nextValidators: z.array(chainSchemas.validator).min(1).max(EMBEDDED_VALIDATORS_MAX).optional(),
+    validatorChanges: z
+      .strictObject({
+        put: z.array(chainSchemas.validator).max(VALIDATORS_MAX),
+        removed: z.array(validatorId).max(VALIDATORS_MAX),
+      })
+      .optional(),
   }),
 });
 
@@ -83,6 +98,21 @@ export function leafBytes(fields: Pick<Leaf, 'height' | 'index' | 'result' | 'pr
 
 export function blockLeafBytes(block: BlockLeaf['block']): Uint8Array {
   return withinLimit(canonicalJson({ v: LEAF_VERSION, block }));
+}
+
+/**
+ * The leaf of a block that changed the validators. It lists the new set, as every reader knows it, if that has at most 23 and fits. Otherwise it has
+ * only the changes: a validator takes 443 to over 3,000 bytes, and a block changes one. Throws LEDGER_LEAF_TOO_LARGE.
+ */
+export function setChangeLeafBytes(
+  block: BlockLeaf['block'],
+  before: readonly Validator[],
+  nextValidators: readonly Validator[],
+): Uint8Array {
+  const listed = canonicalJson({ v: LEAF_VERSION, block: { ...block, nextValidators } });
+  const fits = nextValidators.length <= EMBEDDED_VALIDATORS_MAX && listed.length <= LEAF_BYTES_MAX;
+  if (fits || block.appVersion < SINCE_VERSION.largeCommittees) return withinLimit(listed);
+  return blockLeafBytes({ ...block, validatorChanges: changesBetween(before, nextValidators) });
 }
 
 /** Throws CODEC_*, LEDGER_LEAF_TOO_LARGE, LEDGER_VERSION, LEDGER_NOT_CANONICAL. The transaction inside is not decoded. */

@@ -1,5 +1,5 @@
-/** More validators than this are refused: the design ends at 23, and the vote bitmap has 32 bits. */
-export const validatorsMax = 32;
+/** The consensus core refuses more. The ledger gives it at most 23; the simulator also runs it in place of CometBFT. */
+export const validatorsMax = 64;
 
 /** True for more than two thirds, computed without division. With `>=`, two quorums might have no correct validator in common. */
 export function isQuorum(votes: number, validators: number): boolean {

@@ -57,7 +57,7 @@ export const defaultLimits: NetLimits = Object.freeze({
   handlersMax: 64,
   /** A caller may request less, never more. */
   requestTimeoutMaxMs: 60_000,
-  /** A vote has about 200 bytes: more than two rounds of 23 validators with all bodies missing. */
+  /** A vote has about 200 bytes: more than two rounds of 64 validators with all bodies missing. */
   consensusQueue: Object.freeze({ bytesMax: 8 * MIB, framesMax: 4_096 }),
   transactionQueue: Object.freeze({ bytesMax: 8 * MIB, framesMax: 8_192 }),
   controlQueue: Object.freeze({ bytesMax: 4 * MIB, framesMax: 1_024 }),
@@ -78,7 +78,7 @@ export const defaultLimits: NetLimits = Object.freeze({
   stableMs: 60_000,
   unfinishedMax: 128,
   /** All validators of a playground, or behind one address translation, may dial at the same moment. */
-  unfinishedPerAddressMax: 32,
+  unfinishedPerAddressMax: 64,
 });
 
 /** The high-water mark of a Node.js socket. With a lower limit, no drain event would ever start the queues again. */

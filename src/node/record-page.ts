@@ -2,12 +2,13 @@ import { timeSlicer } from '../api/time-slicer.ts';
 import { parseJson } from '../codec/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { auditKey } from '../schema/audit-keys.ts';
+import { VALIDATORS_MAX } from '../schema/limits.ts';
 import type { LogLeaf, RecordFilter, RecordPage, RecordQuery } from '../ports/api-backend.ts';
 import type { ApplicationInfo } from '../ports/application.ts';
 import type { Store } from '../store/index.ts';
 import type { ClusterId } from '../types/brand.ts';
 
-const observationsOfRecordMax = 23;
+const observationsOfRecordMax = VALIDATORS_MAX;
 /** Size limit of a page, which stays in memory until the slowest reader has received it. */
 const pageBytesMax = 4 * 1024 * 1024;
 

@@ -30,7 +30,7 @@ import { HaltState } from './halt-state.ts';
 const now = (): number => Date.now();
 
 /** Enough for the votes of some heights of the largest validator set. */
-const votesRemembered = 256;
+const votesRemembered = 512;
 
 /** What a host has opened in its data folder. */
 export interface Opened {

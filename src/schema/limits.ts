@@ -4,8 +4,13 @@
 export const LEAF_BYTES_MAX = 65_535;
 /** Leaves room in the leaf for index, result and predecessors. */
 export const TX_BYTES_MAX = 60_000;
-/** A checkpoint holds q lines, and C2SP readers need not accept more than 16: q(23) = 16. */
-export const VALIDATORS_MAX = 23;
+/** On CometBFT. A handover, with two notes of 43 lines, then takes half of a transaction. */
+export const VALIDATORS_MAX = 64;
+/**
+ * On the embedded engine: so in a genesis, on a chain with the store, and before version 7 of the rules. A checkpoint holds q lines, and C2SP readers
+ * need not accept more than 16: q(23) = 16.
+ */
+export const EMBEDDED_VALIDATORS_MAX = 23;
 /** Canonical header: 13 short fields; the real size is below 1,100 bytes. */
 export const HEADER_BYTES_MAX = 4_096;
 /** Hard caps of the block wire; the governed limits are within them. */
@@ -98,12 +103,12 @@ export const ANNOUNCED_MAX = 4;
 export const CA_BUNDLE_MAX = 12_288;
 /** A node's descriptor with its members and two authorities, as an envelope line: it must fit into a proposal. */
 export const DESCRIPTOR_MAX = 48_000;
-/** 16 lines of a name below 150 characters and 76 bytes in base64. */
-export const NOTE_MAX = 8_192;
+/** A checkpoint with the 43 lines of a quorum, each of at most 270 characters. */
+export const NOTE_MAX = 12_288;
 /** host:port with a DNS name of 253. */
 export const ADDRESS_MAX = 261;
 export const URL_MAX = 512;
 
-/** State values: far above the digests of 500 changes (34 KB) and the ballots of 23 organisations. */
+/** State values: far above the digests of 500 changes (34 KB) and the ballots of all organisations. */
 export const STATE_VALUE_BYTES_MAX = 4 * 1024 * 1024;
 export const STATE_KEY_BYTES_MAX = 512;

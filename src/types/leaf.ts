@@ -1,4 +1,4 @@
-import type { Hash } from './brand.ts';
+import type { Hash, ValidatorId } from './brand.ts';
 import type { Validator } from './chain.ts';
 import type { TxResult } from './transaction.ts';
 
@@ -41,5 +41,14 @@ export interface BlockLeaf {
     readonly previous: Hash;
     /** The complete next set if this block changed it, so that a proof of this leaf also proves the next set. */
     readonly nextValidators?: readonly Validator[] | undefined;
+    /** Instead of `nextValidators`, for a set that is too large to be listed. */
+    readonly validatorChanges?: ValidatorChanges | undefined;
   };
+}
+
+/** How a validator set differs from the one before it. */
+export interface ValidatorChanges {
+  /** Each replaces the validator with its id, or comes last if there is none. */
+  readonly put: readonly Validator[];
+  readonly removed: readonly ValidatorId[];
 }

@@ -36,4 +36,6 @@ export const SINCE_VERSION = {
   proposers: 7,
   /** The nodes can keep a cluster in place of etcd. */
   store: 7,
+  /** More than 23 validators, and the longer lists and notes that they need. */
+  largeCommittees: 7,
 } as const;

@@ -1,9 +1,9 @@
 /** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain of several organisations, which keeps running. */
 import { parseArgs } from 'node:util';
-import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
+import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
 import { attachPlayground, startPlayground, stopPlayground } from './playground.ts';
 import { mustRun } from './run-command.ts';
-import { ORGS_MAX, PROFILES, type Profile } from './organisations.ts';
+import { PROFILES, type Profile } from './organisations.ts';
 import { CONTROL_PLANES, isRunning, STORES, type ControlPlane } from './state.ts';
 
 const USAGE = `usage: npm run playground -- COMMAND --dir D
@@ -65,7 +65,7 @@ async function up(dir: string, values: Values): Promise<void> {
     onProgress,
     run: mustRun,
     signal: interrupted.signal,
-    ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, ORGS_MAX) }),
+    ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
     ...(values.receipts === true ? { receipts: true } : {}),
     ...(store === undefined ? {} : { store }),

@@ -1,4 +1,6 @@
-/** The organisations. Their names are short, and their alphabetical order is the order of the validators. */
+import { HOOKS_MAX, VALIDATORS_MAX } from '../../src/schema/limits.ts';
+
+/** The first organisations; the others have numbers. Their names are short, and their alphabetical order is the order of the validators. */
 const NAMES = [
   ['alpha', 'alice'],
   ['beta', 'bob'],
@@ -10,7 +12,6 @@ const NAMES = [
   ['theta', 'heidi'],
 ] as const;
 
-export const ORGS_MAX = NAMES.length;
 export const PROFILES = ['witnessed', 'single'] as const;
 export type Profile = (typeof PROFILES)[number];
 
@@ -30,10 +31,13 @@ export interface HookGroup {
 export const UNBOUND_USER = 'mallory';
 
 export function organisations(count: number): readonly Organisation[] {
-  if (!Number.isInteger(count) || count < 1 || count > ORGS_MAX) {
-    throw new Error(`--orgs must be a whole number from 1 to ${ORGS_MAX}`);
+  if (!Number.isInteger(count) || count < 1 || count > VALIDATORS_MAX) {
+    throw new Error(`--orgs must be a whole number from 1 to ${VALIDATORS_MAX}`);
   }
-  return NAMES.slice(0, count).map(([name, person]) => ({ name, person }));
+  return Array.from({ length: count }, (_, i) => {
+    const [name, person] = NAMES[i] ?? [`org-${i + 1}`, `user-${i + 1}`];
+    return { name, person };
+  });
 }
 
 /** The maximum number of validators that may lie or be stopped: n is at least 3f + 1. */
@@ -47,14 +51,14 @@ export function profileDefault(count: number): Profile {
 }
 
 /**
- * The hooks: one group of all for `single`; f + 1 disjoint groups of about the same size for `witnessed`, at least two.
+ * The hooks: one group of all for `single`; f + 1 disjoint groups of about the same size for `witnessed`, at least two and at most eight.
  * @throws Error if there are too few organisations.
  */
 export function hookGroups(orgs: readonly Organisation[], profile: Profile): readonly HookGroup[] {
   const names = orgs.map(({ name }) => name);
   if (profile === 'single') return [{ name: 'a', orgs: names }];
   if (names.length < 2) throw new Error('the profile witnessed needs at least two organisations');
-  const groups = Math.max(2, faultsTolerated(names.length) + 1);
+  const groups = Math.min(HOOKS_MAX, Math.max(2, faultsTolerated(names.length) + 1));
   return Array.from({ length: groups }, (_, i) => ({
     name: String.fromCharCode('a'.charCodeAt(0) + i),
     orgs: names.slice(Math.floor((i * names.length) / groups), Math.floor(((i + 1) * names.length) / groups)),

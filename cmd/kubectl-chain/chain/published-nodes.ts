@@ -52,10 +52,13 @@ export class PublishedNodes {
     const [founders, newest] = [sets[0], sets.at(-1)];
     if (founders === undefined || newest === undefined || newest.hash === (this.#known?.set ?? founders.hash)) return;
     const added = [];
-    for (const validator of newest.validators) {
+    const seen: NodeDescriptor[] = [];
+    // The newest first: the pages of its search also have the descriptors of those who joined before it.
+    for (const validator of newest.validators.toReversed()) {
       const since = sets.find(({ validators }) => validators.some((other) => isSameNode(validator, other))) ?? newest;
       const isNew = since !== founders && isEndpoint(validator.apiUrl);
-      if (isNew) added.push({ url: validator.apiUrl, ca: (await descriptorOf(reader, validator, since))?.apiCa ?? '' });
+      if (!isNew) continue;
+      added.unshift({ url: validator.apiUrl, ca: (await descriptorOf(reader, validator, since, seen))?.apiCa ?? '' });
     }
     const removed = [...new Set(sets.flatMap(addressesOf))].filter((url) => !addressesOf(newest).includes(url));
     this.#known = { set: newest.hash, added, removed };
@@ -77,24 +80,25 @@ const addressesOf = ({ validators }: ProvenValidatorSet): readonly string[] =>
 /** A node replaces its other keys itself; these two change only by a vote on a descriptor. */
 const isSameNode = (a: Validator, b: Validator): boolean => a.voteKey === b.voteKey && a.apiUrl === b.apiUrl;
 
-/** The vote key of the validator has signed it, so the node that serves the search cannot forge one. */
+/** The vote key of the validator has signed it, so the node that serves the search cannot forge one. Adds every descriptor that it reads to `seen`. */
 async function descriptorOf(
   reader: ChainReader,
   validator: Validator,
   { fromSize }: ProvenValidatorSet,
+  seen: NodeDescriptor[],
 ): Promise<NodeDescriptor | undefined> {
+  const found = () => seen.find((descriptor) => isSameNode(validator, descriptor.validator));
   let before: number | null = fromSize;
-  for (let read = 0; before !== null && read < SEARCHED_MAX; read += PROPOSALS_PER_PAGE) {
+  for (let read = 0; found() === undefined && before !== null && read < SEARCHED_MAX; read += PROPOSALS_PER_PAGE) {
     const query: Record<string, string> = { kind: 'proposal', limit: `${PROPOSALS_PER_PAGE}`, before: `${before}` };
     const { records, next } = await reader.records(query);
-    const found = records
-      .flatMap(({ transaction: { payload } }) => (payload.kind === 'proposal' ? payload.config : []))
-      .flatMap(descriptorsIn)
-      .find((descriptor) => isSameNode(validator, descriptor.validator));
-    if (found !== undefined) return found;
+    const changes = records.flatMap(({ transaction: { payload } }) =>
+      payload.kind === 'proposal' ? payload.config : [],
+    );
+    seen.push(...changes.flatMap(descriptorsIn));
     before = next;
   }
-  return undefined;
+  return found();
 }
 
 function descriptorsIn(change: ConfigChange): readonly NodeDescriptor[] {

@@ -11,6 +11,7 @@ import {
 import { textAt } from '../../../src/change/json.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
+import { HOOKS_MAX } from '../../../src/schema/limits.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
@@ -119,7 +120,7 @@ function caller(entries: readonly JsonObject[]): Layer {
 }
 
 function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
-  const needed = faultyMax(validators) + 1;
+  const needed = Math.min(faultyMax(validators) + 1, HOOKS_MAX);
   const isEnough = hooks.length >= needed;
   const summary = `${hooks.length} of ${needed} hooks`;
   return {

@@ -1,6 +1,7 @@
 import type { Meta } from '../../../src/machine/active-config.ts';
 import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
 import { faultyMax, quorumOf } from '../../../src/math/quorum.ts';
+import { HOOKS_MAX } from '../../../src/schema/limits.ts';
 import { spoolsKey } from '../../../src/modules/admission/state-keys.ts';
 import type { SpoolTotals } from '../../../src/modules/admission/types.ts';
 import type { EquivocationSummary } from '../../../src/modules/committee/equivocation.ts';
@@ -376,15 +377,16 @@ const counted = (count: number, noun: string): string => `${count} ${noun}${coun
 /** With no more than f hooks or observers, f lying nodes can admit a change or hide a bypass. */
 function clusterWarnings({ name, hooks, observers, namespaces }: ClusterRecord, validators: number): readonly string[] {
   const needed = faultyMax(validators) + 1;
+  const hooksNeeded = Math.min(needed, HOOKS_MAX);
   return [
     ...(namespaces === undefined
       ? []
       : [
           `the gate of cluster ${name} covers only the namespaces ${namespaces.join(', ')}: nothing else there is guarded`,
         ]),
-    ...(hooks.length < needed
+    ...(hooks.length < hooksNeeded
       ? [
-          `cluster ${name} has only ${counted(hooks.length, 'hook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${needed} hooks to prevent that`,
+          `cluster ${name} has only ${counted(hooks.length, 'hook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${hooksNeeded} hooks to prevent that`,
         ]
       : []),
     ...(observers.length < needed

@@ -22,7 +22,7 @@ export const genesisErrors = {
   LEDGER_GENESIS_VALIDATORS: entry<At & { count: number; max: number }>(
     400,
     (p) => `${p.path}: a chain needs 1 to ${p.max} validators, not ${p.count}`,
-    FIX_GENESIS,
+    'Found the chain with a number in this range. More organisations can join after it has moved to CometBFT.',
   ),
   LEDGER_GENESIS_VALIDATOR_ID: entry<At & { id: string; org: string }>(
     400,

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, toHex } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { VALIDATORS_MAX } from '../../schema/limits.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';
 import type { RecordUse, Write } from '../ports.ts';
 
@@ -85,7 +85,7 @@ export function encodeSigned(body: Uint8Array, signatures: readonly Signature[])
 export function decodeSigned(bytes: Uint8Array): { readonly body: Uint8Array; readonly signatures: Signature[] } {
   atMost('batch', bytes.length, SIGNED_BATCH_BYTES_MAX);
   const reader = new ByteReader(bytes);
-  const signatures = Array.from({ length: atMost('signatures', reader.u8(), VALIDATORS_MAX) }, () => ({
+  const signatures = Array.from({ length: atMost('signatures', reader.u8(), EMBEDDED_VALIDATORS_MAX) }, () => ({
     validator: readText(reader, NAME_BYTES_MAX) as ValidatorId,
     signature: reader.bytes(SIGNATURE_BYTES),
   }));

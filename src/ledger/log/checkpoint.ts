@@ -168,11 +168,12 @@ export function verifyCheckpoint(
     known.set(`${name} ${keyId}`, validator);
   }
   const newest = new Map<ValidatorId, number>();
+  const linesMax = Math.max(NOTE_LINES_MAX, quorumOf(validators.length));
   let checked = 0;
   for (const line of signatures) {
     const validator = known.get(`${line.name} ${line.keyId}`);
     if (validator === undefined) continue;
-    if (++checked > NOTE_LINES_MAX) throw badLine(line.name, `more than ${NOTE_LINES_MAX} lines of known keys`);
+    if (++checked > linesMax) throw badLine(line.name, `more than ${linesMax} lines of known keys`);
     const cosignature = decodeCosignature(line);
     verifyCosignature(checkpoint, validator, cosignature, crypto.verifyEd25519);
     newest.set(validator.id, Math.max(cosignature.timeSeconds, newest.get(validator.id) ?? 0));

@@ -12,7 +12,7 @@ export const NOTE_TYPE_ED25519 = 0x01;
 export const NOTE_TYPE_COSIGNATURE_V1 = 0x04;
 export type NoteType = typeof NOTE_TYPE_ED25519 | typeof NOTE_TYPE_COSIGNATURE_V1;
 
-/** C2SP verifiers must accept 16 lines and need not accept more. */
+/** C2SP verifiers must accept 16 lines and need not accept more. Only the quorum of more than 23 validators needs more. */
 export const NOTE_LINES_MAX = 16;
 /** Number of lines that are read before lines of unknown keys are dropped; golang.org/x/mod/sumdb/note stops at 100 too. */
 const LINES_READ_MAX = 100;

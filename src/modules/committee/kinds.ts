@@ -2,7 +2,7 @@ import type { SignerRule, MempoolCheck, Kinds } from '../../machine/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
 import { byMember, byNode } from '../../machine/signers.ts';
 import { freezingKey } from './member-keys.ts';
-import type { Joiner } from '../../types/chain.ts';
+import type { ClusterRecord, Joiner } from '../../types/chain.ts';
 import { joinerKey } from './state-keys.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import type { Execution, ConfigKinds } from '../../machine/execution.ts';
@@ -19,6 +19,12 @@ import { consentOfPayer } from '../metering/committee-changes.ts';
 import { addsVoter, putMember, deleteMember, putVotesRequired } from './members.ts';
 import { isProposer } from '../../governance/electors.ts';
 import { turnsReceiptsOn, putParams, putConfigPolicy } from './params.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
+
+/** Programs that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
+const OLDER_NOTE_MAX = 8_192;
+const hasLongList = ({ hooks, observers }: ClusterRecord): boolean =>
+  [observers, ...hooks.map(({ orgs }) => orgs)].some(({ length }) => length > EMBEDDED_VALIDATORS_MAX);
 
 const byFreezingMember: SignerRule<KeyFreezePayload> = {
   isMember: true,
@@ -82,7 +88,8 @@ export const transactions = {
     execute: executeValidatorJoin,
   },
   handover: {
-    since: 1,
+    since: ({ before, after }) =>
+      Math.max(before.length, after.length) > OLDER_NOTE_MAX ? SINCE_VERSION.largeCommittees : 1,
     signer: byNode,
     lane: 'reserved',
     isSentByAllNodes: false,
@@ -119,7 +126,7 @@ export const configChanges = {
     apply: deletePolicy,
   },
   'cluster-put': {
-    since: 1,
+    since: ({ cluster }) => (hasLongList(cluster) ? SINCE_VERSION.largeCommittees : 1),
     comesIntoForce: 'after-delay',
     voters: 'all',
     requiredOrgs: 'none',

@@ -8,7 +8,7 @@ import { isProposer, voters } from '../../governance/electors.ts';
 import { keysOf, openDescriptor, type NodeDescriptor } from '../../ledger/descriptor.ts';
 import { refusedDescriptor } from '../../ledger/self-signed.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { MEMBERS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
+import { MEMBERS_MAX } from '../../schema/limits.ts';
 import { endRatification } from '../emergency/break-glass.ts';
 import { clusterRecord, organisation } from '../../machine/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
@@ -17,6 +17,7 @@ import { done, type Execution, type Outcome } from '../../machine/execution.ts';
 import { userBindingKey, userBindingsKey, KEY, orgKey } from '../../machine/state-keys.ts';
 import { breakGlassKey } from '../emergency/state-keys.ts';
 import { joinerKey, JOINERS_KEY } from './state-keys.ts';
+import { checkRoomForJoiner } from './committee-size.ts';
 import { keysInUse } from './keys-in-use.ts';
 import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
 import { isNamedByTariff } from '../metering/committee-changes.ts';
@@ -41,8 +42,7 @@ export function admitJoiner(x: Execution, { type, descriptor }: Change<'validato
   if (voters(organisationOf).length < votesRequired)
     throw invalidConfig(type, `${org} needs ${votesRequired} voting members`);
   checkKeys(x, type, [...keysOf(validator), ...members.map(({ key }) => key)], new Set());
-  if (newestSet(x.docs).validators.length + listOf(x.docs, JOINERS_KEY).length >= VALIDATORS_MAX)
-    throw invalidConfig(type, `there are already ${VALIDATORS_MAX} validators`);
+  checkRoomForJoiner(x, type);
   const admitted: Joiner = { validator, organisation: organisationOf, sinceHeight: x.height };
   x.docs.put(joinerKey(org), admitted);
   addToList(x, JOINERS_KEY, org);

@@ -1,13 +1,13 @@
 import type { OrgId } from '../../types/brand.ts';
 import type { Interval, Measured, Tariff, Unpriced, WindowReadings } from './types.ts';
 import { faultyMax } from '../../math/quorum.ts';
-import { VALIDATORS_MAX } from '../../schema/limits.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { UNPRICED_MAX } from './formats.ts';
 import { ascending, MILLION, millionths } from './money.ts';
 import { itemsOf, unitOf } from './tariff.ts';
 
-/** Bounds a statement, however often the committee changes in one period. */
-const OBSERVERS_MAX = 2 * VALIDATORS_MAX;
+/** Bounds a statement, however often the committee changes in one period. If a large committee shrinks, those who are listed stay. */
+const observersMax = (orgs: number, listed: number): number => Math.max(2 * EMBEDDED_VALIDATORS_MAX, 2 * orgs, listed);
 
 /** 2f+1: then an honest reading is at or below the median, and one is at or above it. */
 export const readingsNeeded = (validators: number): number => 2 * faultyMax(validators) + 1;
@@ -66,11 +66,12 @@ function deviating(tariff: Tariff, readings: WindowReadings, medians: readonly n
 
 function withReports(
   before: Measured,
-  { observers, paidObservers }: Committee,
+  { orgs: all, observers, paidObservers }: Committee,
   readings: WindowReadings,
   deviations: WindowReadings,
 ): Measured['observers'] {
-  const orgs = [...new Set([...before.observers.map(({ org }) => org), ...observers])].slice(0, OBSERVERS_MAX);
+  const listed = before.observers.map(({ org }) => org);
+  const orgs = [...new Set([...listed, ...observers])].slice(0, observersMax(all.length, listed.length));
   return orgs.sort().map((org) => {
     const isOwn = (one: { readonly org: string }): boolean => one.org === org;
     const { reported = 0, missed = 0, deviated = 0, paid = 0 } = before.observers.find(isOwn) ?? {};

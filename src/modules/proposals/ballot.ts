@@ -5,15 +5,17 @@ import { mayVote } from '../../governance/author.ts';
 import { isUntouched } from '../../governance/transitions.ts';
 import { checkRole, organisation } from '../../machine/active-config.ts';
 import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { demotes } from '../committee/member-keys.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { revokeIfLost, settle } from './settle.ts';
 
 /**
  * Stored ballots of one organisation. With reasons of full length, the ballots of 23 organisations still fit into one
- * state value.
+ * state value. More organisations share the same room, so that a minority cannot fill it.
  */
 const BALLOTS_PER_ORG_MAX = 16;
+const BALLOTS_MAX = BALLOTS_PER_ORG_MAX * EMBEDDED_VALIDATORS_MAX;
 
 /** One member's ballot. A later one replaces it until the approval is in use. */
 export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIndex): Outcome {
@@ -22,7 +24,10 @@ export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIn
   const proposal = proposalById(x, payload.proposal);
   checkBallot(x, proposal, payload);
   const others = proposal.votes.filter((vote) => vote.org !== org || vote.member !== member);
-  const votes = [...makeRoom(x, others, org), { org, member, choice, sequence, reason, atMs: x.timeMs, leaf }];
+  const votes = [
+    ...makeRoom(x, proposal, others, org),
+    { org, member, choice, sequence, reason, atMs: x.timeMs, leaf },
+  ];
   const voted = saveProposal(x, proposal, { ...proposal, votes });
   if (voted.state === 'APPROVED') revokeIfLost(x, voted);
   else settle(x, voted);
@@ -33,8 +38,9 @@ export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIn
  * The votes without the oldest one of the organisation if a new one would exceed the limit: only the newest ballots
  * count. They are in the order in which they were cast.
  */
-function makeRoom(x: Execution, votes: readonly Vote[], org: OrgId): readonly Vote[] {
-  const keptMax = Math.max(BALLOTS_PER_ORG_MAX, organisation(x.docs, org)?.votesRequired ?? 1);
+function makeRoom(x: Execution, { electors }: Proposal, votes: readonly Vote[], org: OrgId): readonly Vote[] {
+  const share = Math.min(BALLOTS_PER_ORG_MAX, Math.floor(BALLOTS_MAX / electors.length));
+  const keptMax = Math.max(share, organisation(x.docs, org)?.votesRequired ?? 1);
   const oldest =
     votes.filter((vote) => vote.org === org).length >= keptMax ? votes.find((vote) => vote.org === org) : undefined;
   return votes.filter((vote) => vote !== oldest);

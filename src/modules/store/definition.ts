@@ -8,6 +8,7 @@ import type { Documents, ReadDocuments } from '../../machine/documents.ts';
 import type { Chain, Execution } from '../../machine/execution.ts';
 import type { StoreDefinition } from '../../types/chain.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
+import { checkFitsEmbedded } from '../committee/committee-size.ts';
 import { STORE_KEY } from './state-keys.ts';
 import type { StoreRecord } from './types.ts';
 
@@ -16,6 +17,7 @@ export function putStore(x: Execution, { type, ...definition }: ConfigChanges['s
   const kept = x.docs.get<StoreRecord>(STORE_KEY)?.cluster;
   if (kept !== undefined)
     throw invalidConfig(type, `the store already keeps cluster ${kept}, and a chain has one store`);
+  checkFitsEmbedded(x, type);
   const problem = storeProblem(definition, clusterRecord(x.docs, definition.cluster), x.validators);
   if (problem !== undefined) throw invalidConfig(type, problem);
   writeStoreRecord(x.docs, x.chain, definition, x.height);

@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import { headerSchema, storeDefinitionShape } from '../../schema/chain.ts';
 import { noIndexes, type ConfigSchemas, type TransactionFormats } from '../../schema/format.ts';
-import { FINDING_DETAIL_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
+import { FINDING_DETAIL_MAX, EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { ofNode } from '../../schema/payload-base.ts';
 import { base64, hash, orgId, signatureText, text } from '../../schema/scalars.ts';
 import type { StoreAnchorPayload, StoreRefusalPayload } from './types.ts';
 
 /** A signature takes 88 characters, and the rest of a certificate fewer. */
-const CERTIFICATE_CHARS_MAX = 88 * (VALIDATORS_MAX + 1);
+const CERTIFICATE_CHARS_MAX = 88 * (EMBEDDED_VALIDATORS_MAX + 1);
 
 const anchor: z.ZodType<StoreAnchorPayload> = z.strictObject({
   ...ofNode('store-anchor'),

@@ -3,12 +3,18 @@ import { isChainError } from '../../errors/chain-error.ts';
 import { TokenBucket, type Rate } from '../../math/token-bucket.ts';
 import type { Application, CheckResult } from '../../ports/application.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';
 import type { Mempool } from './mempool.ts';
 import { FairQueue } from './fair-queue.ts';
 
 /** A transaction is sent again to a peer that has not acknowledged it after this time. */
 export const repushIntervalMs = 1_000;
+/**
+ * With more than 23 validators, a transaction of a peer is first passed on after this time. A block may take over a second there, and then all nodes
+ * would send it to all others: 4,000 copies at 64. Until then only the node that had it first sends it again.
+ */
+export const relayDelayMs = 5_000;
 /** Acknowledgements wait this long. By then most transactions are in a block and need no acknowledgement. */
 export const ackDelayMs = 250;
 /** Hashes in one acknowledgement; more go into the next. */
@@ -58,7 +64,8 @@ export class TransactionGossip {
   readonly #deps: Deps;
   readonly #acked = new Map<Hash, Set<ValidatorId>>();
   readonly #acksDue = new Map<ValidatorId, Hash[]>();
-  #pushedMs = new Map<Hash, number>();
+  /** When each transaction was sent or received last, and how long after that it is sent again. */
+  readonly #pushed = new Map<Hash, { readonly atMs: number; readonly waitMs: number }>();
   /** How many useless pushes each peer may still send. */
   readonly #useless = new Map<ValidatorId, TokenBucket>();
   readonly #pushes: FairQueue<ValidatorId, Uint8Array>;
@@ -71,7 +78,7 @@ export class TransactionGossip {
 
   /** Number of transactions for which this node remembers which peers have them. */
   get size(): number {
-    return Math.max(this.#acked.size, this.#pushedMs.size);
+    return Math.max(this.#acked.size, this.#pushed.size);
   }
 
   /** Number of pushes that wait for their check. */
@@ -89,7 +96,7 @@ export class TransactionGossip {
     const check = app.checkTx(bytes, now());
     if (!check.ok) return check;
     if (mempool.add(check, bytes)) {
-      this.#pushedMs.set(check.hash, now());
+      this.#pushed.set(check.hash, { atMs: now(), waitMs: repushIntervalMs });
       network.broadcast('transaction', pushFrame(bytes));
       onAvailable(check.hash);
     }
@@ -113,25 +120,24 @@ export class TransactionGossip {
 
   /** A transaction came into the mempool from this node's disk: peers may have lost it. */
   pushSoon(hash: Hash): void {
-    this.#pushedMs.set(hash, -Infinity);
+    this.#pushed.set(hash, { atMs: -Infinity, waitMs: 0 });
   }
 
   /** A transaction left the mempool. */
   forget(hash: Hash): void {
     this.#acked.delete(hash);
-    this.#pushedMs.delete(hash);
+    this.#pushed.delete(hash);
   }
 
   /** Sends transactions again that peers have not acknowledged; called each second. */
   repush(): void {
     const { mempool, network, peers, now } = this.#deps;
     const nowMs = now();
-    const dueMs = nowMs - repushIntervalMs;
     const connected = new Set(network.connected());
     const budget = new Map<ValidatorId, number>();
-    for (const [hash, pushedMs] of this.#pushedMs) {
+    for (const [hash, { atMs, waitMs }] of this.#pushed) {
       // A time in the future was stored before the clock was set back: do not wait until then.
-      if (pushedMs > dueMs && pushedMs <= nowMs) continue;
+      if (atMs > nowMs - waitMs && atMs <= nowMs) continue;
       const tx = mempool.get(hash);
       if (tx === undefined) {
         this.forget(hash);
@@ -143,7 +149,7 @@ export class TransactionGossip {
         budget.set(peer, used + 1);
         network.send(peer, 'transaction', pushFrame(tx.bytes));
       }
-      this.#pushedMs.set(hash, nowMs);
+      this.#pushed.set(hash, { atMs: nowMs, waitMs: repushIntervalMs });
     }
   }
 
@@ -155,7 +161,7 @@ export class TransactionGossip {
   }
 
   #check(from: ValidatorId, bytes: Uint8Array): void {
-    const { app, mempool, now, onAvailable, metrics } = this.#deps;
+    const { app, mempool, peers, now, onAvailable, metrics } = this.#deps;
     const useless = this.#uselessOf(from);
     if (useless.left(now()) < 1) return metrics.received('ignored');
     const check = app.checkTx(bytes, now());
@@ -178,7 +184,8 @@ export class TransactionGossip {
     this.#ackedBy(check.hash, from);
     this.#acknowledge(from, check.hash);
     if (added) {
-      this.#pushedMs.set(check.hash, now());
+      const isLarge = peers().length + 1 > EMBEDDED_VALIDATORS_MAX;
+      this.#pushed.set(check.hash, { atMs: now(), waitMs: isLarge ? relayDelayMs : repushIntervalMs });
       onAvailable(check.hash);
     }
   }

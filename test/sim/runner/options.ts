@@ -1,3 +1,5 @@
+import { VALIDATORS_MAX } from '../../../src/schema/limits.ts';
+
 /** `--name value` pairs; any other argument is an error with the list of options. */
 export interface CommandOptions {
   readonly seed: number;
@@ -55,8 +57,6 @@ const directorPlans = ['starve', 'cross'] as const;
 export type DirectorPlan = (typeof directorPlans)[number];
 
 export const stormMsDefault = 12_000;
-/** Readers need not accept a checkpoint with more signatures, so the ledger does not allow more validators. */
-const nodesMax = 23;
 
 const defaults: Record<string, number> = {
   seed: 1,
@@ -112,8 +112,8 @@ export function parseOptions(words: readonly string[]): CommandOptions {
     numbers[name] = value;
   }
   const { seed = 1, runs = 1, nodes = 4, byzantine = 1, heights = 10, storm = stormMsDefault } = numbers;
-  if (nodes < 1 || nodes > nodesMax || byzantine >= nodes)
-    throw new Error(`1 to ${nodesMax} nodes, and fewer Byzantine ones than nodes. Usage: ${usage}`);
+  if (nodes < 1 || nodes > VALIDATORS_MAX || byzantine >= nodes)
+    throw new Error(`1 to ${VALIDATORS_MAX} nodes, and fewer Byzantine ones than nodes. Usage: ${usage}`);
   const drawn = {
     ...(numbers['core'] === undefined ? {} : { core: numbers['core'] }),
     ...(kind === undefined ? {} : { kind }),

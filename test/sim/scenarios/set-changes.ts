@@ -1,4 +1,5 @@
 import { faultyMax } from '../../../src/math/quorum.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../../src/schema/limits.ts';
 import { utf8Decode } from '../../../src/codec/index.ts';
 import { signDescriptor } from '../../../src/ledger/descriptor.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
@@ -155,7 +156,8 @@ export class SetChanges {
     const isFit = (node: SimNode): boolean => node.correct && !node.mayBeDamaged;
     const options = nodes.flatMap((node): Pick<Change, 'kind' | 'node'>[] => {
       const { validator } = node;
-      if (!members.has(validator)) return isFit(node) ? [{ kind: 'join', node }] : [];
+      if (!members.has(validator))
+        return isFit(node) && members.size < EMBEDDED_VALIDATORS_MAX ? [{ kind: 'join', node }] : [];
       const left = members.size - 1;
       const mayLeave = validator >= validators - 1 && left >= setChangesFrom;
       const isSafe = faulty - (kinds.has(validator) ? 1 : 0) <= faultyMax(left);

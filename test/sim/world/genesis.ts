@@ -1,5 +1,11 @@
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { genesisBytes, loadGenesis, type LoadedGenesis } from '../../../src/ledger/index.ts';
+import {
+  EMBEDDED_VALIDATORS_MAX,
+  genesisBytes,
+  loadGenesis,
+  openGenesis,
+  type LoadedGenesis,
+} from '../../../src/ledger/index.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { Genesis, Member, Validator } from '../../../src/types/chain.ts';
 import type { SimKeys } from './keys.ts';
@@ -34,8 +40,13 @@ export function validatorOf(keys: SimKeys, org: OrgId, voteKeyName = `${org} vot
 /**
  * One organisation per validator, each with one voting member `ann`. Two hooks if there are enough organisations. With four or more, no cluster names
  * the last organisation, so that it may leave.
+ *
+ * A real chain grows above 23 validators only on CometBFT, which cannot be simulated. So such a committee is written into the genesis, without the
+ * rules of a genesis, and the embedded engine takes the place of CometBFT.
  */
-export function simGenesis(keys: SimKeys, validators: number, appVersion = 1): LoadedGenesis {
+export function simGenesis(keys: SimKeys, validators: number, rules?: number): LoadedGenesis {
+  const isLarge = validators > EMBEDDED_VALIDATORS_MAX;
+  const appVersion = rules ?? (isLarge ? SINCE_VERSION.largeCommittees : 1);
   const orgs = Array.from({ length: validators }, (_, index) => orgOf(index));
   const named = validators < setChangesFrom ? orgs : orgs.slice(0, -1);
   const [first = orgOf(0), ...others] = named;
@@ -72,7 +83,8 @@ export function simGenesis(keys: SimKeys, validators: number, appVersion = 1): L
       proposalRetentionMs: 30 * 86_400_000,
     },
   };
-  return loadGenesis(genesisBytes(genesis), keys.backend);
+  const bytes = genesisBytes(genesis);
+  return isLarge ? openGenesis(bytes, keys.backend.sha256) : loadGenesis(bytes, keys.backend);
 }
 
 function hook(number: number, orgs: readonly OrgId[]): Genesis['clusters'][number]['hooks'][number] {

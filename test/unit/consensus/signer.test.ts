@@ -97,7 +97,7 @@ describe('the signer is monotone in (height, round, step)', () => {
 describe('a height cannot begin', () => {
   it.each([
     [{ validators: 0 }, /0 validators/],
-    [{ validators: 33, self: 1 }, /33 validators/],
+    [{ validators: 65, self: 1 }, /65 validators/],
     [{ self: 4 }, /own index 4/],
   ])('with %j', (change, message) => {
     const event = {

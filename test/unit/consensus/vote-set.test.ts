@@ -4,6 +4,7 @@ import { isQuorum } from '../../../src/math/quorum.ts';
 import {
   addVote,
   bitmapOf,
+  isInBitmap,
   hasQuorumFor,
   hasQuorumOfAny,
   quorumBlock,
@@ -79,5 +80,11 @@ describe('a vote set', () => {
     const set = voteSet(32);
     addVote(set, vote('prevote', 31, 0, null), false);
     expect(bitmapOf(set)).toBe(2 ** 31);
+  });
+
+  it('never takes the vote of a later validator for that of an earlier one', () => {
+    const set = voteSet(64);
+    for (const validator of [1, 34]) addVote(set, vote('prevote', validator, 0, null), false);
+    expect([1, 2, 33, 34].filter((validator) => isInBitmap(bitmapOf(set), validator))).toEqual([1]);
   });
 });

@@ -96,10 +96,10 @@ describe('consensus messages on the wire', () => {
   });
 
   it('fit the largest votes message of the core', () => {
-    const votes = Array.from({ length: 256 }, (_, i) => vote('prevote', i % 32, 4_000_000_000, blockA));
+    const votes = Array.from({ length: 256 }, (_, i) => vote('prevote', i % 64, 4_000_000_000, blockA));
     const all = certificate(
       'prevote',
-      Array.from({ length: 32 }, (_, i) => i),
+      Array.from({ length: 64 }, (_, i) => i),
       0,
       blockA,
     );
@@ -108,8 +108,8 @@ describe('consensus messages on the wire', () => {
     );
   });
 
-  it('name no validator above 31, no vote of another height, and no signer twice', () => {
-    const one = vote('prevote', 32, 0, null);
+  it('name no validator above 63, no vote of another height, and no signer twice', () => {
+    const one = vote('prevote', 64, 0, null);
     expect(codeOf(() => decodeConsensusMessage(encodeConsensusMessage(one)))).toBe('CODEC_BINARY_RANGE');
     const other = { ...vote('prevote', 1, 0, null), height: (height + 1) as typeof height };
     expect(

@@ -43,7 +43,7 @@ describe('a certificate', () => {
     expect(
       encodeCertificate({
         ...at,
-        signatures: Array.from({ length: 23 }, (_, validator) => ({ validator, signature: new Uint8Array(64) })),
+        signatures: Array.from({ length: 64 }, (_, validator) => ({ validator, signature: new Uint8Array(64) })),
       }),
     ).toHaveLength(CERTIFICATE_BYTES_MAX);
   });
@@ -99,7 +99,7 @@ describe('a certificate', () => {
     const withByte = (offset: number, value: number) => codeOf(() => decodeCertificate(bytes.with(offset, value)));
     expect(withByte(0, 2)).toBe('LEDGER_VERSION');
     expect(withByte(1, 2)).toBe('LEDGER_ALGORITHM');
-    expect(withByte(47, 24)).toBe('LEDGER_CERTIFICATE_FORM');
+    expect(withByte(47, 65)).toBe('LEDGER_CERTIFICATE_FORM');
     expect(withByte(48, 1)).toBe('LEDGER_CERTIFICATE_FORM');
     expect(withByte(47, 2)).toBe('CODEC_BINARY_TRAILING');
     expect(withByte(47, 4)).toBe('CODEC_BINARY_SHORT');

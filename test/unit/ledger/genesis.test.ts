@@ -7,7 +7,7 @@ import {
   loadGenesis,
   PARAM_RANGES,
   validateGenesis,
-  VALIDATORS_MAX,
+  EMBEDDED_VALIDATORS_MAX,
 } from '../../../src/ledger/index.ts';
 import { DURATION_MAX_MS } from '../../../src/governance/duration.ts';
 import type { PublicKeyHex } from '../../../src/types/brand.ts';
@@ -58,7 +58,7 @@ describe('a genesis', () => {
     expect(loaded.hash).toBe(genesisHashOf(genesis, sha256));
   });
 
-  test.each([1, 2, 3, 4, 7, VALIDATORS_MAX])('of %i organisations is valid', (n) => {
+  test.each([1, 2, 3, 4, 7, EMBEDDED_VALIDATORS_MAX])('of %i organisations is valid', (n) => {
     const names = Array.from({ length: n }, (_, i) => `org-${i}`);
     expect(codeOf(() => loadGenesis(genesisBytes(genesisOf(names)), crypto))).toBe('accepted');
   });
@@ -276,7 +276,7 @@ describe('a genesis', () => {
   });
 
   test('has at most 23 validators', () => {
-    const names = Array.from({ length: VALIDATORS_MAX + 1 }, (_, i) => `org-${i}`);
+    const names = Array.from({ length: EMBEDDED_VALIDATORS_MAX + 1 }, (_, i) => `org-${i}`);
     expect(codeOf(() => validateGenesis(genesisOf(names), () => true))).toBe('LEDGER_GENESIS_VALIDATORS');
   });
 

@@ -57,7 +57,7 @@ describe("a transaction's leaf", () => {
       decision: 'DUPLICATE',
       code: 'X'.repeat(64),
       proposal: Number.MAX_SAFE_INTEGER,
-      witnesses: Array.from({ length: 23 }, (_, i) => (Number.MAX_SAFE_INTEGER - i) as LeafIndex),
+      witnesses: Array.from({ length: 64 }, (_, i) => (Number.MAX_SAFE_INTEGER - i) as LeafIndex),
       binding: 'strict',
       original: Number.MAX_SAFE_INTEGER as LeafIndex,
     };

@@ -33,7 +33,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   pki: [...pure, 'crypto'],
   kube: [...pure, 'change', 'files', 'version.ts'],
   config: [...pure, 'crypto', 'files', 'pki'],
-  'replica/pool': pure,
+  'replica/pool': [...pure, 'schema'],
   'replica/blocks': [...plain, 'vote-formats.ts', 'store', 'replica/pool'],
   'replica/ordering': [...plain, 'vote-formats.ts', 'replica/pool', 'replica/blocks'],
   'replica/signing': [...plain, 'vote-formats.ts', 'store', 'config', 'replica/pool', 'replica/ordering'],

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -39,6 +40,32 @@ type set struct {
 	validators []validator
 }
 
+type changes struct {
+	Put     []json.RawMessage `json:"put"`
+	Removed []string          `json:"removed"`
+}
+
+// after returns the list that these changes make of a set.
+func (c *changes) after(before set) json.RawMessage {
+	var entries []json.RawMessage
+	must(json.Unmarshal(before.raw, &entries) == nil, "no list of validators")
+	idOf := func(entry json.RawMessage) string { return text(parse(entry), "id") }
+	for _, entry := range c.Put {
+		if i := slices.IndexFunc(entries, func(other json.RawMessage) bool { return idOf(other) == idOf(entry) }); i >= 0 {
+			entries[i] = entry
+		} else {
+			entries = append(entries, entry)
+		}
+	}
+	var kept [][]byte
+	for _, entry := range entries {
+		if !slices.Contains(c.Removed, idOf(entry)) {
+			kept = append(kept, entry)
+		}
+	}
+	return slices.Concat([]byte("["), bytes.Join(kept, []byte(",")), []byte("]"))
+}
+
 type blockEnd struct {
 	Block *struct {
 		Height             int64           `json:"height"`
@@ -46,6 +73,7 @@ type blockEnd struct {
 		StateRoot          string          `json:"stateRoot"`
 		NextValidatorsHash string          `json:"nextValidatorsHash"`
 		NextValidators     json.RawMessage `json:"nextValidators"`
+		ValidatorChanges   *changes        `json:"validatorChanges"`
 	} `json:"block"`
 }
 
@@ -154,10 +182,17 @@ func (b *bundle) open(trusted string) error {
 			return err
 		}
 		end := blockEnd{}
-		if err := json.Unmarshal(p.leaf, &end); err != nil || end.Block == nil || end.Block.NextValidators == nil || p.index != p.size-1 || end.Block.Height < b.sets[n-1].from {
+		if err := json.Unmarshal(p.leaf, &end); err != nil || end.Block == nil || p.index != p.size-1 || end.Block.Height < b.sets[n-1].from {
 			return fmt.Errorf("%s: no change of the validators", name)
 		}
-		if err := b.add(end.Block.Height+1, end.Block.NextValidators); err != nil {
+		next := end.Block.NextValidators
+		if next == nil && end.Block.ValidatorChanges != nil {
+			next = end.Block.ValidatorChanges.after(b.sets[n-1])
+		}
+		if hex.EncodeToString(domain("validators", next)) != end.Block.NextValidatorsHash {
+			return fmt.Errorf("%s: no change of the validators", name)
+		}
+		if err := b.add(end.Block.Height+1, next); err != nil {
 			return err
 		}
 	}

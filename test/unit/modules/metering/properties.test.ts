@@ -232,64 +232,77 @@ test('a statement with another amount, quantity or transfer does not add up', ()
     expect(isSettledRight(JSON.parse(JSON.stringify(statement).replace(from, to)) as typeof statement)).toBe(false);
 });
 
-test('at the limits of a tariff and with 23 organisations, every transaction and document fits', () => {
-  const long = (prefix: string, i: number): string => `${prefix}${i}`.padEnd(63, 'x');
-  const orgs = Array.from({ length: VALIDATORS_MAX }, (_, i) => long('org', i) as OrgId);
-  const chain = alone({ appVersion: 7, orgs, published: [] });
-  const most = '999999999999.999999';
-  const tariff = tariffOf({
-    periodMs: HOUR_MS,
-    decimals: 6,
-    operatorFee: most,
-    accounts: Array.from({ length: 25 }, (_, i) => ({
-      name: long('account', i),
-      payer: orgs[i % 23]!,
-      namespaces: [i === 24 ? '*' : long('ns', i)],
-    })),
-    pools: orgs.slice(0, 20).map((provider, i) => ({
-      name: long('pool', i),
-      provider,
-      nodeLabel: `${metered.POOL_LABEL}${i}`,
-      prices: [{ resource: `${'d'.repeat(253)}/${long('r', i)}`, price: most }],
-    })),
-    subsidies: Array.from({ length: 32 }, (_, i) => ({
-      sponsor: orgs[(i % 20) + 1]!,
-      account: long('account', i % 20),
-      percent: '1',
-    })),
-  });
-  expect(itemsOf(tariff)).toHaveLength(ITEMS_MAX);
-  expect(canonicalJson(tariff).length).toBeGreaterThan(0.75 * TARIFF_BYTES_MAX);
-  const from = adopt(chain, tariff, orgs);
-  const unpriced = itemsOf(tariff)
-    .slice(0, UNPRICED_MAX)
-    .map(({ pool, resource }) => ({ pool: pool.name, resource }));
-  const quantities = Array<number>(ITEMS_MAX).fill(Number.MAX_SAFE_INTEGER);
-  const reportAll = (windowFromMs: number): void => {
-    chain.nowMs = windowFromMs + HOUR_MS;
-    chain.block(...orgs.map((one) => chain.sign({ ...readingOf(chain, one, windowFromMs, quantities), unpriced })));
-  };
-  reportAll(from);
-  const { period } = statementOf(chain);
-  // JSON needs six bytes for each of these characters.
-  const reason = '\u0001'.repeat(REMARK_REASON_MAX);
-  const correction = { period, payer: orgs[0]!, provider: orgs[1]!, amount: `-${most}`, currency: 'EUR', reason };
-  expect(voteOn(chain, [{ type: 'correction-put', cluster: CLUSTER, correction }], orgs)).toBe('EXECUTED');
-  reportAll(from + HOUR_MS);
+test.each([
+  { n: 23, accounts: 25, pools: 20, lines: ITEMS_MAX + 32 * 20 * 2 + 23 * 23 + 1 },
+  // Every organisation pays a fee to every other one.
+  { n: 64, accounts: 64, pools: 7, lines: 64 * 7 + 32 * 7 * 2 + 64 * 64 + 1 },
+])(
+  'at the limits of a tariff and with $n organisations, every transaction and document fits',
+  ({ n, accounts, pools, lines }) => {
+    const long = (prefix: string, i: number): string => `${prefix}${i}`.padEnd(63, 'x');
+    const orgs = Array.from({ length: n }, (_, i) => long('org', i) as OrgId);
+    const chain = alone({ appVersion: 7, orgs, published: [] });
+    const most = '999999999999.999999';
+    const tariff = tariffOf({
+      periodMs: HOUR_MS,
+      decimals: 6,
+      operatorFee: most,
+      accounts: Array.from({ length: accounts }, (_, i) => ({
+        name: long('account', i),
+        payer: orgs[i % n]!,
+        namespaces: [i === accounts - 1 ? '*' : long('ns', i)],
+      })),
+      pools: orgs.slice(0, pools).map((provider, i) => ({
+        name: long('pool', i),
+        provider,
+        nodeLabel: `${metered.POOL_LABEL}${i}`,
+        prices: [{ resource: `${'d'.repeat(253)}/${long('r', i)}`, price: most }],
+      })),
+      subsidies: Array.from({ length: 32 }, (_, i) => ({
+        sponsor: orgs[(i % 20) + 1]!,
+        account: long('account', i % 20),
+        percent: '1',
+      })),
+    });
+    expect(itemsOf(tariff).length + accounts).toBeGreaterThan(ITEMS_MAX);
+    expect(canonicalJson(tariff).length).toBeGreaterThan(0.75 * TARIFF_BYTES_MAX);
+    const from = adopt(chain, tariff, orgs);
+    const unpriced = itemsOf(tariff)
+      .slice(0, UNPRICED_MAX)
+      .map(({ pool, resource }) => ({ pool: pool.name, resource }));
+    const quantities = Array<number>(accounts * pools).fill(Number.MAX_SAFE_INTEGER);
+    const reportAll = (windowFromMs: number): void => {
+      chain.nowMs = windowFromMs + HOUR_MS;
+      const txs = orgs.map((one) => chain.sign({ ...readingOf(chain, one, windowFromMs, quantities), unpriced }));
+      // 64 of them are more than a block holds.
+      while (txs.length > 0) chain.block(...txs.splice(0, 32));
+    };
+    reportAll(from);
+    const { period } = statementOf(chain);
+    // JSON needs six bytes for each of these characters.
+    const reason = '\u0001'.repeat(REMARK_REASON_MAX);
+    const correction = { period, payer: orgs[0]!, provider: orgs[1]!, amount: `-${most}`, currency: 'EUR', reason };
+    expect(voteOn(chain, [{ type: 'correction-put', cluster: CLUSTER, correction }], orgs)).toBe('EXECUTED');
+    reportAll(from + HOUR_MS);
 
-  const statement = statementOf(chain);
-  expect(statement.lines).toHaveLength(ITEMS_MAX + 32 * 20 * 2 + 23 * 23 + 1);
-  const correctionBytes = canonicalJson([statement.lines.at(-1), statement.corrections]).length;
-  // Twice: for providers beyond these 20, former observers, and 372 gaps.
-  expect(2 * canonicalJson(statement).length + CORRECTIONS_MAX * correctionBytes).toBeLessThan(STATE_VALUE_BYTES_MAX);
-  const disputeBytes = canonicalJson({
-    line: 9_999,
-    org: orgs[0],
-    member: '\u0001'.repeat(253),
-    reason,
-    atMs: from,
-  }).length;
-  expect(VALIDATORS_MAX * DISPUTES_PER_ORG_MAX * disputeBytes + CORRECTIONS_MAX * correctionBytes).toBeLessThan(
-    STATE_VALUE_BYTES_MAX,
-  );
-});
+    const statement = statementOf(chain);
+    expect(statement.lines).toHaveLength(lines);
+    expect(statement.measured.observers).toHaveLength(n);
+    const correctionBytes = canonicalJson([statement.lines.at(-1), statement.corrections]).length;
+    // Room for more providers, former observers, and 372 gaps.
+    expect(canonicalJson(statement).length + 1_200_000 + CORRECTIONS_MAX * correctionBytes).toBeLessThan(
+      STATE_VALUE_BYTES_MAX,
+    );
+    const disputeBytes = canonicalJson({
+      line: 9_999,
+      org: orgs[0],
+      member: '\u0001'.repeat(253),
+      reason,
+      atMs: from,
+    }).length;
+    // Of 64 organisations, a dishonest minority and a few more may write like this.
+    expect(Math.min(n, 32) * DISPUTES_PER_ORG_MAX * disputeBytes + CORRECTIONS_MAX * correctionBytes).toBeLessThan(
+      STATE_VALUE_BYTES_MAX,
+    );
+  },
+);

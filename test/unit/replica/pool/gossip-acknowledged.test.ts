@@ -1,6 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Mempool } from '../../../../src/replica/pool/mempool.ts';
-import { ackDelayMs, repushIntervalMs, TransactionGossip } from '../../../../src/replica/pool/transaction-gossip.ts';
+import {
+  ackDelayMs,
+  relayDelayMs,
+  repushIntervalMs,
+  TransactionGossip,
+} from '../../../../src/replica/pool/transaction-gossip.ts';
 import type { CheckResult } from '../../../../src/ports/application.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
@@ -16,7 +21,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function gossiping() {
+function gossiping(validators = 2) {
+  const peers = [alpha, ...Array.from({ length: validators - 2 }, (_, i) => `org-${i}` as ValidatorId)];
   const sent: Uint8Array[] = [];
   const mempool = new Mempool();
   const gossip = new TransactionGossip({
@@ -29,9 +35,10 @@ function gossiping() {
     mempool,
     network: {
       send: (_to: string, _channel: string, bytes: Uint8Array) => sent.push(bytes),
-      connected: () => [alpha],
+      broadcast: () => undefined,
+      connected: () => peers,
     } as unknown as PeerNetwork,
-    peers: () => [alpha],
+    peers: () => peers,
     now: () => Date.now(),
     onAvailable: () => undefined,
     onDefect: () => undefined,
@@ -52,6 +59,26 @@ test('a transaction from the disk is sent each second, until the peer acknowledg
   }
   expect(sent.map((frame) => Buffer.from(frame))).toEqual([push('pinned'), push('pinned')]);
 });
+
+test.each([
+  [23, repushIntervalMs],
+  [24, relayDelayMs],
+])(
+  'with %i validators, a transaction of a peer is passed on after %i ms, and an own one is repeated each second',
+  (validators, relayedMs) => {
+    const { gossip, sent } = gossiping(validators);
+    gossip.onFrame(alpha, push('foreign'));
+    gossip.submit(Buffer.from('own'));
+    const copies = (text: string): number => sent.filter((frame) => Buffer.compare(frame, push(text)) === 0).length;
+    for (let seconds = 1; seconds * repushIntervalMs <= relayedMs; seconds++) {
+      expect(copies('foreign')).toBe(0);
+      vi.advanceTimersByTime(repushIntervalMs);
+      gossip.repush();
+      expect(copies('own')).toBe(seconds * (validators - 1));
+    }
+    expect(copies('foreign')).toBe(validators - 2);
+  },
+);
 
 test('transactions that wait longer are acknowledged in one frame, those already in a block are not', () => {
   const { gossip, mempool, sent } = gossiping();
