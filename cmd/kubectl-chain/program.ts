@@ -4,6 +4,7 @@ import { changeCommands } from './changes/commands.ts';
 import { clusterRecordCommands } from './cluster-records/commands.ts';
 import { committeeCommands } from './committee/commands.ts';
 import { emergencyCommands } from './emergency/commands.ts';
+import { engineCommands } from './engine/commands.ts';
 import { evidenceCommands } from './evidence/commands.ts';
 import { feedCommands } from './feed/commands.ts';
 import { findingCommands } from './findings/commands.ts';
@@ -44,6 +45,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
     storeCommands,
     committeeCommands,
     parameterCommands,
+    engineCommands,
   ],
   'Application Commands:': [serviceBindingCommands],
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],

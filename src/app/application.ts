@@ -7,11 +7,12 @@ import type { StateReader, TreeSource } from '../ports/state.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { APP_VERSION_NEWEST } from '../ledger/app-version.ts';
 import { checkBlockParts } from '../ledger/block.ts';
-import { verifyCertificate, type PrecommitBytes } from '../ledger/certificate.ts';
+import { verifyCertificateAt, type PrecommitBytes } from '../ledger/certificate.ts';
 import { originOf } from '../ledger/log/checkpoint.ts';
 import { signerOf } from './admit-tx.ts';
 import { checkTransaction, mempoolEntryOf } from './check-tx.ts';
 import { pairHintOf } from '../modules/admission/pairing.ts';
+import { cometAt } from '../modules/engine/heights.ts';
 import { DocumentReader, Documents } from '../machine/documents.ts';
 import { beginExecution, executeTxs, type BlockFacts } from './execute-block.ts';
 import type { Chain } from '../machine/execution.ts';
@@ -102,6 +103,7 @@ class StateMachine {
       origin: originOf(genesis.chainName, genesisHashOf(genesis, backend.sha256)),
       sha256: backend.sha256,
       verifyEd25519: backend.verifyEd25519,
+      verifyZip215: backend.verifyZip215,
       isRegistrableKey: (key) => backend.isRegistrableKey(key),
       verifyTx: (tx, key) => this.cache.verify(tx, key),
       changeHashes: new ChangeHashes(backend.sha256),
@@ -245,6 +247,8 @@ class StateMachine {
       state: executed.state,
       validators: executed.nextValidators,
       lastValidators: this.#last.validators,
+      comet: cometAt(this.#docs, header.height + 1),
+      lastComet: this.#last.comet,
       params: executed.params,
     };
     this.#executed.clear();
@@ -262,10 +266,9 @@ class StateMachine {
     if (block.lastCertificate !== null) {
       const { backend, precommitBytes, verifyVote: verifyEd25519 = backend.verifyEd25519 } = this.#options;
       // The signers belong to the set of the certificate's own height, which may differ from this block's.
-      verifyCertificate(block.lastCertificate, this.#last.lastValidators, chain, {
-        verifyEd25519,
-        precommitBytes,
-      });
+      const { lastValidators, lastComet } = this.#last;
+      const crypto = { ...backend, verifyEd25519, precommitBytes };
+      verifyCertificateAt(block.lastCertificate, lastValidators, chain, crypto, lastComet);
     }
     const txs = block.txs.map((bytes) => this.cache.decode(bytes));
     const refuse = (tx: DecodedTransaction, error: unknown): never => {
@@ -315,8 +318,9 @@ class StateMachine {
 
   /** The validators that took part, as the block itself shows: its proposer and the signers of its last certificate. */
   #seen({ proposer, lastCertificate }: BlockTerms): readonly ValidatorId[] {
-    const { lastValidators } = this.#last;
+    const { lastValidators, comet } = this.#last;
     const signers = (lastCertificate?.signatures ?? []).flatMap(({ validator }) => lastValidators[validator]?.id ?? []);
-    return [proposer, ...signers];
+    // CometBFT does not check whose turn it was, so a proposer could name any validator.
+    return comet === undefined ? [proposer, ...signers] : signers;
   }
 }

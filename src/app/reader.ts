@@ -35,6 +35,9 @@ import { digestsOfProposal, liveProposalIds, readProposal, useOf } from '../modu
 import { waitingWitnesses } from '../modules/admission/pairing.ts';
 import { ticketProblem, ticketsFor } from '../modules/emergency/tickets.ts';
 import { newestSet, setNumber, validatorsAt } from '../modules/committee/validator-sets.ts';
+import { cometAt } from '../modules/engine/heights.ts';
+import { enginePeriods, nextEngine } from '../modules/engine/periods.ts';
+import { cometNodes } from '../modules/engine/report.ts';
 import { permissionOf, type Permission } from '../modules/admission/permission.ts';
 
 /** The data of the application that reads need; `docs` and `timeMs` are those of the last committed block. */
@@ -136,6 +139,13 @@ export function createReader(
     validatorSet: () => newestSet(docs()),
     validatorSetNumber: (n) => setNumber(docs(), n),
     joiners: () => listOf(docs(), JOINERS_KEY).map((org) => docs().get<Joiner>(joinerKey(org)) as Joiner),
+    enginePeriods: () => enginePeriods(docs()),
+    cometAt: (height) => cometAt(docs(), height),
+    cometNodes: () => cometNodes(docs()),
+    receiptKey: (validator) => {
+      const keys = newestSet(docs()).validators.find(({ id }) => id === validator);
+      return nextEngine(docs()) === 'cometbft' ? keys?.checkpointKey : keys?.voteKey;
+    },
     epoch: () => epochOf(docs()) ?? null,
     receiptable: (bytes) => receiptable(docs(), chain, cache.decode(bytes)),
     params: () => docs().get<ChainParams>(KEY.params) as ChainParams,

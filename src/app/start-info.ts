@@ -7,6 +7,7 @@ import type { DocumentReader } from '../machine/documents.ts';
 import type { Chain } from '../machine/execution.ts';
 import { KEY } from '../machine/state-keys.ts';
 import { validatorsAt } from '../modules/committee/validator-sets.ts';
+import { cometAt } from '../modules/engine/heights.ts';
 import { blockIdOf } from '../ledger/header.ts';
 import { rootOf } from '../ledger/log/merkle.ts';
 
@@ -42,6 +43,8 @@ export function infoAfter({ sha256 }: Chain, { header, state }: LastBlock, docs:
     state,
     validators: docs.get<readonly Validator[]>(KEY.validators) ?? [],
     lastValidators: validatorsAt(docs, header.height),
+    comet: cometAt(docs, header.height + 1),
+    lastComet: cometAt(docs, header.height),
     params: docs.get<ChainParams>(KEY.params) as ChainParams,
   };
 }

@@ -62,6 +62,8 @@ export function configTitle(change: ConfigChange): string {
       return `correction of statement ${change.cluster}/${change.correction.period}`;
     case 'store-put':
       return `keep cluster ${change.cluster} in the store`;
+    case 'engine-set':
+      return `move to ${change.engine === 'cometbft' ? 'CometBFT' : 'the embedded engine'}`;
     case 'params-put':
     case 'config-policy-put':
       return change.type;

@@ -42,7 +42,7 @@ export class ValidatorHistory {
 
   constructor(genesis: LoadedGenesis, { verifyEd25519 }: Pick<CryptoBackend, 'verifyEd25519'> = nativeBackend) {
     this.#genesis = genesis;
-    this.#crypto = { sha256, verifyEd25519, precommitBytes: signBytes };
+    this.#crypto = { ...nativeBackend, verifyEd25519, precommitBytes: signBytes };
     const { validators } = genesis.genesis;
     const hash = validatorsHashOf(validators, sha256);
     this.#sets = [{ n: 0, fromHeight: 1, fromSize: 0, validators, hash, isHandedOver: true }];

@@ -52,6 +52,9 @@ export function verifyPolka(context: VerifyContext, polka: PolkaCertificate): vo
 
 /** q distinct precommits for the block. Throws CONSENSUS_CERTIFICATE_INVALID or CONSENSUS_SIGNATURE_INVALID. */
 export function verifyCertificate(context: VerifyContext, certificate: Certificate): void {
+  const { height, round, comet } = certificate;
+  if (comet !== undefined)
+    throw new ChainError('CONSENSUS_CERTIFICATE_INVALID', { height, round, reason: 'it is of another engine' });
   verifySignatures(context, 'precommit', certificate, certificate.signatures);
 }
 

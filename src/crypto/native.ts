@@ -1,4 +1,5 @@
 import { hash as digest, createHmac, createSecretKey, verify, type KeyObject } from 'node:crypto';
+import { ed25519 } from '@noble/curves/ed25519.js';
 import type { CryptoBackend, VerifyEd25519 } from '../ports/crypto.ts';
 import { publicKeyBytes, publicKeyObject } from './public-key.ts';
 import { isRegistrableKey } from './registrable-key.ts';
@@ -40,6 +41,13 @@ const verifyEd25519: VerifyEd25519 = (publicKey, message, signature) => {
   } catch {
     return false;
   }
+};
+
+/** Cofactored, and with any spelling of R. OpenSSL does not have this rule. */
+const verifyZip215: VerifyEd25519 = (publicKey, message, signature) => {
+  const key = publicKeyBytes(publicKey);
+  if (key === undefined || signature.length !== SIGNATURE_BYTES) return false;
+  return ed25519.verify(signature, message, key, { zip215: true });
 };
 
 const SHA256_BYTES = 32;
@@ -85,5 +93,6 @@ export const nativeBackend: CryptoBackend = {
   sha256,
   hmacSha256,
   verifyEd25519,
+  verifyZip215,
   isRegistrableKey,
 };

@@ -21,6 +21,7 @@ import { admissionErrors } from '../modules/admission/errors.ts';
 import { clockErrors } from '../modules/clock/errors.ts';
 import { committeeErrors } from '../modules/committee/errors.ts';
 import { emergencyErrors } from '../modules/emergency/errors.ts';
+import { engineErrors } from '../modules/engine/errors.ts';
 import { findingsErrors } from '../modules/findings/errors.ts';
 import { meteringErrors } from '../modules/metering/errors.ts';
 import { proposalsErrors } from '../modules/proposals/errors.ts';
@@ -43,6 +44,7 @@ export const registry = {
   ...clockErrors,
   ...committeeErrors,
   ...emergencyErrors,
+  ...engineErrors,
   ...findingsErrors,
   ...meteringErrors,
   ...proposalsErrors,

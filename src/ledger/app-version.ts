@@ -12,7 +12,8 @@ import { domainHashHex } from './domain-hash.ts';
  *   4  acts for emergencies, evidence for files, and policies with conditions
  *   5  releases for several clusters, tasks whose results are compared, and tickets for changes without a quorum
  *   6  receipts: changes that no policy holds back are final before their block
- *   7  a vote binds what its voter saw, and only signatures count as consent; conditions are type-checked; receipts are a parameter; metering; the store; 64 validators
+ *   7  a vote binds what its voter saw, and only signatures count as consent; conditions are type-checked; receipts are a parameter; metering; the store;
+ *      CometBFT; 64 validators
  */
 export const APP_VERSION_NEWEST = 7;
 

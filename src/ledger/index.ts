@@ -29,13 +29,13 @@ export {
 export { validateGenesis } from './genesis-rules.ts';
 export { PARAM_RANGES } from './params-range.ts';
 export {
-  CERTIFICATE_BYTES_MAX,
   certificateFromJson,
   certificateHashOf,
   certificateToJson,
   decodeCertificate,
   encodeCertificate,
   verifyCertificate,
+  verifyCertificateAt,
   type CertificateCrypto,
   type CertificateJson,
   type PrecommitBytes,

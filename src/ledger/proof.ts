@@ -9,7 +9,8 @@ import { checkVersion, memberOf } from './canonical-structure.ts';
 import {
   certificateFromJson,
   certificateToJson,
-  verifyCertificate,
+  verifyCertificateAt,
+  type CometCrypto,
   type CertificateCrypto,
   type CertificateJson,
 } from './certificate.ts';
@@ -37,9 +38,7 @@ export interface HeadTrust {
   readonly validators: readonly Validator[];
 }
 
-export interface HeadCrypto extends CertificateCrypto {
-  readonly sha256: Sha256;
-}
+export type HeadCrypto = CertificateCrypto & CometCrypto;
 
 /** The JSON form for the API. */
 export interface HeadJson {
@@ -77,7 +76,7 @@ export function decodeMerkleProofJson(json: Json): Uint8Array[] {
 
 /**
  * Throws unless a quorum of the trusted set committed exactly this header on this chain, and the header commits to `state`. LEDGER_HEAD_CHAIN,
- * _VALIDATORS, _MISMATCH, _STATE, LEDGER_CERTIFICATE_*.
+ * _VALIDATORS, _MISMATCH, _STATE, LEDGER_CERTIFICATE_*, LEDGER_INCLUSION.
  */
 export function verifyHead(head: CertifiedHead, trust: HeadTrust, crypto: HeadCrypto): void {
   const { header, certificate, state } = head;
@@ -93,7 +92,7 @@ export function verifyHead(head: CertifiedHead, trust: HeadTrust, crypto: HeadCr
     throw new ChainError('LEDGER_HEAD_MISMATCH', { height, field: 'block id' });
   }
   if (appHashOf(state, crypto.sha256) !== header.appHash) throw new ChainError('LEDGER_HEAD_STATE', { height });
-  verifyCertificate(certificate, trust.validators, trust.genesisHash, crypto);
+  verifyCertificateAt(certificate, trust.validators, trust.genesisHash, crypto, certificate.comet);
 }
 
 /**

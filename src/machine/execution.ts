@@ -17,6 +17,7 @@ export interface Chain {
   readonly origin: string;
   readonly sha256: Sha256;
   readonly verifyEd25519: VerifyEd25519;
+  readonly verifyZip215: VerifyEd25519;
   readonly isRegistrableKey: (key: PublicKeyHex) => boolean;
   /** Throws unless the envelope is signed with this key; each signature is computed once. */
   readonly verifyTx: (tx: DecodedTransaction, key: PublicKeyHex) => void;

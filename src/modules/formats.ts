@@ -4,6 +4,7 @@ export * as amendments from './amendments/formats.ts';
 export * as clock from './clock/formats.ts';
 export * as committee from './committee/formats.ts';
 export * as emergency from './emergency/formats.ts';
+export * as engine from './engine/formats.ts';
 export * as findings from './findings/formats.ts';
 export * as metering from './metering/formats.ts';
 export * as notary from './notary/formats.ts';

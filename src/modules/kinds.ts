@@ -4,6 +4,7 @@ export * as amendments from './amendments/kinds.ts';
 export * as clock from './clock/kinds.ts';
 export * as committee from './committee/kinds.ts';
 export * as emergency from './emergency/kinds.ts';
+export * as engine from './engine/kinds.ts';
 export * as findings from './findings/kinds.ts';
 export * as metering from './metering/kinds.ts';
 export * as notary from './notary/kinds.ts';

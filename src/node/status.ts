@@ -103,6 +103,7 @@ function hostStatus({
     version,
     appVersion: info.appVersion,
     appVersionNewest: APP_VERSION_NEWEST,
+    engine: info.comet === undefined ? 'embedded' : 'cometbft',
     chain: hash,
     chainName: genesis.chainName,
     height: info.height,

@@ -7,7 +7,7 @@ import {
   decodeBlock,
   decodeCertificate,
   validatorsHashOf,
-  verifyCertificate,
+  verifyCertificateAt,
   type LoadedGenesis,
 } from '../ledger/index.ts';
 import type { BlockWrites, TreeSource } from '../ports/state.ts';
@@ -19,7 +19,7 @@ import { readGenesis } from './genesis-command.ts';
 import { ledgerFunctions } from '../replica/blocks/ledger-functions.ts';
 import { storedSets } from '../replica/blocks/stored-sets.ts';
 
-const { sha256, verifyEd25519 } = nativeBackend;
+const { sha256 } = nativeBackend;
 /** Maximum number of problems that are printed; a damaged file may have millions. */
 const problemsMax = 1_000;
 
@@ -109,10 +109,9 @@ function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis): Gener
       const { validatorsHash } = decodeBlock(block).header;
       const validators = sets.get(validatorsHash);
       if (validators === undefined) throw new Error(`the validator set ${validatorsHash} is not in the store`);
-      verifyCertificate(decodeCertificate(bytes), validators, hash, {
-        verifyEd25519,
-        precommitBytes: signBytes,
-      });
+      const certificate = decodeCertificate(bytes);
+      const crypto = { ...nativeBackend, precommitBytes: signBytes };
+      verifyCertificateAt(certificate, validators, hash, crypto, certificate.comet);
     } catch (error) {
       yield { code: 'CERTIFICATE_INVALID', where: `height ${height}`, detail: (error as Error).message };
     }

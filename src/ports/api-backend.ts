@@ -1,5 +1,5 @@
 import type { Hash } from '../types/brand.ts';
-import type { AppState, BlockHeader, Certificate } from '../types/chain.ts';
+import type { AppState, BlockHeader, Certificate, EngineName } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
 import type { ObserverStatus } from '../types/observing.ts';
 import type { TxResult } from '../types/transaction.ts';
@@ -60,6 +60,8 @@ export interface NodeStatus {
   /** Rules of the next block, and the newest that this program knows. */
   readonly appVersion: number;
   readonly appVersionNewest: number;
+  /** The engine of the next block. */
+  readonly engine: EngineName;
   readonly chain: Hash;
   readonly chainName: string;
   readonly height: number;

@@ -1,4 +1,12 @@
-import type { AppState, Block, BlockHeader, ChainParams, Certificate, Validator } from '../types/chain.ts';
+import type {
+  AppState,
+  Block,
+  BlockHeader,
+  ChainParams,
+  Certificate,
+  CometPosition,
+  Validator,
+} from '../types/chain.ts';
 import type { Hash, Height, PublicKeyHex, ValidatorId } from '../types/brand.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { ErrorCode } from '../errors/registry.ts';
@@ -82,6 +90,10 @@ export interface ApplicationInfo {
   readonly validators: readonly Validator[];
   /** Validators of `height`: the next block contains their certificate. */
   readonly lastValidators: readonly Validator[];
+  /** Where CometBFT decides the next height; undefined if the embedded engine does. */
+  readonly comet?: CometPosition | undefined;
+  /** The same for `height`. */
+  readonly lastComet?: CometPosition | undefined;
   readonly params: ChainParams;
 }
 

@@ -29,6 +29,8 @@ export interface CryptoBackend {
   readonly sha256: Sha256;
   readonly hmacSha256: HmacSha256;
   readonly verifyEd25519: VerifyEd25519;
+  /** CometBFT's rule, which accepts more. It is slow: ask it only about a vote of CometBFT that `verifyEd25519` refuses. */
+  readonly verifyZip215: VerifyEd25519;
   /** Canonical encoding, not small-order, torsion-free: only such keys can be registered. */
   isRegistrableKey(publicKey: PublicKeyHex): boolean;
 }

@@ -1,7 +1,16 @@
-import type { ChainParams, ClusterRecord, Joiner, Organisation, Validator, ValidatorSet } from '../types/chain.ts';
+import type {
+  ChainParams,
+  ClusterRecord,
+  CometPosition,
+  Joiner,
+  Organisation,
+  Validator,
+  ValidatorSet,
+} from '../types/chain.ts';
+import type { CometNode, EnginePeriod } from '../modules/engine/types.ts';
 import type { Epoch } from '../modules/receipts/types.ts';
 import type { ChangeAttestation, BindingMode, ChangeAttributes, AttestedChange } from '../types/change.ts';
-import type { Hash, OrgId, ValidatorId } from '../types/brand.ts';
+import type { Hash, OrgId, PublicKeyHex, ValidatorId } from '../types/brand.ts';
 import type { Brake, TicketRequest, TicketUse } from '../modules/emergency/types.ts';
 import type { ChangeUse, Proposal, ProposalDetails } from '../modules/proposals/types.ts';
 import type { SpoolHead, SpoolTotals } from '../modules/admission/types.ts';
@@ -93,6 +102,14 @@ export interface LedgerReader {
   validatorSetNumber(n: number): ValidatorSet | undefined;
   /** Admitted by a vote, but not validators yet. */
   joiners(): readonly Joiner[];
+  /** Oldest first. The last one decides the next height. */
+  enginePeriods(): readonly EnginePeriod[];
+  /** For any height up to the next one; undefined if the embedded engine decides it. */
+  cometAt(height: number): CometPosition | undefined;
+  /** What validators and joiners have reported. Their ids are not proven, and may repeat. */
+  cometNodes(): ReadonlyMap<ValidatorId, CometNode>;
+  /** The key whose receipts count now. On CometBFT it is the checkpoint key, because a remote signer signs only votes. A move ends the epoch. */
+  receiptKey(validator: ValidatorId): PublicKeyHex | undefined;
   /** Null on a chain without receipts. */
   epoch(): Epoch | null;
   /** For an attestation that the mempool accepted: null if only a block can decide the change. */

@@ -250,7 +250,10 @@ export class Parts {
       isBehind: () => catchingUp.isBehind,
       verify: (certificate) => {
         const voteKeys = app.info().validators.map(({ voteKey }) => voteKey);
-        verifyCertificate({ chain: this.#options.genesis.hash, voteKeys, verify }, certificate);
+        verifyCertificate(
+          { chain: this.#options.genesis.hash, voteKeys, verify, comet: app.info().comet },
+          certificate,
+        );
       },
       onPeerAhead: (height, peer) => catchingUp.want((height + 1) as Height, peer),
       onChainStarted: () => engine.start(),

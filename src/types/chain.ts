@@ -179,12 +179,48 @@ export interface AppState {
   readonly stateRoot: Hash;
 }
 
+export type EngineName = 'embedded' | 'cometbft';
+
+/** Where one of our heights is on CometBFT. */
+export interface CometPosition {
+  /** Our first height of this period on CometBFT. It is part of CometBFT's chain id. */
+  readonly fromHeight: number;
+  /** CometBFT's height: ours plus the number of its validator set. */
+  readonly height: number;
+}
+
+/** Lowercase hexadecimal hashes. */
+export interface CometBlockId {
+  readonly hash: string;
+  readonly partsTotal: number;
+  readonly partsHash: string;
+}
+
+/** Since 1970. */
+export interface CometTime {
+  readonly seconds: number;
+  readonly nanos: number;
+}
+
+/** What a verifier needs to rebuild CometBFT's precommits, and to see that they are for our block. */
+export interface CometCommit extends CometPosition {
+  readonly block: CometBlockId;
+  /** SHA-256 of the transaction that holds our block. */
+  readonly bodyHash: Hash;
+  /** From the hash of the transactions to that of the block. */
+  readonly path: readonly Hash[];
+  /** One for each signature. */
+  readonly times: readonly CometTime[];
+}
+
 /** q precommits for one block, sorted by validator index, each index once. */
 export interface Certificate {
   readonly height: Height;
   readonly round: Round;
   readonly blockId: Hash;
   readonly signatures: readonly { readonly validator: number; readonly signature: Uint8Array }[];
+  /** Present if CometBFT decided the block. */
+  readonly comet?: CometCommit;
 }
 
 /** A block as it is sent and stored. */

@@ -38,4 +38,6 @@ export const SINCE_VERSION = {
   store: 7,
   /** More than 23 validators, and the longer lists and notes that they need. */
   largeCommittees: 7,
+  /** A chain can move to CometBFT, and back. */
+  engines: 7,
 } as const;

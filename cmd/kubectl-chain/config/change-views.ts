@@ -10,6 +10,7 @@ import { reviewJoin, reviewRemoval, reviewReplacement } from '../committee/revie
 import { yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
 import { ReviewContext } from './review-context.ts';
 import { reviewBrake, reviewBreakGlass, reviewTickets } from '../emergency/review-emergency.ts';
+import { reviewEngine } from '../engine/review-engine.ts';
 import { reviewFinding } from '../findings/review-finding.ts';
 import { reviewHook } from '../gate/review-hook.ts';
 import { reviewCorrection, reviewTariff } from '../metering/review-tariff.ts';
@@ -51,6 +52,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'tariff-put': reviewTariff,
   'correction-put': reviewCorrection,
   'store-put': (_context, change) => reviewStore(change),
+  'engine-set': reviewEngine,
   'brake-set': reviewBrake,
   'breakglass-ratify': reviewBreakGlass,
   'tickets-put': (_context, change) => reviewTickets(change),

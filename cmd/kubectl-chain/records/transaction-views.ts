@@ -123,6 +123,10 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
         : { cluster: open.cluster, name: open.cluster, reason: open.incident },
     ),
     'validator-join': listed(['JOIN'], ['validators'], ({ node }) => ({ name: node })),
+    'engine-ready': listed(['ENGINE-READY', 'ENGINE-NOT-READY'], ['validators'], ({ node, cometbft }) => ({
+      operation: cometbft === null ? 'ENGINE-NOT-READY' : 'ENGINE-READY',
+      name: node,
+    })),
     handover: listed(['HANDOVER'], ['validators'], ({ set }) => ({ name: String(set) })),
     notarisation: listed(['NOTARISE'], ['files'], ({ file }) => ({ name: file.name, digest: file.sha256 })),
     'task-result': listed(['SEAL', 'RESULT'], ['proposals'], ({ proposal, secret, result }) => ({

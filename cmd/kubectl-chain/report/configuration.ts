@@ -9,6 +9,7 @@ import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { clusterWeakenings } from '../cluster-records/review-cluster.ts';
 import { when, yamlDiff } from '../config/change-review.ts';
 import { reviewTickets } from '../emergency/review-emergency.ts';
+import { EFFECTS_OF_MOVE } from '../engine/review-engine.ts';
 import { configPolicyWeakenings, paramsWeakenings } from '../parameters/review-params.ts';
 import { policyWeakenings } from '../policies/policy-weakenings.ts';
 import { canonical } from '../policies/review-policy.ts';
@@ -142,6 +143,8 @@ export class Configuration {
         return { notes: [change.text] };
       case 'brake-set':
         return { notes: when(change.untilMs !== 0, `until ${timeText(change.untilMs)}`) };
+      case 'engine-set':
+        return { weakenings: EFFECTS_OF_MOVE[change.engine].weakenings };
       case 'tickets-put':
         return { notes: reviewTickets(change).weakenings ?? [] };
       default:

@@ -13,6 +13,7 @@ import { LIVE_PROPOSALS_KEY, proposalKey, RELEASES_KEY } from '../../../src/modu
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import { TASKS_KEY } from '../../../src/modules/tasks/state-keys.ts';
 import type { ClusterRecord, Validator } from '../../../src/types/chain.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import { nodeStatuses, validatorsNow } from '../chain/committee-nodes.ts';
 import { conditionWarnings } from '../chain/condition-warnings.ts';
@@ -20,6 +21,7 @@ import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { brokenTicketLines, emergencies, ratificationLine, type EmergenciesJson } from '../emergency/emergencies.ts';
+import { engineJson, engineWarnings, readEngine, type EngineJson } from '../engine/engine-state.ts';
 import { describeFinding, findingLine, openFindings, type FindingJson } from '../findings/findings.ts';
 import {
   assessObservers,
@@ -48,6 +50,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly freshReason: string;
   /** Version of the chain rules for the next block. */
   readonly appVersion: number;
+  /** Before version 7 of the rules, and before the first block, it lists no validators. */
+  readonly engine: EngineJson;
   readonly validators: number;
   readonly quorum: number;
   /** Organisations whose node neither answers nor is connected to one that does. */
@@ -130,10 +134,13 @@ export async function checkHealth(
   const { isSettling, ...proven } = await provenPart(session, validators, reports, nowMs);
   const reasons = [...committee.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
+  const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
+  const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
   const warnings = [
     ...reasons,
     ...committee.warnings,
     ...proven.warnings,
+    ...engineWarnings(engine),
     ...upgradeWarnings(appVersion, nodes),
     ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session), appVersion),
     ...nodeWarnings(nodes),
@@ -148,6 +155,7 @@ export async function checkHealth(
     ...base,
     ...proven,
     appVersion,
+    engine,
     health,
     healthy: health === 'healthy',
     reasons,

@@ -5,7 +5,7 @@ import { durationOption, openSession, type Session } from '../chain/session.ts';
 import { emergencyLines, ticketLines } from '../emergency/emergencies.ts';
 import { humanDuration } from '../output/age.ts';
 import type { ListOptions } from '../output/options.ts';
-import { isTable, printList, printOne, type View } from '../output/print.ts';
+import { isTable, printList, printOne, type Column, type View } from '../output/print.ts';
 import { releaseView } from '../releases/releases.ts';
 import { checkHealth, type StatusJson } from './chain-health.ts';
 import { unaskedRow } from './committee-health.ts';
@@ -43,6 +43,8 @@ const view: View<StatusJson> = {
     { header: 'RULES', cell: ({ appVersion }) => String(appVersion) },
   ],
 };
+
+const engineColumn: Column<StatusJson> = { header: 'ENGINE', cell: ({ engine }) => engine.name };
 
 /** Returns the exit code: 3 if no quorum decides. */
 export async function status(terminal: Terminal, options: StatusOptions): Promise<number> {
@@ -101,7 +103,8 @@ async function show(terminal: Terminal, options: StatusOptions, found: StatusJso
   for (const { endpoint, code } of found.liars)
     terminal.stderr(`warning: ${endpoint} gave an answer that failed verification [${code}]\n`);
   if (!isTable(options)) return printOne(terminal, options, view, found);
-  await printOne(terminal, options, view, found);
+  const columns = [...view.columns, ...(found.engine.name === 'embedded' ? [] : [engineColumn])];
+  await printOne(terminal, options, { ...view, columns }, found);
   terminal.stdout('\n');
   await printList(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
   if (found.voting.some(({ asked }) => asked > 0)) {

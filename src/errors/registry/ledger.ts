@@ -95,6 +95,16 @@ export const ledgerErrors = {
     (p) => `the certificate contains validator ${p.validator}, but the set has only ${p.validators}`,
     ASK_ANOTHER,
   ),
+  LEDGER_CERTIFICATE_ENGINE: entry<{ height: number; expected: string; found: string }>(
+    400,
+    (p) => `height ${p.height} is decided by ${p.expected}, but its certificate is of ${p.found}`,
+    ASK_ANOTHER,
+  ),
+  LEDGER_COMETBFT_FORM: entry<{ what: string; detail: string }>(
+    400,
+    (p) => `malformed ${p.what} of CometBFT: ${p.detail}`,
+    'Another validator may be faulty. If it repeats, check that the node runs the CometBFT of its release.',
+  ),
   LEDGER_CERTIFICATE_QUORUM: entry<{ signatures: number; validators: number }>(
     400,
     (p) => `${p.signatures} signatures are not a quorum of ${p.validators} validators`,

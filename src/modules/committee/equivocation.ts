@@ -5,7 +5,12 @@ import { validatorById } from '../../machine/active-config.ts';
 import { validatorsAt } from './validator-sets.ts';
 import { putExpiring } from '../../machine/expiry.ts';
 import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import { readSignedVote, type SignedVote } from '../../ledger/signed-vote.ts';
+import { cometChainId, readCometVote } from '../../ledger/cometbft/vote.ts';
+import { readSignedVote } from '../../ledger/signed-vote.ts';
+import type { VerifyEd25519 } from '../../ports/crypto.ts';
+import type { Validator } from '../../types/chain.ts';
+import { setAtComet } from '../engine/heights.ts';
+import { enginePeriods } from '../engine/periods.ts';
 import { EQUIVOCATIONS_KEY } from './state-keys.ts';
 
 /**
@@ -19,22 +24,55 @@ export type EquivocationSummary = Readonly<
 /** The leaf stays forever. The state remembers the double signature for this time, so that it is not recorded again. */
 const EQUIVOCATION_RETENTION_MS = 400 * 86_400_000;
 
+/** A signed vote of either engine. */
+interface Vote {
+  /** A validator signs once for each. Steps of different engines, or of different periods on CometBFT, never have the same name. */
+  readonly step: string;
+  /** Ours. For CometBFT's empty block after a change of the set, that of our next block. */
+  readonly height: number;
+  readonly content: string;
+  /** With the keys at that height. A key may have been replaced since, but its old signatures still count. */
+  readonly validators: readonly Validator[];
+  /** A signature counts if one of these accepts it. */
+  readonly rules: readonly VerifyEd25519[];
+}
+
+function embeddedVote({ chain, docs }: Execution, signed: Uint8Array): Vote | undefined {
+  const vote = readSignedVote(signed);
+  if (vote?.chain !== chain.hash) return undefined;
+  const { height, round, type, content } = vote;
+  const validators = validatorsAt(docs, height);
+  return { step: `${height}/${round}/${type}`, height, content, validators, rules: [chain.verifyEd25519] };
+}
+
+/** Only in a period that a vote began, so never under the rules before it. */
+function cometVote({ chain, docs }: Execution, signed: Uint8Array): Vote | undefined {
+  const vote = readCometVote(signed);
+  const period = enginePeriods(docs).find(({ fromHeight }) => cometChainId(chain.hash, fromHeight) === vote?.chainId);
+  if (vote === undefined || period === undefined) return undefined;
+  const { height, round, type, content } = vote;
+  const set = setAtComet(docs, { fromHeight: period.fromHeight, height });
+  if (set === undefined) return undefined;
+  const step = `cometbft-${period.fromHeight}/${height}/${round}/${type}`;
+  const rules = [chain.verifyEd25519, chain.verifyZip215];
+  return { step, height: height - set.n, content, validators: set.validators, rules };
+}
+
 /** Two conflicting signatures of one validator for one step, verified. Throws LEDGER_EVIDENCE. */
 export function executeEvidence(x: Execution, { validator, first, second }: EvidencePayload): Outcome {
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_EVIDENCE', { validator, reason });
-  const [a, b] = [first, second].map(({ bytes, signature }): SignedVote => {
+  const [a, b] = [first, second].map(({ bytes, signature }): Vote => {
     const signed = fromBase64(bytes);
-    const vote = readSignedVote(signed);
-    if (vote === undefined || vote.chain !== x.chain.hash) throw refuse('the bytes are not a vote on this chain');
-    // The key at that height. It may have been replaced since, but its old signatures still count.
-    const { voteKey } = validatorById(validatorsAt(x.docs, vote.height), validator);
-    if (!x.chain.verifyEd25519(voteKey, signed, fromBase64(signature))) throw refuse('a signature is invalid');
+    const vote = embeddedVote(x, signed) ?? cometVote(x, signed);
+    if (vote === undefined) throw refuse('the bytes are not a vote on this chain');
+    const { voteKey } = validatorById(vote.validators, validator);
+    if (!vote.rules.some((verify) => verify(voteKey, signed, fromBase64(signature))))
+      throw refuse('a signature is invalid');
     return vote;
-  }) as [SignedVote, SignedVote];
-  if (a.type !== b.type || a.height !== b.height || a.round !== b.round)
-    throw refuse('the votes are for different steps');
+  }) as [Vote, Vote];
+  if (a.step !== b.step) throw refuse('the votes are for different steps');
   if (a.content === b.content) throw refuse('the votes do not conflict');
-  const key = `evidence/${validator}/${a.height}/${a.round}/${a.type}`;
+  const key = `evidence/${validator}/${a.step}`;
   if (x.docs.get(key) !== undefined) throw refuse('it is already recorded');
   putExpiring(x, key, { untilMs: x.timeMs + EQUIVOCATION_RETENTION_MS });
   const all = x.docs.get<EquivocationSummary>(EQUIVOCATIONS_KEY) ?? {};

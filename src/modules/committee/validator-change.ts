@@ -10,6 +10,7 @@ import { refusedDescriptor } from '../../ledger/self-signed.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { MEMBERS_MAX } from '../../schema/limits.ts';
 import { endRatification } from '../emergency/break-glass.ts';
+import { forgetEngineReport, nextEngine, votingObstacle } from '../engine/periods.ts';
 import { clusterRecord, organisation } from '../../machine/active-config.ts';
 import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
 import { beginClosing, isPostponed } from '../receipts/epoch.ts';
@@ -58,6 +59,8 @@ export function executeValidatorJoin(x: Execution, { node, height, appHash }: Va
     throw new ChainError('LEDGER_JOIN', { node, reason: 'the committee has not admitted it' });
   if (appHashAt(x.docs, height) !== appHash)
     throw new ChainError('LEDGER_JOIN', { node, reason: `its state at height ${height} is different, or too old` });
+  const obstacle = votingObstacle(x.docs, node, nextEngine(x.docs));
+  if (obstacle !== undefined) throw new ChainError('LEDGER_JOIN', { node, reason: `it ${obstacle}` });
   changeSet(x, [...newestSet(x.docs).validators, admitted.validator], [admitted.validator.id]);
   forgetJoiner(x, node);
   x.docs.put(orgKey(node), admitted.organisation);
@@ -78,6 +81,7 @@ export function replaceValidator(x: Execution, { type, descriptor, replaces }: C
   forgetRotations(x, org);
   checkKeys(x, type, keysOf(validator), new Set<string>(keysOf(before)));
   const changed = before.voteKey === validator.voteKey ? [] : [validator.id];
+  if (changed.length > 0) forgetEngineReport(x.docs, org);
   changeSet(
     x,
     validators.map((other) => (other === before ? validator : other)),
@@ -87,6 +91,7 @@ export function replaceValidator(x: Execution, { type, descriptor, replaces }: C
 
 /** Removes an organisation with its members and votes. Nothing in the configuration may name it any more. */
 export function removeValidator(x: Execution, { type, org, replaces }: Change<'validator-remove'>): void {
+  forgetEngineReport(x.docs, org);
   const admitted = joiner(x, org);
   if (admitted !== undefined) {
     checkReplaces(type, org, versionAt(x, admitted.validator), replaces);

@@ -8,6 +8,7 @@ import type { Documents, ReadDocuments } from '../../machine/documents.ts';
 import type { Execution } from '../../machine/execution.ts';
 import { appHashKey, liveKey, setKey, NEWEST_SET_KEY, JOINERS_KEY } from './state-keys.ts';
 import { KEY } from '../../machine/state-keys.ts';
+import { nextEngine, votingObstacle } from '../engine/periods.ts';
 import { listOf } from '../../machine/lists.ts';
 
 /**
@@ -109,10 +110,15 @@ function noteLive(x: Execution, id: ValidatorId): void {
   if (seen === undefined || x.height - seen >= LIVE_STEP_BLOCKS) x.docs.put(liveKey(id), { height: x.height });
 }
 
+export function tookPartLately(docs: ReadDocuments, id: ValidatorId, height: number): boolean {
+  const seen = docs.get<{ readonly height: number }>(liveKey(id))?.height;
+  return seen !== undefined && height - seen < LIVE_BLOCKS + LIVE_STEP_BLOCKS;
+}
+
 /** A joining validator has just proven that it runs. A validator with a new key has not. */
 function isLive(x: Execution, id: ValidatorId, before: ValidatorSet, changed: readonly ValidatorId[]): boolean {
+  if (votingObstacle(x.docs, id, nextEngine(x.docs)) !== undefined) return false;
   const isMember = before.validators.some((validator) => validator.id === id);
   if (changed.includes(id)) return !isMember;
-  const seen = x.docs.get<{ readonly height: number }>(liveKey(id))?.height;
-  return seen !== undefined && x.height - seen < LIVE_BLOCKS + LIVE_STEP_BLOCKS;
+  return tookPartLately(x.docs, id, x.height);
 }

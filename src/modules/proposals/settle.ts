@@ -89,7 +89,10 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
     attempt(x, () => applyConfiguration(x, proposal.config, proposal.id));
   } catch (error) {
     if (!isChainError(error)) throw error;
-    return closeProposal(x, proposal, 'FAILED', error.code);
+    const names = isChainError(error, 'GOVERNANCE_ENGINE_NOT_READY') && {
+      notReady: error.payload.missing.map(({ org }) => org),
+    };
+    return closeProposal(x, { ...proposal, ...names }, 'FAILED', error.code);
   }
   const executed = saveProposal(x, proposal, { ...proposal, state: 'EXECUTED', endCode: 'OK' });
   reconcileProposals(x);

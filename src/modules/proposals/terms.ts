@@ -16,6 +16,7 @@ type Terms = Omit<
   | 'termsHash'
   | 'votes'
   | 'endCode'
+  | 'notReady'
   | 'unused'
   | 'reserved'
   | 'executed'

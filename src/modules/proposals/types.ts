@@ -234,6 +234,8 @@ export interface Proposal {
   readonly comments?: readonly CommentEntry[];
   /** Why it ended, as a code of the registry; empty while it is open. */
   readonly endCode: string;
+  /** Only for a move to another engine that failed, because these validators were not ready. */
+  readonly notReady?: readonly OrgId[];
 }
 
 /** One release for several clusters. */

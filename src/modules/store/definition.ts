@@ -9,6 +9,8 @@ import type { Chain, Execution } from '../../machine/execution.ts';
 import type { StoreDefinition } from '../../types/chain.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { checkFitsEmbedded } from '../committee/committee-size.ts';
+import { isQuorum } from '../../math/quorum.ts';
+import { cometNodeOf } from '../engine/periods.ts';
 import { STORE_KEY } from './state-keys.ts';
 import type { StoreRecord } from './types.ts';
 
@@ -20,6 +22,9 @@ export function putStore(x: Execution, { type, ...definition }: ConfigChanges['s
   checkFitsEmbedded(x, type);
   const problem = storeProblem(definition, clusterRecord(x.docs, definition.cluster), x.validators);
   if (problem !== undefined) throw invalidConfig(type, problem);
+  const remote = x.validators.flatMap(({ org }) => (cometNodeOf(x.docs, org)?.voteKeyIn === 'signer' ? [org] : []));
+  if (!isQuorum(x.validators.length - remote.length, x.validators.length))
+    throw invalidConfig(type, `the store needs vote keys in the nodes, and ${remote.join(', ')} use a remote signer`);
   writeStoreRecord(x.docs, x.chain, definition, x.height);
 }
 

@@ -69,7 +69,7 @@ export class LookAhead {
       return true;
     };
     try {
-      verifyCertificate({ chain, voteKeys, verify }, certificate);
+      verifyCertificate({ chain, voteKeys, verify, comet: certificate.comet }, certificate);
     } catch (error) {
       if (!isPeersFault(error)) throw error;
     }

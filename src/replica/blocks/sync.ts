@@ -252,7 +252,8 @@ export function executeCertified(
   const { height } = block.header;
   if (height !== info.height + 1 || certificate.height !== height || certificate.blockId !== blockId)
     throw new ChainError('SYNC_RANGE_INVALID', { height, reason: 'the certificate belongs to another block' });
-  verifyCertificate({ chain, voteKeys: info.validators.map(({ voteKey }) => voteKey), verify }, certificate);
+  const voteKeys = info.validators.map(({ voteKey }) => voteKey);
+  verifyCertificate({ chain, voteKeys, verify, comet: info.comet }, certificate);
   requireBody(block);
   const result = app.processProposal(block);
   if (!result.ok)

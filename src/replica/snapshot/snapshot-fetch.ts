@@ -51,7 +51,7 @@ export interface SnapshotProgress {
 
 interface Deps {
   readonly genesis: LoadedGenesis;
-  readonly backend: Pick<CryptoBackend, 'sha256' | 'verifyEd25519'>;
+  readonly backend: Pick<CryptoBackend, 'sha256' | 'verifyEd25519' | 'verifyZip215'>;
   readonly network: Pick<PeerNetwork, 'connected' | 'request' | 'drop'>;
   readonly store: Pick<Store, 'snapshotBuckets' | 'readSnapshotBucket' | 'writeSnapshotBuckets'>;
   /** Last committed height here. */

@@ -5,12 +5,13 @@ import { DAY_MS, EDGE, node, Recorder, versionOf } from './recorder.ts';
 import { writeRecording } from './recording.ts';
 import { CHANGES } from './scenes/changes.ts';
 import { COMMITTEE } from './scenes/committee.ts';
+import { ENGINE } from './scenes/engine.ts';
 import { METERING } from './scenes/metering.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
 
-const SCENES = [...CHANGES, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...STORE, ...SAMPLES];
+const SCENES = [...CHANGES, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...STORE, ...ENGINE, ...SAMPLES];
 
 function found(appVersion: number): Recorder {
   const chain = new Recorder(appVersion);

@@ -36,6 +36,7 @@ import type { Leaf } from '../../../src/types/leaf.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { ObservedResult } from '../../../src/modules/admission/types.ts';
 import type { Payload } from '../../../src/types/transaction.ts';
+import { cometCertificate } from '../ledger/cometbft/certify.ts';
 import { chainParams } from '../ledger/fixtures.ts';
 import { MemorySource } from './memory-source.ts';
 import { rememberingBackend, rememberingSigner } from '../ledger/remembering.ts';
@@ -469,13 +470,15 @@ export class TestChain {
   #certify({ block, blockId }: ExecutedBlock): Certificate {
     const height = block.header.height;
     const round = 0 as Round;
+    // By the engine and the set of this height, whoever is in it: with the keys that it names.
+    const { lastValidators, lastComet } = this.app.info();
+    const signing = lastValidators.map(({ id, voteKey }) => (id === this.silent ? undefined : signerByKey(voteKey)));
+    if (lastComet !== undefined)
+      return cometCertificate(this.app.genesisHash, { height, round, blockId }, lastComet, signing);
     const message = signBytes(this.app.genesisHash, { type: 'precommit', height, round, blockId });
-    // By the set of this height, whoever is in it: with the keys that it names.
-    const signatures = this.app
-      .info()
-      .lastValidators.flatMap(({ id, voteKey }, validator) =>
-        id === this.silent ? [] : [{ validator, signature: signerByKey(voteKey).sign(message) }],
-      );
+    const signatures = signing.flatMap((signer, validator) =>
+      signer === undefined ? [] : [{ validator, signature: signer.sign(message) }],
+    );
     return { height, round, blockId, signatures };
   }
 }

@@ -47,6 +47,7 @@ export const nobleBackend: CryptoBackend = {
     for (const part of parts) hash.update(typeof part === 'string' ? new TextEncoder().encode(part) : part);
     return hash.digest();
   },
+  verifyZip215: (key, message, signature) => ed25519.verify(signature, message, Buffer.from(key, 'hex')),
   hmacSha256: (key, message) => hmac(sha256, key, message),
   verifyEd25519,
   isRegistrableKey,

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { signBytes } from '../../../src/consensus/sign-bytes.ts';
 import {
-  CERTIFICATE_BYTES_MAX,
   certificateFromJson,
   certificateHashOf,
   certificateToJson,
@@ -10,6 +9,7 @@ import {
   verifyCertificate,
   ZERO_HASH,
 } from '../../../src/ledger/index.ts';
+import { VALIDATORS_MAX } from '../../../src/schema/limits.ts';
 import type { Certificate } from '../../../src/types/chain.ts';
 import type { Height, Round } from '../../../src/types/brand.ts';
 import type { Json } from '../../../src/types/json.ts';
@@ -45,7 +45,7 @@ describe('a certificate', () => {
         ...at,
         signatures: Array.from({ length: 64 }, (_, validator) => ({ validator, signature: new Uint8Array(64) })),
       }),
-    ).toHaveLength(CERTIFICATE_BYTES_MAX);
+    ).toHaveLength(48 + VALIDATORS_MAX * 66);
   });
 
   test('is decoded as it was encoded, as bytes and as JSON', () => {
@@ -98,7 +98,7 @@ describe('a certificate', () => {
     const bytes = encodeCertificate(good);
     const withByte = (offset: number, value: number) => codeOf(() => decodeCertificate(bytes.with(offset, value)));
     expect(withByte(0, 2)).toBe('LEDGER_VERSION');
-    expect(withByte(1, 2)).toBe('LEDGER_ALGORITHM');
+    expect(withByte(1, 3)).toBe('LEDGER_ALGORITHM');
     expect(withByte(47, 65)).toBe('LEDGER_CERTIFICATE_FORM');
     expect(withByte(48, 1)).toBe('LEDGER_CERTIFICATE_FORM');
     expect(withByte(47, 2)).toBe('CODEC_BINARY_TRAILING');

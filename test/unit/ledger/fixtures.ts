@@ -356,6 +356,14 @@ export const payloads: readonly Payload[] = [
     unpriced: [{ pool: '', resource: 'cpu' }],
   },
   { ...base, kind: 'dispute', ...person, cluster: 'prod' as ClusterId, period: '2027-01', line: 1, reason: 'too much' },
+  {
+    ...base,
+    kind: 'engine-ready',
+    node,
+    height: 7,
+    voteKey: signerOf('vote').publicKey,
+    cometbft: { nodeId: 'a'.repeat(40), addresses: [`${'b'.repeat(40)}@sentry.example:26656`], voteKeyIn: 'signer' },
+  },
   { ...base, kind: 'store-anchor', node, header, certificate: 'AQE=' },
   {
     ...base,

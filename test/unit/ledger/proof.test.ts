@@ -26,11 +26,12 @@ import {
 import type { Hash, Height, Round } from '../../../src/types/brand.ts';
 import type { BlockHeader } from '../../../src/types/chain.ts';
 import type { Json } from '../../../src/types/json.ts';
-import { chain, genesisOf, hashOf, header, orgNames, payloads, sha256, signerOf, verifyEd25519 } from './fixtures.ts';
+import { chain, genesisOf, hashOf, header, orgNames, payloads, sha256, signerOf } from './fixtures.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
 import { codeOf } from './refusal.ts';
 
 const { validators } = genesisOf();
-const crypto = { sha256, verifyEd25519, precommitBytes: signBytes };
+const crypto = { ...nativeBackend, precommitBytes: signBytes };
 const trust: HeadTrust = { genesisHash: chain, validators };
 const validatorsHash = validatorsHashOf(validators, sha256);
 const result = { decision: 'DONE', code: 'OK', proposal: null, witnesses: [], binding: null, original: null } as const;

@@ -24,6 +24,7 @@ import {
   validatorOf,
   type TestChain,
 } from '../../app/test-chain.ts';
+import { report } from '../../modules/engine/moves.ts';
 import { pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
@@ -203,6 +204,10 @@ const SAMPLES: Samples = {
     const cluster = { ...before, observers: [alpha, beta, gamma, delta] };
     voteOn(chain, [{ type: 'cluster-put', cluster, replaces: versionOf(before) }]);
     return { cluster: CLUSTER, importSha256: hashOf('import') };
+  },
+  'engine-set': ({ chain }) => {
+    report(chain, ['alpha', 'beta', 'gamma']);
+    return { engine: 'cometbft', period: 1 };
   },
   'tickets-put': () => ({ ...ann, cluster: CLUSTER, match: [scope], untilMs: Date.UTC(2026, 0, 1), count: 2 }),
 };

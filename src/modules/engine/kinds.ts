@@ -1,0 +1,31 @@
+import type { ConfigKinds } from '../../machine/execution.ts';
+import type { Kinds } from '../../machine/kind.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { setEngine } from './move.ts';
+import { byNodeOrJoiner, executeEngineReady } from './report.ts';
+
+export const transactions = {
+  'engine-ready': {
+    since: SINCE_VERSION.engines,
+    signer: byNodeOrJoiner,
+    // Any node can make one for each block.
+    lane: 'normal',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.node, p.height],
+    check: 'execute',
+    execute: executeEngineReady,
+  },
+} satisfies Partial<Kinds>;
+
+export const configChanges = {
+  'engine-set': {
+    since: SINCE_VERSION.engines,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: 'none',
+    isAlone: true,
+    apply: setEngine,
+  },
+} satisfies Partial<ConfigKinds>;
+
+export const dueTransitions = {};

@@ -1,0 +1,57 @@
+import { ChainError } from '../../errors/chain-error.ts';
+import { invalidConfig } from '../../machine/config-refusal.ts';
+import type { ReadDocuments } from '../../machine/documents.ts';
+import type { Execution } from '../../machine/execution.ts';
+import { listOf } from '../../machine/lists.ts';
+import { KEY } from '../../machine/state-keys.ts';
+import { quorumOf } from '../../math/quorum.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
+import type { OrgId } from '../../types/brand.ts';
+import type { EngineName, Validator } from '../../types/chain.ts';
+import type { ConfigChanges } from '../../types/config-change.ts';
+import { JOINERS_KEY } from '../committee/state-keys.ts';
+import { tookPartLately } from '../committee/validator-sets.ts';
+import { enginePeriods, nextEngine, votingObstacle } from './periods.ts';
+import { ENGINES_KEY } from './state-keys.ts';
+import type { EnginePeriod } from './types.ts';
+
+export interface Readiness {
+  readonly org: OrgId;
+  /** Null if it is ready. */
+  readonly obstacle: string | null;
+}
+
+/** Of the validators that would decide after a move in the block of this height. A report may be old, so the node must also be running. */
+export function readinessFor(docs: ReadDocuments, engine: EngineName, height: number): readonly Readiness[] {
+  return (docs.get<readonly Validator[]>(KEY.validators) ?? []).map(({ id, org }) => ({
+    org,
+    obstacle:
+      votingObstacle(docs, org, engine) ?? (tookPartLately(docs, id, height) ? null : 'has not signed a block lately'),
+  }));
+}
+
+/** A chain that stands cannot vote itself back. Throws GOVERNANCE_CONFIG_INVALID, GOVERNANCE_ENGINE_NOT_READY. */
+export function checkMove(docs: ReadDocuments, engine: EngineName, height: number): void {
+  if (nextEngine(docs) === engine) throw invalidConfig('engine-set', `the engine is ${engine} already`);
+  const all = readinessFor(docs, engine, height);
+  const size = all.length + listOf(docs, JOINERS_KEY).length;
+  if (engine === 'embedded' && size > EMBEDDED_VALIDATORS_MAX) {
+    const reason = `the embedded engine serves at most ${EMBEDDED_VALIDATORS_MAX} validators, and ${size} are admitted`;
+    throw invalidConfig('engine-set', reason);
+  }
+  const missing = all.flatMap(({ org, obstacle }) => (obstacle === null ? [] : [{ org, obstacle }]));
+  const [ready, needed] = [all.length - missing.length, quorumOf(all.length)];
+  if (ready < needed) throw new ChainError('GOVERNANCE_ENGINE_NOT_READY', { engine, ready, needed, missing });
+}
+
+/** Throws GOVERNANCE_CONFIG_CONFLICT, and as checkMove. */
+export function setEngine(x: Execution, { type, engine, period }: ConfigChanges['engine-set']): void {
+  const periods = enginePeriods(x.docs);
+  // Each period has a block, so that its first height names it.
+  const hasJustMoved = periods.some(({ fromHeight }) => fromHeight > x.height);
+  if (period !== periods.length || hasJustMoved)
+    throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name: 'engine' });
+  checkMove(x.docs, engine, x.height);
+  const next: EnginePeriod = { engine, fromHeight: x.height + 1, timeMs: x.timeMs };
+  x.docs.put(ENGINES_KEY, [...periods.slice(1), next]);
+}
