@@ -1,3 +1,5 @@
+import { Metadata, status, type ServerInterceptingCallInterface, type ServerUnaryCall } from '@grpc/grpc-js';
+import type { ServerHttp2Stream } from 'node:http2';
 import { timeSlicer } from '../../api/time-slicer.ts';
 import type { KeyValueStore } from '../ports.ts';
 import { etcdError, headerAt, keyValueMessage, unimplemented } from './messages.ts';
@@ -11,7 +13,7 @@ import {
 } from './protocol.ts';
 
 /** A slice ends at whichever limit it reaches first. It is read, decrypted and encoded within a few milliseconds. */
-const SLICE_KEYS_MAX = 256;
+const SLICE_KEYS_MAX = 64;
 const SLICE_BYTES_MAX = 1 << 20;
 
 /** Throws RpcError. */
@@ -66,17 +68,20 @@ export async function range(store: KeyValueStore, request: RangeRequest): Promis
 const encode = (part: Partial<RangeResponse>): Buffer => METHODS.Range.responseSerialize(part as RangeResponse);
 
 /**
- * grpc-js copies each message into a frame, and needs only `byteLength` and `copy` for that. Each part is freed as soon as it is there, so a list is in
- * memory about once, where `Buffer.concat` would hold it three times.
+ * Ends the call with one message that consists of these parts. grpc-js has no way to do that: it would copy them into one buffer, which doubles the
+ * memory and blocks the event loop for hundreds of milliseconds. So they go straight to its HTTP/2 stream.
  */
-export function joinParts(parts: readonly Buffer[]): Buffer {
-  if (parts.length === 1) return parts[0]!;
-  const copy = (frame: Buffer, offset: number): void => {
-    for (const part of parts) {
-      offset += part.copy(frame, offset);
-      // A small part shares its memory with other buffers.
-      if (part.byteLength === part.buffer.byteLength) (part.buffer as ArrayBuffer).transfer(0);
-    }
-  };
-  return { byteLength: parts.reduce((sum, part) => sum + part.byteLength, 0), copy } as unknown as Buffer;
+export function respondInParts(unary: ServerUnaryCall<unknown, unknown>, parts: readonly Buffer[]): void {
+  const { call } = unary as unknown as { call: ServerInterceptingCallInterface & { stream: ServerHttp2Stream } };
+  // Its client has left, or its deadline has passed.
+  if (call.stream.closed || !call.stream.writable) return;
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  // gRPC's framing: a zero for "not compressed", and the length.
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(length, 1);
+  call.sendMetadata(new Metadata());
+  call.stream.cork();
+  for (const part of [prefix, ...parts]) call.stream.write(part);
+  call.stream.uncork();
+  call.sendStatus({ code: status.OK, details: 'OK' });
 }

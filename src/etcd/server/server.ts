@@ -4,7 +4,7 @@ import { listen } from './listener.ts';
 import { etcdError, headerAt, MEMBER_ID, RpcError } from './messages.ts';
 import { etcdApiMetrics } from './metrics.ts';
 import { METHODS, type StatusResponse } from './protocol.ts';
-import { joinParts, range } from './range.ts';
+import { range, respondInParts } from './range.ts';
 import type { WatchCall } from './watch-stream.ts';
 import { requiresLeader, Watches } from './watches.ts';
 import { compact, deleteRange, leaseGrant, put, REQUEST_BYTES_MAX, txn } from './writes.ts';
@@ -30,9 +30,10 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
   const watches = new Watches(store, toRpcError);
   const metrics = etcdApiMetrics(registry, () => watches.size);
 
+  /** `answer` may return its response encoded, in parts. */
   function unary<Request, Response>(
     definition: Pick<MethodDefinition<Request, Response>, 'path' | 'requestDeserialize' | 'responseSerialize'>,
-    answer: (store: KeyValueStore, request: Request) => Response | Promise<Response>,
+    answer: (store: KeyValueStore, request: Request) => Response | Promise<Response | Buffer[]>,
   ): void {
     const method = definition.path.slice(definition.path.lastIndexOf('/') + 1);
     const seconds = metrics.requestSeconds.labels(method);
@@ -44,7 +45,9 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
       let code = status.OK;
       try {
         if (!store.hasLeader && requiresLeader(call.metadata)) throw etcdError('no-leader');
-        respond(null, await answer(store, call.request));
+        const response = await answer(store, call.request);
+        if (Array.isArray(response)) respondInParts(call, response);
+        else respond(null, response);
       } catch (cause) {
         const error = toRpcError(cause);
         code = error.code;
@@ -57,7 +60,7 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
     const handler = (...args: Parameters<typeof handle>): void => void handle(...args);
     server.register(path, handler, responseSerialize, requestDeserialize, 'unary');
   }
-  unary({ ...METHODS.Range, responseSerialize: joinParts }, range);
+  unary(METHODS.Range, range);
   unary(METHODS.Put, put);
   unary(METHODS.DeleteRange, deleteRange);
   unary(METHODS.Txn, txn);
