@@ -7,8 +7,11 @@ const quickMs = 1;
 const slowInARow = 16;
 /** A single sync that takes this long means that the disk hangs. */
 const stallMs = 50;
-/** How long the thread pool then does the syncs before this thread tries again, so that even a hanging disk rarely blocks the event loop. */
-const restMs = 30_000;
+/**
+ * How long the thread pool then does the syncs before this thread tries again. The time doubles while the trouble recurs, so that one hiccup costs
+ * little, and even a hanging disk rarely blocks the event loop.
+ */
+const [restMinMs, restMaxMs] = [1_000, 30_000];
 
 /**
  * Decides whether to sync in the thread of the event loop. A fast disk syncs in 0.1 ms. That is less than the two switches to and from the thread
@@ -18,6 +21,7 @@ const restMs = 30_000;
 export class SyncPace {
   readonly #now: () => number;
   #slow = 0;
+  #restMs = restMinMs;
   #restsUntilMs = Number.NEGATIVE_INFINITY;
 
   /** Milliseconds, monotonic. */
@@ -44,6 +48,8 @@ export class SyncPace {
     this.#slow = tookMs > quickMs ? this.#slow + 1 : 0;
     if (tookMs < stallMs && this.#slow < slowInARow) return;
     this.#slow = 0;
-    this.#restsUntilMs = nowMs + restMs;
+    const recurs = nowMs - tookMs - this.#restsUntilMs < restMaxMs;
+    this.#restMs = recurs ? Math.min(restMaxMs, 2 * this.#restMs) : restMinMs;
+    this.#restsUntilMs = nowMs + this.#restMs;
   }
 }

@@ -27,10 +27,23 @@ describe('the way to sync', () => {
     let taken = 0;
     for (; pace.isQuick; taken++) take(4);
     expect(taken).toBe(16);
-    pass(29_999);
+    pass(999);
     expect(pace.isQuick).toBe(false);
     pass(1);
     expect(pace.isQuick).toBe(true);
+  });
+
+  test('is tried again ever later while the disk hangs, and soon after a rare hiccup', () => {
+    const { pace, take, pass } = paced();
+    const restAfterStall = (): number => {
+      take(60);
+      let seconds = 0;
+      for (; !pace.isQuick; seconds++) pass(1_000);
+      return seconds;
+    };
+    expect(Array.from({ length: 7 }, restAfterStall)).toEqual([1, 2, 4, 8, 16, 30, 30]);
+    pass(30_000);
+    expect(restAfterStall()).toBe(1);
   });
 
   test('on a slow disk stops the event loop for less than a hundredth of the time', () => {
