@@ -13,8 +13,14 @@ export const appStateSchema: z.ZodType<AppState> = z.strictObject({ logSize: cou
 
 const canonical = (value: unknown): Uint8Array => canonicalJson(value);
 
+/** A node encodes each header for its id, for its log, and for its store. */
+const encoded = new WeakMap<BlockHeader, Uint8Array>();
+
+/** The caller must change neither `header` nor the bytes afterwards. */
 export function headerBytes(header: BlockHeader): Uint8Array {
-  return canonical(header);
+  const bytes = encoded.get(header) ?? canonical(header);
+  encoded.set(header, bytes);
+  return bytes;
 }
 
 /** Throws CODEC_*, LEDGER_VERSION, LEDGER_NOT_CANONICAL. */
