@@ -1,7 +1,8 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Anchor, RefusedBatch, Write, WriteResult } from '../../../../src/etcd/ports.ts';
+import { realWorld, type StoreWorld } from '../../../../src/etcd/replica/options.ts';
 import type { StoreReplica } from '../../../../src/etcd/replica/replica.ts';
 import { decodeAnswer, encodeRequest } from '../../../../src/etcd/replica/signer.ts';
 import { BATCH_LIFE_MS, batchHash, encodeBatch } from '../../../../src/etcd/state/batch.ts';
@@ -43,6 +44,37 @@ describe('four nodes of the store', { timeout: 300_000 }, () => {
     await Promise.all([0, 1, 2, 3].map(startNode));
     await expect.poll(() => read(at(3))).toEqual({ secret, large });
     expect(at(3).get('large')?.org).toBe('org-1');
+  });
+
+  it('tell readers of a precommit that a restarted node has only in the unreplayed part of its log', async () => {
+    // As after a crash before the log has recorded its new start.
+    const openWal: StoreWorld['openWal'] = async (...args) => {
+      const opened = await realWorld.openWal(...args);
+      opened.wal.truncateBefore = async () => undefined;
+      return opened;
+    };
+    const { at, plan, stopNode, startNode } = await start({
+      change: (options) => ({ ...options, world: { ...realWorld, openWal } }),
+    });
+    const [database, older] = [join(plan.dir, 'org-0', 'db'), join(plan.dir, 'older')];
+    await put(at(0), 'first', 'x');
+    await stopNode(0);
+    cpSync(database, older, { recursive: true });
+    // Node 0 fetches these blocks, so its log lacks them, and a replay cannot get past them.
+    for (const key of ['a', 'b', 'c']) await put(at(1), key, 'x');
+    await startNode(0);
+    await expect.poll(() => read(at(0))).toHaveProperty('c');
+    await expect.poll(() => at(0).consensus.mesh.connected()).toHaveLength(3);
+    // Now no block is decided without its precommit.
+    await stopNode(3);
+    await put(at(0), 'last', 'x');
+    const decided = at(0).height;
+    await Promise.all([0, 1, 2].map(stopNode));
+    rmSync(database, { recursive: true });
+    renameSync(older, database);
+    const restarted = await startNode(0);
+    expect(restarted.height).toBeLessThan(decided - 1);
+    expect(restarted.consensus.reached()).toBeGreaterThanOrEqual(decided);
   });
 
   it('sign no batch that its sender could keep for later', async () => {
