@@ -6,7 +6,7 @@ export type { ConsensusState, CoreConfig, Footprint, HeightState, Step } from '.
 export type { BlockVerdict, ConsensusEvent, EventOf, EventWithoutClock, HeightConfig } from './event.ts';
 export type { Effect, Equivocation, HaltReason } from './effect.ts';
 export type { TimeoutKind } from './timeouts.ts';
-export { isWorthVerifying } from './worth.ts';
+export { isSurplusPrevote, isWorthVerifying } from './worth.ts';
 export { holdsForeign, showsKeyElsewhere } from './key-elsewhere.ts';
 export { signBytes, type SignContent } from './sign-bytes.ts';
 export { verifyCertificate, verifyPolka, verifyProposal, verifyVote, type VerifyContext } from './verify.ts';

@@ -1,7 +1,7 @@
 import type { ConsensusMessage } from '../types/consensus.ts';
 import { retains, votesOf } from './height-state.ts';
 import type { ConsensusState } from './state.ts';
-import { hasVote } from './vote-set.ts';
+import { hasQuorumFor, hasVote } from './vote-set.ts';
 
 /**
  * Whether verifying this message is useful: false for messages that the core has or would drop. A vote beyond a quorum changes no decision, but it is
@@ -29,4 +29,13 @@ export function isWorthVerifying(state: ConsensusState, message: ConsensusMessag
     default:
       return true;
   }
+}
+
+/** The first prevote of another validator, for a value that has a quorum of them already. Only as evidence could it matter, if a second one follows. */
+export function isSurplusPrevote({ current: h }: ConsensusState, message: ConsensusMessage): boolean {
+  if (message.kind !== 'vote' || message.type !== 'prevote' || message.height !== h?.config.height) return false;
+  const { round, validator, blockId } = message;
+  const prevotes = h.rounds.get(round)?.prevotes;
+  if (prevotes === undefined || validator === h.config.self) return false;
+  return !prevotes.slots.has(validator) && hasQuorumFor(prevotes, blockId);
 }

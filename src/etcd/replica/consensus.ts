@@ -133,7 +133,7 @@ export class StoreConsensus {
     this.engine.stop();
     await Promise.all([this.#syncer.stop(), this.mesh.stop()]);
     await this.#fetching;
-    await this.#pipeline.drained();
+    await Promise.all([this.#database.flush(), this.#pipeline.drained()]);
     await this.engine.close();
   }
 
@@ -268,14 +268,16 @@ export class StoreConsensus {
   }
 
   #createEngine(createOrdering: CreateOrdering): Ordering {
-    const { genesis, self, vote, log, fatal } = this.#options;
+    const { genesis, self, vote, log, fatal, world = realWorld } = this.#options;
     const halt = this.#halt;
     return createOrdering({
       chain: genesis.chain,
       self,
       voteKey: vote.publicKey,
-      sign: this.sign,
-      verify: this.verify,
+      // No block contains a certificate, so a vote is seen once and not worth remembering.
+      sign: (message) => vote.sign(message),
+      verify: world.verify,
+      defersSurplusPrevotes: true,
       sha256,
       app: this.app,
       applier: this.#applier,

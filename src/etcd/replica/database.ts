@@ -23,6 +23,11 @@ const partBytesMax = 16 * 1024 * 1024;
 /** Rows that one call of `prune` deletes of each kind. */
 const pruneStep = 2_000;
 const lingerMs = 100;
+/**
+ * A transaction of LMDB costs more than a small block. So blocks that may wait at all wait longer than consensus asks for, until there are this many
+ * bytes, or half as many blocks as would make consensus wait for the disk.
+ */
+const lingering = { ms: 500, bytes: 256 * 1024, blocks: 32 };
 
 /** All that describes a state, except its entries and deadlines. */
 export interface Head {
@@ -46,6 +51,7 @@ export class StoreDatabase {
   #layout: Layout = { generation: 0, floor: 0, blockBytes: 0 };
   #head: Head | undefined;
   #staging = 0;
+  #lingering = { bytes: 0, blocks: 0 };
 
   constructor(table: Table) {
     this.#table = table;
@@ -115,7 +121,15 @@ export class StoreDatabase {
     const last = { header, certificate: certificateBytes };
     this.#head = { last, counters: execution.counters, sum: execution.sum.bytes };
     const rows = rowsOf(this.#layout.generation, execution.entries, execution.deadlines);
-    return this.#table.write([...rows, [blockKey(height), block], this.#headWrite()], linger);
+    const waiting = { bytes: this.#lingering.bytes + block.length, blocks: this.#lingering.blocks + 1 };
+    const isDue = linger === 0 || waiting.bytes >= lingering.bytes || waiting.blocks >= lingering.blocks;
+    this.#lingering = isDue ? { bytes: 0, blocks: 0 } : waiting;
+    return this.#table.write([...rows, [blockKey(height), block], this.#headWrite()], isDue ? 0 : lingering.ms);
+  }
+
+  /** Resolves when all writes so far are durable. None waits for others any more. */
+  flush(): Promise<void> {
+    return this.#table.write([]);
   }
 
   /** Begins a generation. What an earlier call has staged is given up. */

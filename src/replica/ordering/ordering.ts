@@ -87,6 +87,8 @@ export interface OrderingContext {
   readonly isFencedAt: (height: Height) => boolean;
   /** A fork that an earlier process saw: the engine starts halted. */
   readonly storedFork: Fork | null;
+  /** True: a prevote beyond a quorum is verified only if the height goes on with more than precommits. */
+  readonly defersSurplusPrevotes?: boolean;
   readonly now: () => number;
   readonly log: Logger;
   readonly metrics: { decided(round: number, txs: number): void; refusedMessage(): void };

@@ -1,6 +1,7 @@
 import { decodeConsensusMessage } from '../../codec/consensus-wire.ts';
 import {
   holdsForeign,
+  isSurplusPrevote,
   isWorthVerifying,
   showsKeyElsewhere,
   verifyCertificate,
@@ -30,6 +31,11 @@ export class Inbox {
   readonly #feed: (event: EventWithoutClock) => void;
   readonly #indexOf: (peer: ValidatorId) => number | null;
   readonly #budget = new VerifyBudget();
+  /**
+   * Unverified surplus prevotes, one of each peer. They wait for the next message that could conflict with them, which is any but a precommit. By
+   * then their height is usually decided, and they are dropped.
+   */
+  readonly #deferred = new Map<ValidatorId, ConsensusMessage>();
 
   /** `indexOf`: index of a peer in the validator set of the height that the core runs. */
   constructor(
@@ -44,20 +50,41 @@ export class Inbox {
 
   /** A malformed or forged frame costs the peer its connection. Throws errors of this node itself. */
   onFrame(from: ValidatorId, frame: Uint8Array): void {
-    try {
+    this.#blaming(from, () => {
       if (frame[0] === announcementKind) return this.#deps.exchange.onAnnouncement(from, frame.subarray(1));
       if (frame[0] !== messageKind) return this.#refuse(from, 'frame of an unknown kind');
       const message = decodeConsensusMessage(frame.subarray(1));
-      if (!isWorthVerifying(this.#deps.state, message)) return;
-      const height = heightOf(message);
-      // This node cannot verify the message yet, but its height shows where the others are. On a busy chain, a node
-      // that is far behind would not learn it otherwise.
-      if (height > this.#deps.app.info().height + 2) return this.#peerIsAt(from, height);
-      if (!this.#budget.take(from, message, this.#deps.now())) return this.#deps.metrics.refusedMessage();
-      if (message.kind === 'commit' && this.#compare(message.certificate)) return;
-      if (!this.#verify(message)) return;
-      this.#detectDuplicateSigner(message);
-      this.#feed({ type: 'message', from: this.#indexOf(from), message });
+      const { state, defersSurplusPrevotes = false } = this.#deps;
+      if (defersSurplusPrevotes && !this.#deferred.has(from) && isSurplusPrevote(state, message))
+        return void this.#deferred.set(from, message);
+      if (message.kind !== 'vote' || message.type !== 'precommit') this.#acceptDeferred();
+      this.#accept(from, message);
+    });
+  }
+
+  #acceptDeferred(): void {
+    for (const [from, message] of this.#deferred) {
+      this.#deferred.delete(from);
+      this.#blaming(from, () => this.#accept(from, message));
+    }
+  }
+
+  #accept(from: ValidatorId, message: ConsensusMessage): void {
+    if (!isWorthVerifying(this.#deps.state, message)) return;
+    const height = heightOf(message);
+    // This node cannot verify the message yet, but its height shows where the others are. On a busy chain, a node
+    // that is far behind would not learn it otherwise.
+    if (height > this.#deps.app.info().height + 2) return this.#peerIsAt(from, height);
+    if (!this.#budget.take(from, message, this.#deps.now())) return this.#deps.metrics.refusedMessage();
+    if (message.kind === 'commit' && this.#compare(message.certificate)) return;
+    if (!this.#verify(message)) return;
+    this.#detectDuplicateSigner(message);
+    this.#feed({ type: 'message', from: this.#indexOf(from), message });
+  }
+
+  #blaming(from: ValidatorId, run: () => void): void {
+    try {
+      run();
     } catch (error) {
       if (!isPeersFault(error)) throw error;
       this.#refuse(from, error.message);
