@@ -37,7 +37,7 @@ describe('the checker itself', () => {
 
 describe('the command line of the simulator', () => {
   it('accepts names with values and has defaults for the others', () => {
-    const defaults = { runs: 1, nodes: 4, heights: 10, without: [], stormMs: stormMsDefault };
+    const defaults = { runs: 1, nodes: 4, heights: 10, without: [], stormMs: stormMsDefault(4) };
     expect(parseOptions(['--seed', '42', '--byzantine', '0'])).toEqual({ ...defaults, seed: 42, byzantine: 0 });
   });
 

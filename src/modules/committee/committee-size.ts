@@ -2,24 +2,40 @@ import { invalidConfig } from '../../machine/config-refusal.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import type { Execution } from '../../machine/execution.ts';
 import { listOf } from '../../machine/lists.ts';
-import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
+import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { nextEngine } from '../engine/periods.ts';
+import { STORE_KEY } from '../store/state-keys.ts';
 import { JOINERS_KEY } from './state-keys.ts';
 import { newestSet } from './validator-sets.ts';
 
 /** An admitted organisation counts: it becomes a validator without another vote. */
-export function committeeSize(docs: ReadDocuments): number {
+function committeeSize(docs: ReadDocuments): number {
   return newestSet(docs).validators.length + listOf(docs, JOINERS_KEY).length;
 }
 
 /** Before another organisation is admitted. Throws GOVERNANCE_CONFIG_INVALID. */
 export function checkRoomForJoiner(x: Execution, type: string): void {
-  if (committeeSize(x.docs) >= EMBEDDED_VALIDATORS_MAX)
-    throw invalidConfig(type, `there are already ${EMBEDDED_VALIDATORS_MAX} validators`);
+  const size = committeeSize(x.docs);
+  const obstacle = size < EMBEDDED_VALIDATORS_MAX ? undefined : growthObstacle(x, size);
+  if (obstacle !== undefined) throw invalidConfig(type, `there are already ${size} validators, ${obstacle}`);
+}
+
+function growthObstacle({ docs, appVersion }: Execution, size: number): string | undefined {
+  if (size >= VALIDATORS_MAX) return 'the most that a chain can have: remove one first';
+  if (docs.get(STORE_KEY) !== undefined)
+    return 'and the store runs on the embedded engine, which serves no more: remove one first';
+  if (nextEngine(docs) === 'cometbft') return undefined;
+  const upgrade =
+    appVersion < SINCE_VERSION.largeCommittees
+      ? `activate version ${SINCE_VERSION.largeCommittees} of the rules (kubectl chain propose upgrade), then `
+      : '';
+  return `and the embedded engine serves no more: first ${upgrade}move to CometBFT (kubectl chain propose engine cometbft)`;
 }
 
 /** Before the embedded engine comes into use: for the chain itself, or for its store. Throws GOVERNANCE_CONFIG_INVALID. */
-export function checkFitsEmbedded(x: Execution, type: string): void {
-  const size = committeeSize(x.docs);
+export function checkFitsEmbedded(docs: ReadDocuments, type: string): void {
+  const size = committeeSize(docs);
   if (size > EMBEDDED_VALIDATORS_MAX)
     throw invalidConfig(
       type,

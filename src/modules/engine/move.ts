@@ -2,14 +2,12 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { invalidConfig } from '../../machine/config-refusal.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import type { Execution } from '../../machine/execution.ts';
-import { listOf } from '../../machine/lists.ts';
 import { KEY } from '../../machine/state-keys.ts';
 import { quorumOf } from '../../math/quorum.ts';
-import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { EngineName, Validator } from '../../types/chain.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
-import { JOINERS_KEY } from '../committee/state-keys.ts';
+import { checkFitsEmbedded } from '../committee/committee-size.ts';
 import { tookPartLately } from '../committee/validator-sets.ts';
 import { enginePeriods, nextEngine, votingObstacle } from './periods.ts';
 import { ENGINES_KEY } from './state-keys.ts';
@@ -33,12 +31,8 @@ export function readinessFor(docs: ReadDocuments, engine: EngineName, height: nu
 /** A chain that stands cannot vote itself back. Throws GOVERNANCE_CONFIG_INVALID, GOVERNANCE_ENGINE_NOT_READY. */
 export function checkMove(docs: ReadDocuments, engine: EngineName, height: number): void {
   if (nextEngine(docs) === engine) throw invalidConfig('engine-set', `the engine is ${engine} already`);
+  if (engine === 'embedded') checkFitsEmbedded(docs, 'engine-set');
   const all = readinessFor(docs, engine, height);
-  const size = all.length + listOf(docs, JOINERS_KEY).length;
-  if (engine === 'embedded' && size > EMBEDDED_VALIDATORS_MAX) {
-    const reason = `the embedded engine serves at most ${EMBEDDED_VALIDATORS_MAX} validators, and ${size} are admitted`;
-    throw invalidConfig('engine-set', reason);
-  }
   const missing = all.flatMap(({ org, obstacle }) => (obstacle === null ? [] : [{ org, obstacle }]));
   const [ready, needed] = [all.length - missing.length, quorumOf(all.length)];
   if (ready < needed) throw new ChainError('GOVERNANCE_ENGINE_NOT_READY', { engine, ready, needed, missing });

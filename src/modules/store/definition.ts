@@ -19,7 +19,7 @@ export function putStore(x: Execution, { type, ...definition }: ConfigChanges['s
   const kept = x.docs.get<StoreRecord>(STORE_KEY)?.cluster;
   if (kept !== undefined)
     throw invalidConfig(type, `the store already keeps cluster ${kept}, and a chain has one store`);
-  checkFitsEmbedded(x, type);
+  checkFitsEmbedded(x.docs, type);
   const problem = storeProblem(definition, clusterRecord(x.docs, definition.cluster), x.validators);
   if (problem !== undefined) throw invalidConfig(type, problem);
   const remote = x.validators.flatMap(({ org }) => (cometNodeOf(x.docs, org)?.voteKeyIn === 'signer' ? [org] : []));

@@ -103,4 +103,11 @@ export const logFaults: readonly Fault[] = [
     replace: 'false',
     test: proof,
   },
+  {
+    fault: 'A reader applies the changes of the validators to a set that they were not made from.',
+    file: 'src/ledger/validator-changes.ts',
+    find: ' && validatorsHashOf(next, sha256) === nextValidatorsHash',
+    replace: '',
+    test: 'test/unit/modules/committee/committee-size.test.ts',
+  },
 ];

@@ -1,4 +1,4 @@
-import { VALIDATORS_MAX } from '../../../src/schema/limits.ts';
+import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../../src/schema/limits.ts';
 
 /** `--name value` pairs; any other argument is an error with the list of options. */
 export interface CommandOptions {
@@ -15,7 +15,9 @@ export interface CommandOptions {
   readonly director?: DirectorPlan;
   /** The chain starts with a node whose disk is slow, and there are no faults afterwards. */
   readonly founding?: 'slow';
-  /** The version of the rules that the chain begins with; 1 by default. From 6 on it has receipts. */
+  /** Only storm, calm and rest. */
+  readonly phases?: 'short';
+  /** The version of the rules that the chain begins with; 1 by default, and 7 for more than 23 nodes. From 6 on it has receipts. */
   readonly rules?: number;
   /** Kinds of faults that are left out. */
   readonly without: readonly string[];
@@ -56,21 +58,20 @@ export type ByzantineKind = (typeof byzantineKinds)[number] | typeof recovered |
 const directorPlans = ['starve', 'cross'] as const;
 export type DirectorPlan = (typeof directorPlans)[number];
 
-export const stormMsDefault = 12_000;
+/** A height of 64 nodes takes seconds, so their storm is short. */
+export const stormMsDefault = (nodes: number): number => (nodes > EMBEDDED_VALIDATORS_MAX ? 1_000 : 12_000);
 
 const defaults: Record<string, number> = {
   seed: 1,
   runs: 1,
   nodes: 4,
   byzantine: 1,
-  heights: 10,
-  storm: stormMsDefault,
 };
 
 const kindNames = [...new Set<ByzantineKind>(byzantineKinds), recovered, outdated, censor] as const;
 
 export const usage = `npm run sim -- --seed N [--runs K] [--nodes 4] [--byzantine 1] [--heights H]
-    [--kind ${kindNames.join('|')}] [--storm MS] [--director ${directorPlans.join('|')}] [--founding slow] [--rules N] [--without FAULT,FAULT]
+    [--kind ${kindNames.join('|')}] [--storm MS] [--director ${directorPlans.join('|')}] [--founding slow] [--phases short] [--rules N] [--without FAULT,FAULT]
 npm run sim -- --core SEED [--runs K]`;
 
 /** Throws an Error with the usage. */
@@ -80,6 +81,7 @@ export function parseOptions(words: readonly string[]): CommandOptions {
   let kind: ByzantineKind | undefined;
   let director: DirectorPlan | undefined;
   let founding: 'slow' | undefined;
+  let phases: 'short' | undefined;
   for (let i = 0; i < words.length; i += 2) {
     const name = words[i]?.replace(/^--/, '') ?? '';
     const text = words[i + 1];
@@ -101,9 +103,13 @@ export function parseOptions(words: readonly string[]): CommandOptions {
       founding = text;
       continue;
     }
+    if (name === 'phases' && text === 'short') {
+      phases = text;
+      continue;
+    }
     const value = Number(text);
     if (
-      !(name in defaults || name === 'core' || name === 'rules') ||
+      !(name in defaults || ['core', 'rules', 'heights', 'storm'].includes(name)) ||
       text === undefined ||
       !Number.isSafeInteger(value) ||
       value < 0
@@ -111,7 +117,8 @@ export function parseOptions(words: readonly string[]): CommandOptions {
       throw new Error(`${words[i] ?? ''} ${text ?? ''} is not understood. Usage: ${usage}`);
     numbers[name] = value;
   }
-  const { seed = 1, runs = 1, nodes = 4, byzantine = 1, heights = 10, storm = stormMsDefault } = numbers;
+  const { seed = 1, runs = 1, nodes = 4, byzantine = 1 } = numbers;
+  const { heights = nodes > EMBEDDED_VALIDATORS_MAX ? 3 : 10, storm = stormMsDefault(nodes) } = numbers;
   if (nodes < 1 || nodes > VALIDATORS_MAX || byzantine >= nodes)
     throw new Error(`1 to ${VALIDATORS_MAX} nodes, and fewer Byzantine ones than nodes. Usage: ${usage}`);
   const drawn = {
@@ -119,6 +126,7 @@ export function parseOptions(words: readonly string[]): CommandOptions {
     ...(kind === undefined ? {} : { kind }),
     ...(director === undefined ? {} : { director }),
     ...(founding === undefined ? {} : { founding }),
+    ...(phases === undefined ? {} : { phases }),
     ...(numbers['rules'] === undefined ? {} : { rules: numbers['rules'] }),
   };
   return { seed, runs, nodes, byzantine, heights, without, stormMs: storm, ...drawn };

@@ -10,13 +10,14 @@ export async function simulate(options: SimOptions): Promise<SimResult> {
 }
 
 export function replayCommand(options: SimOptions): string {
-  const { seed, nodes, byzantine, heights, kind, stormMs, director, founding, rules, without = [] } = options;
+  const { seed, nodes, byzantine, heights, kind, stormMs, director, founding, phases, rules, without = [] } = options;
   return [
     `npm run sim -- --seed ${seed} --nodes ${nodes} --byzantine ${byzantine} --heights ${heights}`,
     ...(kind === undefined ? [] : [`--kind ${kind}`]),
-    ...(stormMs === undefined || stormMs === stormMsDefault ? [] : [`--storm ${stormMs}`]),
+    ...(stormMs === undefined || stormMs === stormMsDefault(nodes) ? [] : [`--storm ${stormMs}`]),
     ...(director === undefined ? [] : [`--director ${director}`]),
     ...(founding === undefined ? [] : [`--founding ${founding}`]),
+    ...(phases === undefined ? [] : [`--phases ${phases}`]),
     ...(rules === undefined ? [] : [`--rules ${rules}`]),
     ...(without.length === 0 ? [] : [`--without ${without.join(',')}`]),
   ].join(' ');

@@ -1,4 +1,5 @@
 import { faultyMax, quorumOf } from '../../../src/math/quorum.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../../src/schema/limits.ts';
 import { damage, goBack } from '../byzantine/misbehave.ts';
 import { frameOf, secondQuorum } from '../byzantine/sign.ts';
 import { stayBad } from './faults.ts';
@@ -11,7 +12,8 @@ const heightsAfterStorm = 3;
 const livenessMs = 60_000;
 /** After the faults, a transaction that a correct node accepted must be in the log within this time. */
 const commitMs = 30_000;
-const txIntervalMs = 400;
+/** A large committee gets less work: each of its heights takes seconds to simulate. */
+const txIntervalMs = (validators: number): number => (validators > EMBEDDED_VALIDATORS_MAX ? 1_600 : 400);
 /** Heights follow each other without a pause, and end before a store has the previous one. */
 const busyTxIntervalMs = 30;
 const busyStoreMs = 150;
@@ -172,9 +174,9 @@ export class Phases {
 
   #work(): void {
     if (!this.#isWorking) return;
-    const { prng, timeline, isHurried, closingRace, workload } = this.#world;
+    const { prng, timeline, isHurried, closingRace, workload, validators } = this.#world;
     if (closingRace?.isActive !== true) workload.next();
-    const intervalMs = isHurried ? busyTxIntervalMs : txIntervalMs;
+    const intervalMs = isHurried ? busyTxIntervalMs : txIntervalMs(validators);
     timeline.after(prng.between(Math.floor(intervalMs / 4), intervalMs * 2), () => this.#work());
   }
 
@@ -200,7 +202,7 @@ export class Phases {
     const needed = quorumOf(this.#world.validators);
     // A node that was restored from a backup needs the heights of the others.
     const isSettled = setChanges === null && !this.#world.nodes.some(({ mayBeRecovered }) => mayBeRecovered);
-    if (!isSettled || counted.length < needed) return this.#calm();
+    if (!isSettled || this.#world.isShort || counted.length < needed) return this.#calm();
     const from = prng.below(counted.length);
     const sound = [...counted.slice(from), ...counted.slice(0, from)].slice(0, needed);
     this.#world.count('frozen');
@@ -299,7 +301,8 @@ export class Phases {
         return checker.fail(`idle: ${checker.chain.height - height} blocks of nothing`);
       if (sent > 0) return checker.fail(`idle: ${sent} consensus messages about nothing`);
       checker.idle(this.#world.nodes);
-      this.#wake();
+      if (this.#world.isShort) this.isOver = true;
+      else this.#wake();
     });
   }
 

@@ -47,7 +47,9 @@ export interface SimOptions {
   readonly director?: DirectorPlan;
   /** The chain begins with a node whose disk is slow, and there are no faults afterwards. */
   readonly founding?: 'slow';
-  /** The version of the rules that the chain begins with; 1 by default. From 6 on it has receipts. */
+  /** Only storm, calm and rest. */
+  readonly phases?: 'short';
+  /** The version of the rules that the chain begins with; 1 by default, and 7 for more than 23 nodes. From 6 on it has receipts. */
   readonly rules?: number;
 }
 
@@ -181,12 +183,16 @@ export class World {
     return this.#options.rules !== undefined;
   }
 
+  get isShort(): boolean {
+    return this.#options.phases === 'short';
+  }
+
   get isFoundedSlowly(): boolean {
     return this.#options.founding === 'slow';
   }
 
   get stormMs(): number {
-    const stormMs = this.#options.stormMs ?? stormMsDefault;
+    const stormMs = this.#options.stormMs ?? stormMsDefault(this.validators);
     return this.isBusy ? Math.min(stormMs, busyStormMs) : stormMs;
   }
 

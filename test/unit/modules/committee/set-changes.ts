@@ -3,6 +3,7 @@ import { toBase64, utf8Decode } from '../../../../src/codec/index.ts';
 import { assembleCheckpoint, cosign, originOf } from '../../../../src/ledger/log/checkpoint.ts';
 import { signDescriptor } from '../../../../src/ledger/descriptor.ts';
 import { rotationBytes } from '../../../../src/modules/committee/key-rotation.ts';
+import { ADDRESS_MAX, URL_MAX } from '../../../../src/schema/limits.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
@@ -15,6 +16,13 @@ const FIELD = { tx: 'txKey', checkpoint: 'checkpointKey', tls: 'tlsKey' } as con
 export const current = (chain: TestChain): readonly Validator[] => chain.app.info().validators;
 export const ids = (chain: TestChain): readonly string[] => current(chain).map(({ id }) => id);
 export const of = (chain: TestChain, id: string): Validator => current(chain).find((v) => v.id === id) as Validator;
+
+/** With the longest addresses. JSON needs six bytes for each character of this path. */
+export const largest = (name: string): Validator => ({
+  ...validatorOf(name),
+  peerAddress: `${name}.example:26600`.padStart(ADDRESS_MAX, 'x'),
+  apiUrl: `https://${name}/`.padEnd(URL_MAX, '\u0001'),
+});
 
 /** The signed descriptor of an organisation's node. */
 export function descriptorOf(
@@ -77,7 +85,7 @@ export function handover(
   const set = chain.app.validatorSet();
   const { state } = chain.blocks[set.fromHeight - 2] as TestChain['blocks'][number];
   const checkpoint = {
-    origin: originOf('demo', chain.app.genesisHash),
+    origin: originOf(chain.genesis.chainName, chain.app.genesisHash),
     size: state.logSize,
     root: more.root ?? state.logRoot,
   };
