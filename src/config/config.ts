@@ -74,6 +74,24 @@ const storeSchema = z.strictObject({
   limits: storeLimitsSchema.prefault({}),
 });
 
+const engineSchema = z.strictObject({
+  /** Default: `cometbft` on the PATH. */
+  program: file.optional(),
+  /** Where CometBFT listens for its peers. */
+  listen: listenSchema,
+  /** What the others dial. Default: the host of this validator's peer address, with the port of `listen`. */
+  address: listenSchema.optional(),
+  /** For its sockets and, during its start, its keys. Default: /dev/shm, or else the temporary folder. */
+  runDir: file.optional(),
+  /** CometBFT talks only to these, and the others dial them instead. */
+  sentries: z
+    .array(z.string().regex(/^[0-9a-f]{40}@(\[[0-9a-fA-F:]+\]|[^:\s@]+):\d{1,5}$/, 'must be id@host:port'))
+    .max(4)
+    .default([]),
+  /** Where CometBFT listens for a remote signer, which has the vote key. */
+  signer: listenSchema.optional(),
+});
+
 /** Configuration of one organisation's node. Paths are relative to the configuration file. */
 const schema = z.strictObject({
   apiVersion: z.literal('kubectl-chain.dev/v1alpha1'),
@@ -120,6 +138,8 @@ const schema = z.strictObject({
     .optional(),
   /** This node serves the etcd API for `cluster`, from a second chain. */
   store: storeSchema.optional(),
+  /** This node can run CometBFT. It does so when the committee has voted for it. */
+  engine: engineSchema.optional(),
   /** Further clusters that this node only observes. */
   observe: z
     .array(z.strictObject({ ...seen, kubeconfig: file }))
@@ -136,6 +156,7 @@ const schema = z.strictObject({
 
 export type NodeConfig = z.infer<typeof schema> & { readonly file: string };
 export type StoreSettings = z.infer<typeof storeSchema>;
+export type EngineSettings = z.infer<typeof engineSchema>;
 export type ClusterSettings = NonNullable<NodeConfig['cluster']>;
 
 /**
@@ -207,7 +228,7 @@ function absolutePaths(config: z.infer<typeof schema>, base: string): z.infer<ty
     ...(cluster.kubeconfig === undefined ? {} : { kubeconfig: at(cluster.kubeconfig) }),
     ...(cluster.auditLog === undefined ? {} : { auditLog: at(cluster.auditLog) }),
   });
-  const { webhook, cluster, keys, notify, store } = config;
+  const { webhook, cluster, keys, notify, store, engine } = config;
   return {
     ...config,
     genesisFile: at(config.genesisFile),
@@ -242,6 +263,15 @@ function absolutePaths(config: z.infer<typeof schema>, base: string): z.infer<ty
             ...store,
             api: { ...pair(store.api), clientCa: at(store.api.clientCa) },
             ...(store.importFile === undefined ? {} : { importFile: at(store.importFile) }),
+          },
+        }),
+    ...(engine === undefined
+      ? {}
+      : {
+          engine: {
+            ...engine,
+            ...(engine.program === undefined ? {} : { program: at(engine.program) }),
+            ...(engine.runDir === undefined ? {} : { runDir: at(engine.runDir) }),
           },
         }),
     observe: config.observe.map(seenAt),

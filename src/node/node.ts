@@ -134,7 +134,7 @@ export class ChainNode {
     this.#self = self;
     this.#metrics = metrics;
     this.#host = host;
-    this.#startupSync = new StartupSyncCheck({ network: mesh, app });
+    this.#startupSync = new StartupSyncCheck({ network: mesh, app, isEngineStarting: () => host.isEngineStarting });
     this.#readiness = new Readiness(host, this.#startupSync);
 
     const own = new OwnTransactions({ chain, self: self.id, key: identity.tx, app, submitter, log });

@@ -2,6 +2,7 @@ import { toHex } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { originOf, rootOf } from '../ledger/index.ts';
 import { Checkpoints } from '../replica/signing/checkpoints.ts';
+import { EngineReport } from '../replica/signing/engine-report.ts';
 import { Handovers } from '../replica/signing/handovers.ts';
 import { Joining } from '../replica/signing/joining.ts';
 import { KeyRotations } from '../replica/signing/key-rotation.ts';
@@ -19,7 +20,8 @@ export interface ValidatorDuties {
   readonly all: readonly BackgroundTask[];
 }
 
-export function validatorDuties({ genesis, self, identity, host, own, info, warn, now }: NodeCore): ValidatorDuties {
+export function validatorDuties(core: NodeCore): ValidatorDuties {
+  const { config, genesis, self, identity, host, own, info, warn, now } = core;
   const { app, mesh, store } = host;
   const chain = genesis.hash;
   const origin = originOf(genesis.genesis.chainName, chain);
@@ -71,11 +73,21 @@ export function validatorDuties({ genesis, self, identity, host, own, info, warn
     catchingUpTo: () => host.catchingUpTo,
     publish: (join) => own.submit({ kind: 'validator-join', ...join }),
   });
+  const engineReport = new EngineReport({
+    settings: config.engine,
+    identity,
+    app,
+    registered: () => own.registered(),
+    isCatchingUp: () => host.catchingUpTo !== null,
+    publish: (report) => own.submit({ kind: 'engine-ready', ...report }),
+    now,
+    warn,
+  });
   const ticker = new Ticker(
     // An old state contains deadlines that the others applied long ago.
     { nextDue: () => (host.catchingUpTo === null ? app.nextDue() : null) },
     ({ dueMs, id }) => void own.submit({ kind: 'tick', dueMs, id, height: app.info().height }),
     now,
   );
-  return { checkpoints, handovers, all: [ticker, handovers, rotations, joining] };
+  return { checkpoints, handovers, all: [ticker, handovers, rotations, joining, engineReport] };
 }

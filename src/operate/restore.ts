@@ -6,7 +6,7 @@ import { syncDirectory } from '../files/sync-directory.ts';
 import { readNodeConfig } from '../config/config.ts';
 import { readGenesis } from './genesis-command.ts';
 import { forkKey } from '../replica/signing/stored-fork.ts';
-import { boundedFence, fenceKey, unboundedFence, walCreatedKey } from '../replica/signing/signing-fence.ts';
+import { boundedFence, cometFolderKey, fenceKey, unboundedFence, walCreatedKey } from '../replica/signing/signing-fence.ts';
 
 export interface RestoreOptions {
   readonly config: string;
@@ -39,6 +39,7 @@ export async function runRestore({ config: file, through }: RestoreOptions): Pro
       console.log(`moved the old consensus log to ${kept}`);
     }
     await store.local.delete(walCreatedKey);
+    await store.local.delete(cometFolderKey);
     await store.local.delete(forkKey);
     console.log(
       `restored at height ${Math.max(0, store.lastHeight())}. ` +

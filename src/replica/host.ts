@@ -60,7 +60,8 @@ export class ConsensusHost {
       // Also on a chain without receipts: a list that is missing in the first epoch would look like a lost one.
       const receiptSpool = await world.openReceiptSpool(join(config.dataDir, 'owed'));
       const completeness = await ReceiptCompleteness.open(store.local, receiptSpool.id);
-      const host = new ConsensusHost(options, { store, createOrdering, receiptSpool, completeness });
+      const createCometBft = await openCometBft(options, store);
+      const host = new ConsensusHost(options, { store, createOrdering, createCometBft, receiptSpool, completeness });
       await host.#parts.engine.recover();
       store.opened();
       return host;
@@ -187,6 +188,11 @@ export class ConsensusHost {
     return this.#parts.engine.fenceReason || this.lostHistoryReason;
   }
 
+  /** Whether its engine is a process that has not joined the others yet. */
+  get isEngineStarting(): boolean {
+    return this.#parts.engine.isStarting;
+  }
+
   /** Why this node may have signed more than it knows of; empty if it knows. */
   get lostHistoryReason(): string {
     const { haltState, fence } = this.#parts;
@@ -292,6 +298,13 @@ export class ConsensusHost {
       return new ChainError('NODE_NOT_READY', { reason: `it is catching up to height ${this.catchingUpTo}` });
     return null;
   }
+}
+
+/** A node without `engine` loads none of its code. */
+async function openCometBft({ config, identity, log }: HostOptions, store: Store): Promise<Opened['createCometBft']> {
+  if (config.engine === undefined) return undefined;
+  const cometbft = await import('./cometbft/open.ts');
+  return cometbft.openCometBft({ settings: config.engine, dataDir: config.dataDir, identity, store, log });
 }
 
 /** The nodes that may connect: validators, joining nodes, and leaving nodes until the handover. */

@@ -14,7 +14,8 @@ import { signBytes, verifyCertificate } from '../vote-formats.ts';
 import { CommitPipeline } from './blocks/commit-pipeline.ts';
 import { realWorld, type HostOptions, type HostWorld } from './host-options.ts';
 import { BlockApplier, type CommitListener } from './ordering/block-applier.ts';
-import type { CreateOrdering, Ordering } from './ordering/ordering.ts';
+import { EngineSwitch, type CreateExternalEngine, type SwitchContext } from './ordering/engine-switch.ts';
+import type { CreateOrdering } from './ordering/ordering.ts';
 import { PeerRouter } from './peer-router.ts';
 import { Mempool } from './pool/mempool.ts';
 import { Submitter } from './pool/submitter.ts';
@@ -36,6 +37,8 @@ const votesRemembered = 512;
 export interface Opened {
   readonly store: Store;
   readonly createOrdering: CreateOrdering;
+  /** Undefined: this node is not configured for CometBFT. */
+  readonly createCometBft: CreateExternalEngine | undefined;
   readonly receiptSpool: Spool;
   readonly completeness: ReceiptCompleteness;
 }
@@ -54,7 +57,7 @@ export class Parts {
   readonly pipeline: CommitPipeline;
   readonly haltState: HaltState;
   readonly applier: BlockApplier;
-  readonly engine: Ordering;
+  readonly engine: EngineSwitch;
   readonly catchingUp: CatchingUp;
   /** Null: this node knows what it signed. */
   readonly fence: SigningFence | null;
@@ -176,10 +179,10 @@ export class Parts {
     });
   }
 
-  #createEngine({ createOrdering }: Opened): Ordering {
+  #createEngine({ createOrdering, createCometBft }: Opened): EngineSwitch {
     const { app, applier, mesh, mempool, signatures, haltState } = this;
     const { genesis, self, identity, metrics, log, onDuplicateSigner, onEvidence, fatal } = this.#options;
-    return createOrdering({
+    const context: SwitchContext = {
       chain: genesis.hash,
       self: self.id,
       voteKey: identity.vote.publicKey,
@@ -207,7 +210,8 @@ export class Parts {
       onSyncWanted: (target, from) => this.catchingUp.want(target, from),
       onHalt: (reason) => haltState.halted(reason),
       fatal,
-    });
+    };
+    return new EngineSwitch(context, createOrdering(context), createCometBft);
   }
 
   #createCatchingUp(): CatchingUp {

@@ -47,6 +47,16 @@ export const nodeErrors = {
     (p) => `the ${p.purpose} key ${p.key} does not match the certificate ${p.certificate}: ${p.reason}`,
     'Configure the key and the certificate that `chain-node keygen` wrote together.',
   ),
+  NODE_COMETBFT_PROGRAM: entry<{ program: string; reason: string; oldest: string }>(
+    500,
+    (p) => `cannot use ${p.program} as CometBFT ${p.oldest} or a later 0.38: ${p.reason}`,
+    'Use the image with CometBFT, or build it with `go install github.com/cometbft/cometbft/cmd/cometbft@v0.38.27`, and set `engine.program`.',
+  ),
+  NODE_COMETBFT_RUN_DIR: entry<{ dir: string; reason: string }>(
+    500,
+    (p) => `cannot keep the sockets of CometBFT in ${p.dir}: ${p.reason}`,
+    'Set `engine.runDir` to a writable folder with a short path, preferably in memory.',
+  ),
   NODE_AUTHORITY_UNUSED: entry<{ file: string }>(
     409,
     (p) => `the node does not use the new authority ${p.file} yet`,

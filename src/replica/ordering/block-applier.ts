@@ -53,6 +53,11 @@ export class BlockApplier {
     return this.#syncing > 0;
   }
 
+  /** Resolves when the store has all applied blocks durably. */
+  stored(): Promise<void> {
+    return this.#deps.pipeline.drained();
+  }
+
   /** Calls `next` when the store can take another block; immediately if it can already. */
   whenStoreHasRoom(next: () => void): void {
     const { pipeline } = this.#deps;

@@ -9,6 +9,8 @@ import type { Certificate } from '../../types/chain.ts';
 export const fenceKey = 'observe';
 /** Node-local value: this store has a consensus log, so that a missing log is noticed. */
 export const walCreatedKey = 'wal/created';
+/** Node-local value: the same for the folder of CometBFT. */
+export const cometFolderKey = 'cometbft/created';
 const certificateBytesMax = 65_535;
 const askIntervalMs = 200;
 const askTimeoutMs = 2_000;

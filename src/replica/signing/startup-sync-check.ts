@@ -19,6 +19,8 @@ const failedAttemptsMax = 30;
 interface Deps {
   readonly network: Pick<PeerNetwork, 'connected' | 'request'>;
   readonly app: Pick<Application, 'info'>;
+  /** Having the blocks is not enough while the engine is a process that still looks for its peers. */
+  readonly isEngineStarting?: () => boolean;
 }
 
 /**
@@ -39,6 +41,7 @@ export class StartupSyncCheck {
   /** In readable form; empty when this node has caught up. */
   get reason(): string {
     if (this.#isDone) return '';
+    if (this.#deps.isEngineStarting?.() === true) return 'its engine is starting';
     return this.#peerHeight === null
       ? 'it does not know the height of the other nodes yet'
       : `it is catching up to height ${this.#peerHeight}`;
@@ -51,7 +54,8 @@ export class StartupSyncCheck {
       this.#peerHeight = await this.#ask();
       failedAttempts = this.#peerHeight === null ? failedAttempts + 1 : 0;
       const isCaughtUp = this.#peerHeight !== null && this.#deps.app.info().height + lagBlocksMax >= this.#peerHeight;
-      if (isCaughtUp || failedAttempts >= failedAttemptsMax) this.#isDone = true;
+      const isTakingPart = isCaughtUp && this.#deps.isEngineStarting?.() !== true;
+      if (isTakingPart || failedAttempts >= failedAttemptsMax) this.#isDone = true;
       else await sleep(askIntervalMs);
     }
   }

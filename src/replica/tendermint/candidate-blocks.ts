@@ -1,15 +1,13 @@
 import { encodeWalRecord } from '../../codec/consensus-wal.ts';
 import type { BlockVerdict, ConsensusEvent } from '../../consensus/index.ts';
 import { encodeBlock } from '../../ledger/block.ts';
-import { certificateHashOf } from '../../ledger/certificate.ts';
 import { BLOCK_BYTES_CAP } from '../../schema/limits.ts';
-import { transactionHash } from '../../ledger/transaction.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { Hash, Height } from '../../types/brand.ts';
 import type { Block, Certificate } from '../../types/chain.ts';
 import type { WalRecord } from '../../types/consensus.ts';
 import type { BlockExchange } from './block-exchange.ts';
-import { BlockSizeLimit } from '../pool/block-size-limit.ts';
+import { BlockBuilder } from '../ordering/block-builder.ts';
 import type { OrderingContext } from '../ordering/ordering.ts';
 
 interface Deps extends Pick<OrderingContext, 'app' | 'self' | 'mempool' | 'sha256' | 'now' | 'log'> {
@@ -22,10 +20,11 @@ type Built = Extract<ConsensusEvent, { type: 'block-built' }>['built'];
 export class CandidateBlocks {
   readonly #deps: Deps;
   readonly #executed = new Map<Hash, ExecutedBlock>();
-  readonly #sizeLimit = new BlockSizeLimit();
+  readonly #builder: BlockBuilder;
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#builder = new BlockBuilder(deps);
   }
 
   get(blockId: Hash): ExecutedBlock | undefined {
@@ -34,8 +33,7 @@ export class CandidateBlocks {
 
   /** Transactions of the next block, at most. */
   get txsMax(): number {
-    const { blockTxsMax, timeoutProposeMs } = this.#deps.app.info().params;
-    return this.#sizeLimit.txsMax(blockTxsMax, timeoutProposeMs);
+    return this.#builder.txsMax;
   }
 
   /** The height is decided. */
@@ -45,24 +43,9 @@ export class CandidateBlocks {
 
   /** Builds a block from the mempool, and offers it to peers. Null if it would be empty and must not be, or if the height is over. */
   build(height: Height, lastCertificate: Certificate | null, allowEmpty: boolean): Built {
-    const { app, mempool, exchange, self, sha256, now } = this.#deps;
-    const info = app.info();
-    if (info.height + 1 !== height) return null;
-    const { blockBytesMax } = info.params;
-    const startedMs = now();
-    const timeMs = Math.max(startedMs, info.timeMs + 1);
-    const txs = mempool.batch(blockBytesMax, this.txsMax, timeMs);
-    const executed = app.prepareProposal({
-      height,
-      proposer: self,
-      timeMs,
-      previous: info.blockId,
-      lastCertificate,
-      lastCertificateHash: certificateHashOf(lastCertificate, sha256),
-      txs,
-    });
-    this.#sizeLimit.note(txs.length, now() - startedMs);
-    this.#dropRefused(txs, executed);
+    const { app, exchange } = this.#deps;
+    if (app.info().height + 1 !== height) return null;
+    const executed = this.#builder.build(lastCertificate);
     if (executed.txs.length === 0 && !allowEmpty) return null;
     const { blockId, block } = executed;
     this.#executed.set(blockId, executed);
@@ -88,15 +71,9 @@ export class CandidateBlocks {
 
   /** Executes a received block and tells whether it is valid; null if its height is over. */
   verdict(height: Height, blockId: Hash, block: Block): BlockVerdict | null {
-    const { app, now, log } = this.#deps;
-    if (app.info().height + 1 !== height) return null;
-    const startedMs = now();
-    const result = app.processProposal(block);
-    this.#sizeLimit.note(block.txs.length, now() - startedMs);
-    if (!result.ok) {
-      log.warn({ height, blockId, code: result.code, reason: result.message }, 'refused an invalid block');
-      return { ok: false, detail: `${result.code}: ${result.message}` };
-    }
+    if (this.#deps.app.info().height + 1 !== height) return null;
+    const result = this.#builder.execute(block);
+    if (!result.ok) return { ok: false, detail: `${result.code}: ${result.message}` };
     this.#executed.set(blockId, result.executed);
     return this.verdictOf(result.executed);
   }
@@ -105,21 +82,5 @@ export class CandidateBlocks {
     const { proposer, timeMs, appHash } = executed.block.header;
     const index = this.#deps.app.info().validators.findIndex(({ id }) => id === proposer);
     return { ok: true, proposer: index, timeMs, appHash };
-  }
-
-  /**
-   * Drops transactions that the state machine refused: it would refuse them again, and each block would try them.
-   */
-  #dropRefused(offered: readonly Uint8Array[], executed: ExecutedBlock): void {
-    if (offered.length === executed.txs.length) return;
-    const { app, mempool, now, sha256 } = this.#deps;
-    const taken = new Set(executed.txs.map(({ hash }) => hash));
-    for (const bytes of offered) {
-      const hash = transactionHash(bytes, sha256);
-      if (taken.has(hash)) continue;
-      // One that still passes the check met a limit of the block: it waits for the next.
-      if (executed.txs.length > 0 && app.checkTx(bytes, now()).ok) continue;
-      mempool.remove(hash);
-    }
   }
 }

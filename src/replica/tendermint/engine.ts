@@ -77,7 +77,7 @@ export class Engine implements Ordering {
 
   start(): void {
     if (this.#stopped || this.#ticker !== undefined) return;
-    const certificate = this.#deps.applier.lastCertificate;
+    const certificate = this.#lastOwnCertificate;
     // So that a peer that is one height behind gets its certificate from here.
     if (certificate !== null) this.#feed({ type: 'synced-block', certificate });
     this.#startHeight();
@@ -155,7 +155,7 @@ export class Engine implements Ordering {
     this.#timers.cancel(`down/${peer}`);
     this.#down.delete(peer);
     const validator = this.#indexOf(peer);
-    const certificate = this.#deps.applier.lastCertificate;
+    const certificate = this.#lastOwnCertificate;
     if (validator !== null) this.#feed({ type: 'peer-up', validator });
     // A node that joins is not a validator yet, so the core does not tell it the current height.
     else if (certificate !== null) this.#send(peer, { kind: 'commit', certificate });
@@ -194,13 +194,21 @@ export class Engine implements Ordering {
   }
 
   syncedBlock(certificate: Certificate): void {
-    this.#inbox.detectDuplicateSignerIn(certificate);
-    this.#feed({ type: 'synced-block', certificate });
+    if (certificate.comet === undefined) {
+      this.#inbox.detectDuplicateSignerIn(certificate);
+      this.#feed({ type: 'synced-block', certificate });
+    }
     this.#startHeight();
   }
 
   stopSigning(): void {
     this.#deps.state.observeThrough = Number.MAX_SAFE_INTEGER;
+  }
+
+  /** The core and its messages know no certificate of another engine. */
+  get #lastOwnCertificate(): Certificate | null {
+    const { lastCertificate } = this.#deps.applier;
+    return lastCertificate?.comet === undefined ? lastCertificate : null;
   }
 
   #feed(event: EventWithoutClock): void {
@@ -333,7 +341,7 @@ export class Engine implements Ordering {
     const { app, self, state } = this.#deps;
     const info = app.info();
     const height = (info.height + 1) as Height;
-    if (state.current?.config.height === height) return;
+    if (state.current?.config.height === height || info.comet !== undefined) return;
     this.#set = info.validators;
     const index = this.#set.findIndex(({ id, voteKey }) => id === self && voteKey === this.#deps.voteKey);
     this.#feed({

@@ -43,8 +43,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...[...plain, 'consensus', 'store'],
     ...['replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing'],
   ],
+  'replica/cometbft': [
+    ...[...plain, 'vote-formats.ts', 'files', 'store', 'config'],
+    ...['replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing'],
+  ],
   replica: [
-    ...['replica/ordering', 'replica/tendermint'],
+    ...['replica/ordering', 'replica/tendermint', 'replica/cometbft'],
     ...[...plain, 'app', 'change', 'vote-formats.ts', 'store', 'net', 'config'],
     ...['replica/pool', 'replica/blocks', 'replica/signing', 'replica/receipts', 'replica/snapshot'],
   ],

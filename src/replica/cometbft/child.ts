@@ -1,0 +1,265 @@
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Request, RequestFinalizeBlock } from 'cosmjs-types/tendermint/abci/types';
+import type { Logger } from 'pino';
+import { fromHex, utf8Encode } from '../../codec/index.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import { decodeCometTransactions } from '../../ledger/cometbft/transactions.ts';
+import { AbciServer, type AbciAnswer } from './abci-server.ts';
+import { readCommitted, RunFolder, writeCommitted, writeFiles, type CometSettings, type Committed } from './files.ts';
+import { CometProcess, type LogLine } from './process.ts';
+import { findProgram } from './program.ts';
+import { CometRpc } from './rpc.ts';
+
+const startPollMs = 50;
+const tickMs = 1_000;
+/** After a crash, CometBFT replays the blocks of this many ticks. */
+const ticksPerNote = 10;
+/** CometBFT waits up to 3 s at random before each dial; the first of several is early. */
+const firstDials = 8;
+const [accept, reject] = [1, 2];
+
+/** A block that CometBFT has stored. */
+export interface FinalizedBlock {
+  readonly height: number;
+  /** None in the block after a change of the validators. */
+  readonly txs: readonly Uint8Array[];
+  readonly hasEvidence: boolean;
+}
+
+/** What a validator adds to CometBFT. Heights are CometBFT's. */
+export interface CometApp {
+  prepareProposal(height: number): Promise<readonly Uint8Array[]>;
+  processProposal(height: number, txs: readonly Uint8Array[]): boolean;
+  /** CometBFT begins no further height, and at its start accepts no peer, until this resolves. Called only while its RPC works. */
+  applyStored(child: CometChild): Promise<void>;
+  /** `committed` has changed, or CometBFT has just started. */
+  onProgress(): void;
+  /** Another process signs with the vote key. */
+  onDuplicateSigner(): void;
+}
+
+export interface CometPeers {
+  /** `id@host:port` of those that it dials. */
+  readonly addresses: readonly string[];
+  /** Ids of those that may connect. */
+  readonly ids: ReadonlySet<string>;
+  /** Rises when somebody loses the right to read blocks. Only that is worth a restart, which is the only way to close a connection. */
+  readonly generation: number;
+}
+
+export interface ChildDeps {
+  /** Absent: CometBFT only stores and forwards blocks. */
+  readonly app?: CometApp;
+  readonly peers: () => CometPeers;
+  readonly log: Logger;
+}
+
+/** One run of CometBFT: its process, the answers to its calls, and its connections. What it needs to follow the chain comes from the blocks alone. */
+export class CometChild {
+  readonly settings: CometSettings;
+  readonly rpc: CometRpc;
+  /** The last block whose Commit was answered. */
+  committed: Committed;
+  /** The newest block of this run; its height is that of CometBFT's store. */
+  finalized: FinalizedBlock | null = null;
+  /** The highest height of which this run has seen a proposal. */
+  proposedHeight = 0;
+  /** Whether it has caught up with its peers, and takes part in rounds. */
+  isInConsensus = false;
+  /** As of the last second. `proposer` is a validator's address. */
+  roundState = { round: 0, proposer: '' };
+  readonly #deps: ChildDeps;
+  #process: CometProcess | undefined;
+  readonly #run: RunFolder;
+  #chainHeight: number;
+  #notedHeight: number;
+  #hasRpc = false;
+  #acceptsPeers = false;
+  #requestedHeight = 0;
+  /** Null: on purpose. */
+  #endReason: string | null | undefined;
+
+  /** Throws NODE_COMETBFT_RUN_DIR. */
+  constructor(settings: CometSettings, deps: ChildDeps) {
+    this.settings = settings;
+    this.#deps = deps;
+    this.#run = new RunFolder(settings.runDir, dirname(settings.home), settings.listen);
+    this.rpc = new CometRpc(this.#run.rpcSocket);
+    this.committed = readCommitted(settings.home, settings.genesis);
+    this.#chainHeight = this.committed.chainHeight;
+    this.#notedHeight = this.committed.height;
+  }
+
+  /** Height of CometBFT's store, once its RPC works. */
+  get height(): number {
+    return this.finalized?.height ?? this.committed.height;
+  }
+
+  get isUp(): boolean {
+    return this.#hasRpc && this.#endReason === undefined;
+  }
+
+  /** Resolves when the process has ended: with the reason, or with null after `end`. Throws NODE_COMETBFT_PROGRAM and errors of files. */
+  async run(): Promise<string | null> {
+    const { settings } = this;
+    const run = this.#run;
+    const fail = (error: unknown): void => this.end((error as Error).message);
+    const server = new AbciServer((request) => this.#answer(request), fail);
+    try {
+      const program = await findProgram(settings.program);
+      await server.listen(run.abciSocket);
+      if (this.#endReason !== undefined) return this.#endReason;
+      writeFiles(settings, run);
+      this.#process = new CometProcess(program, settings.home, this.#deps.log, (line) => this.#onLine(line));
+      let watchError: unknown;
+      this.#watch().catch((error: unknown) => {
+        watchError = error;
+        this.#process?.kill();
+      });
+      const exit = await this.#process.exited;
+      this.end(watchError === undefined ? exit : `${exit} (${(watchError as Error).message})`);
+      this.#note();
+      return this.#endReason ?? null;
+    } finally {
+      server.close();
+      this.rpc.close();
+      run.remove();
+    }
+  }
+
+  /** The first reason counts. */
+  end(reason: string | null = null): void {
+    if (this.#endReason === undefined) this.#endReason = reason;
+    this.#process?.kill();
+  }
+
+  /** CometBFT begins a height only when its mempool has a transaction. So it gets one, which names the height and is in no block. */
+  requestBlock(): void {
+    const height = this.height + 1;
+    if (!this.isUp || this.#requestedHeight === height) return;
+    this.#requestedHeight = height;
+    this.rpc.broadcast(utf8Encode(String(height))).catch(() => (this.#requestedHeight = 0));
+  }
+
+  #answer(request: Request): AbciAnswer | Promise<AbciAnswer> {
+    const { app } = this.#deps;
+    const { flush, echo, info, initChain, query, checkTx, prepareProposal, processProposal, finalizeBlock } = request;
+    if (flush) return { flush };
+    if (echo) return { echo };
+    if (info) return this.#info();
+    if (initChain) return { initChain: {} };
+    if (query) return { query: { code: this.#mayConnect(query.path) ? 0 : 1 } };
+    if (checkTx) {
+      // A request that outlasted its height would cause an empty block.
+      const height = Number(Buffer.from(checkTx.tx).toString());
+      return { checkTx: { code: height === this.height + 1 && height > this.proposedHeight ? 0 : 1 } };
+    }
+    if (prepareProposal) {
+      const prepared = app?.prepareProposal(Number(prepareProposal.height)) ?? Promise.resolve([]);
+      return prepared.then((txs) => ({ prepareProposal: { txs: [...txs] } }));
+    }
+    if (processProposal) {
+      this.proposedHeight = Number(processProposal.height);
+      const isValid = app?.processProposal(this.proposedHeight, processProposal.txs) ?? true;
+      return { processProposal: { status: isValid ? accept : reject } };
+    }
+    if (finalizeBlock) return this.#finalize(finalizeBlock);
+    if (request.commit) return this.#commit();
+    // A peer can cause these. State comes from the node's own snapshots.
+    if (request.listSnapshots) return { listSnapshots: {} };
+    if (request.loadSnapshotChunk) return { loadSnapshotChunk: {} };
+    throw new Error(`it made an unexpected call: ${Object.entries(request).find(([, value]) => value)?.[0]}`);
+  }
+
+  #info(): AbciAnswer {
+    // It has read its keys before it connects.
+    this.#run.removeKeys();
+    const { height } = this.committed;
+    return { info: { lastBlockHeight: BigInt(height < this.settings.genesis.initialHeight ? 0 : height) } };
+  }
+
+  #mayConnect(path: string): boolean {
+    const [, filter, value = ''] = /^\/p2p\/filter\/(addr|id)\/(.*)$/.exec(path) ?? [];
+    return this.#acceptsPeers && (filter === 'addr' || this.#deps.peers().ids.has(value));
+  }
+
+  /** The app hash stays empty: CometBFT makes a block whenever it changes, and the votes cover the state through the chain's own header. */
+  #finalize({ height, txs, misbehavior }: RequestFinalizeBlock): AbciAnswer {
+    const decoded = txs.length === 0 ? undefined : decodeCometTransactions(txs, nativeBackend.sha256);
+    this.finalized = { height: Number(height), txs, hasEvidence: misbehavior.length > 0 };
+    this.#chainHeight = decoded?.block.header.height ?? this.#chainHeight;
+    // Runs while CometBFT writes this answer to its disk. Commit waits for it, and sees its error.
+    if (this.#hasRpc) this.#deps.app?.applyStored(this).catch(() => undefined);
+    const validatorUpdates = (decoded?.updates ?? []).map(({ voteKey, power }) => ({
+      pubKey: { ed25519: fromHex(voteKey) },
+      power: BigInt(power),
+    }));
+    return { finalizeBlock: { txResults: txs.map(() => ({})), validatorUpdates } };
+  }
+
+  async #commit(): Promise<AbciAnswer> {
+    // While it replays blocks at its start, it has no RPC, and so no commits to show.
+    if (this.#hasRpc) await this.#deps.app?.applyStored(this);
+    this.committed = { height: this.height, chainHeight: this.#chainHeight };
+    if (this.#hasRpc) this.#deps.app?.onProgress();
+    return { commit: {} };
+  }
+
+  #onLine({ _msg: message = '', err = '' }: LogLine): void {
+    // After this panic the process continues to run, and does nothing.
+    if (message.startsWith('CONSENSUS FAILURE')) this.end(`its consensus failed: ${err}`);
+    if (message.startsWith('found conflicting vote from ourselves')) this.#deps.app?.onDuplicateSigner();
+  }
+
+  async #watch(): Promise<void> {
+    const { app, peers } = this.#deps;
+    const isRunning = (): boolean => this.#endReason === undefined;
+    const answers = (): Promise<boolean> => this.rpc.call('health').then(Boolean, () => false);
+    while (isRunning() && !(await answers())) await sleep(startPollMs);
+    if (!isRunning()) return;
+    this.#hasRpc = true;
+    await app?.applyStored(this);
+    this.#acceptsPeers = true;
+    const { generation } = peers();
+    for (let tick = 0; isRunning(); tick += 1) {
+      await this.#connect(tick === 0 ? firstDials : 1, generation);
+      await this.#readState();
+      if (tick % ticksPerNote === 0) this.#note();
+      if (isRunning()) app?.onProgress();
+      await sleep(this.isInConsensus ? tickMs : tickMs / 2, undefined, { ref: false });
+    }
+  }
+
+  /** CometBFT's own redialling backs off to hours, resolves a name only once, and knows no new validator. */
+  async #connect(dials: number, generationAtStart: number): Promise<void> {
+    const answer = await this.rpc.call<{ peers: { node_info: { id: string } }[] | null }>('net_info');
+    const connected = (answer.peers ?? []).map(({ node_info: { id } }) => id);
+    const { addresses, ids, generation } = this.#deps.peers();
+    if (generation > generationAtStart && connected.some((id) => !ids.has(id))) return this.end();
+    for (const address of addresses) {
+      if (connected.some((id) => address.startsWith(id))) continue;
+      // One call for each, so that a wrong address of one validator keeps no other from being dialled.
+      this.rpc.call('dial_peers', { peers: Array.from({ length: dials }, () => address) }).catch(() => undefined);
+    }
+  }
+
+  async #readState(): Promise<void> {
+    if (!this.isInConsensus) {
+      const status = await this.rpc.call<{ sync_info: { catching_up: boolean } }>('status');
+      this.isInConsensus = !status.sync_info.catching_up;
+      return;
+    }
+    const { round_state: state } = await this.rpc.call<{
+      round_state: { 'height/round/step': string; proposer: { address: string } };
+    }>('consensus_state');
+    const round = Number(state['height/round/step'].split('/')[1]);
+    this.roundState = { round, proposer: state.proposer.address.toLowerCase() };
+  }
+
+  #note(): void {
+    if (this.committed.height === this.#notedHeight) return;
+    writeCommitted(this.settings.home, this.committed);
+    this.#notedHeight = this.committed.height;
+  }
+}

@@ -1,0 +1,221 @@
+import { rm } from 'node:fs/promises';
+import { cometAddressOf } from '../../ledger/cometbft/vote.ts';
+import type { EnginePeriod } from '../../modules/engine/types.ts';
+import type { ExecutedBlock } from '../../ports/application.ts';
+import type { Store } from '../../store/index.ts';
+import type { Height, ValidatorId } from '../../types/brand.ts';
+import type { Block, ChainParams } from '../../types/chain.ts';
+import type { ExternalEngine, SwitchContext } from '../ordering/engine-switch.ts';
+import type { Halt } from '../ordering/ordering.ts';
+import type { CometPeers } from './child.ts';
+import { DecidedBlocks } from './decided-blocks.ts';
+import { readCommitted, type CometSettings, type CometTimeouts, type Committed } from './files.ts';
+import { prepareFolder } from './lost-folder.ts';
+import { listedPeers, reportedPeers } from './peers.ts';
+import { Proposals } from './proposals.ts';
+import { Supervisor } from './supervisor.ts';
+
+/** A node waits this long for CometBFT before it says that it is ready. Its hook works without it. */
+const startMaxMs = 30_000;
+/** CometBFT counts as behind if the ledger has this many more blocks, from peers. */
+const lagBlocksMax = 10;
+
+export interface CometOptions extends Pick<CometSettings, 'program' | 'home' | 'runDir' | 'listen' | 'nodeKey'> {
+  readonly period: EnginePeriod;
+  readonly nodeId: string;
+  readonly validatorKey: CometSettings['validatorKey'];
+  /** If there are any, CometBFT talks only to them. */
+  readonly sentries: readonly string[];
+  readonly local: Store['local'];
+}
+
+/** Lets CometBFT order the blocks of one period. */
+export class CometEngine implements ExternalEngine {
+  readonly #context: SwitchContext;
+  readonly #options: CometOptions;
+  readonly #proposals: Proposals;
+  readonly #decided: DecidedBlocks;
+  readonly #supervisor: Supervisor;
+  readonly #createdMs = performance.now();
+  #halted: Halt | null = null;
+  /** See `prepareFolder`. */
+  #lostThrough = 0;
+  #batchTimer: NodeJS.Timeout | undefined;
+
+  constructor(context: SwitchContext, options: CometOptions) {
+    const { fromHeight } = options.period;
+    const { app, log, fatal } = context;
+    this.#context = context;
+    this.#options = options;
+    this.#proposals = new Proposals(context, fromHeight);
+    this.#decided = new DecidedBlocks(context, fromHeight, (reason) => this.#halt(reason));
+    // An error of the ledger is no reason to restart CometBFT.
+    const failed = (error: unknown): never => {
+      fatal(error);
+      throw error;
+    };
+    this.#supervisor = new Supervisor({
+      settings: () => this.#settings(),
+      peers: () => this.#peers(),
+      log,
+      app: {
+        prepareProposal: (height) => this.#proposals.prepare(height).catch(failed),
+        processProposal: (height, txs) => {
+          try {
+            return this.#proposals.isValid(height, txs);
+          } catch (error) {
+            return failed(error);
+          }
+        },
+        applyStored: (child) => this.#decided.apply(child),
+        onProgress: () => this.review(),
+        onDuplicateSigner: () => context.onDuplicateSigner(app.info().height + 1),
+      },
+    });
+  }
+
+  start(): void {
+    this.#supervisor.start();
+  }
+
+  async stop(): Promise<void> {
+    clearTimeout(this.#batchTimer);
+    this.#proposals.stop();
+    await this.#supervisor.stop();
+    await this.#decided.settled;
+  }
+
+  async removeFiles(): Promise<void> {
+    await rm(this.#options.home, { recursive: true, force: true });
+  }
+
+  review(): void {
+    const { child } = this.#supervisor;
+    if (this.#context.app.outdated() !== null) return void this.stop();
+    if (child === undefined) return;
+    // CometBFT reads its key and its timeouts only at its start.
+    const { validatorKey, timeouts } = child.settings;
+    const isCurrent =
+      validatorKey === this.#keyAfter(child.committed) &&
+      JSON.stringify(timeouts) === JSON.stringify(timeoutsOf(this.#context.app.info().params));
+    if (isCurrent) this.transactionsAvailable();
+    else child.end();
+  }
+
+  transactionsAvailable(): void {
+    const { child } = this.#supervisor;
+    clearTimeout(this.#batchTimer);
+    if (child?.isUp !== true) return;
+    const slot = this.#proposals.slotAt(child.height + 1);
+    const inMs = slot === 'empty' ? 0 : slot === 'next' ? this.#context.mempool.neededInMs : Infinity;
+    if (inMs === 0) child.requestBlock();
+    else if (inMs < Infinity) this.#batchTimer = setTimeout(() => this.transactionsAvailable(), Math.ceil(inMs));
+    this.#proposals.transactionsAvailable();
+  }
+
+  blockApplied(executed: ExecutedBlock): void {
+    this.#proposals.blockApplied(executed);
+    this.transactionsAvailable();
+  }
+
+  showsFork({ lastCertificate }: Block): boolean {
+    return lastCertificate !== null && this.#decided.showsFork(lastCertificate);
+  }
+
+  get halted(): Halt | null {
+    return this.#halted;
+  }
+
+  get isIdle(): boolean {
+    const { app, mempool } = this.#context;
+    const proposedHeight = this.#supervisor.child?.proposedHeight ?? 0;
+    return mempool.neededInMs > 0 && proposedHeight < (app.info().comet?.height ?? 0);
+  }
+
+  /** A short restart of CometBFT does not count: receipts do not depend on it, and its turns to propose come again. */
+  get isFenced(): boolean {
+    return this.#supervisor.failure !== '' || this.#isFencedAt(this.#context.app.info().height + 1);
+  }
+
+  get isStarting(): boolean {
+    const { child, failure } = this.#supervisor;
+    return failure === '' && child?.isInConsensus !== true && performance.now() < this.#createdMs + startMaxMs;
+  }
+
+  get fenceReason(): string {
+    const { app, isFencedAt } = this.#context;
+    const { child, failure } = this.#supervisor;
+    const { height } = app.info();
+    if (failure !== '') return `it signs nothing, because CometBFT does not run: ${failure}`;
+    // The fence of the whole node gives its own reason.
+    if (isFencedAt((height + 1) as Height)) return '';
+    if (height < this.#lostThrough)
+      return `it signs nothing up to height ${this.#lostThrough}: the folder of CometBFT was lost`;
+    if (child?.isUp !== true) return 'it signs nothing yet: CometBFT is starting';
+    const { chainHeight } = child.committed;
+    const isBehind = !child.isInConsensus || chainHeight + lagBlocksMax < height || this.#isFencedAt(chainHeight + 1);
+    return isBehind ? `it signs nothing yet: CometBFT is at height ${chainHeight}, and waits for its peers` : '';
+  }
+
+  get round(): number {
+    return this.#supervisor.child?.roundState.round ?? 0;
+  }
+
+  get proposer(): ValidatorId | null {
+    const { app, sha256 } = this.#context;
+    const address = this.#supervisor.child?.roundState.proposer;
+    return app.info().validators.find(({ voteKey }) => cometAddressOf(voteKey, sha256) === address)?.id ?? null;
+  }
+
+  #isFencedAt(height: number): boolean {
+    return height <= this.#lostThrough || this.#context.isFencedAt(height as Height);
+  }
+
+  /**
+   * CometBFT votes for nil without asking its application, and a remote signer knows no fence. So it gets the key only when its own store has passed
+   * every height that this node may have signed.
+   */
+  #keyAfter({ chainHeight }: Committed): CometSettings['validatorKey'] {
+    return this.#isFencedAt(chainHeight + 1) ? null : this.#options.validatorKey;
+  }
+
+  async #settings(): Promise<CometSettings> {
+    const { app, chain } = this.#context;
+    const { program, home, runDir, listen, nodeKey, period, local } = this.#options;
+    const { fromHeight } = period;
+    this.#lostThrough = await prepareFolder(home, fromHeight, local, app.info());
+    const genesis = {
+      chain,
+      period,
+      initialHeight: app.cometAt(fromHeight)?.height ?? fromHeight,
+      voteKeys: app.validatorsAt(fromHeight).map(({ voteKey }) => voteKey),
+    };
+    const { params, validators } = app.info();
+    return {
+      ...{ program, home, runDir, listen, nodeKey, genesis },
+      validatorKey: this.#keyAfter(readCommitted(home, genesis)),
+      timeouts: timeoutsOf(params),
+      validators: validators.length,
+    };
+  }
+
+  #peers(): CometPeers {
+    const { app, self } = this.#context;
+    const { sentries, nodeId } = this.#options;
+    if (sentries.length > 0) return listedPeers(sentries);
+    const others = [...app.cometNodes()].flatMap(([id, node]) => (id === self ? [] : [node]));
+    return reportedPeers(others, nodeId, app.validatorSet().n);
+  }
+
+  #halt(reason: Halt): void {
+    if (this.#halted !== null) return;
+    this.#halted = reason;
+    void this.stop();
+    this.#context.onHalt(reason);
+  }
+}
+
+function timeoutsOf(params: ChainParams): CometTimeouts {
+  const { timeoutProposeMs, timeoutProposeDeltaMs, timeoutVoteMs, timeoutVoteDeltaMs } = params;
+  return { timeoutProposeMs, timeoutProposeDeltaMs, timeoutVoteMs, timeoutVoteDeltaMs };
+}

@@ -1,0 +1,41 @@
+import { utf8Decode, utf8Encode } from '../../codec/index.ts';
+import { quorumOf } from '../../math/quorum.ts';
+import type { ApplicationInfo } from '../../ports/application.ts';
+import type { Store } from '../../store/index.ts';
+import { cometFolderKey } from '../signing/signing-fence.ts';
+import { createHome, hasSigningState } from './files.ts';
+
+interface StoredFolder {
+  /** First height of the period that has a folder. */
+  readonly fromHeight: number;
+  readonly fencedThrough: number;
+}
+
+/**
+ * Creates CometBFT's folder if it is missing, and returns the last height that an earlier one may have signed; 0 if none was lost.
+ *
+ * CometBFT begins a height only when the store has the one before, or after a crash the one before that. So it has signed at most two heights above
+ * the store. Where a quorum is everybody, the chain cannot pass a fenced node, and no second quorum can form: see `SigningFence`.
+ */
+export async function prepareFolder(
+  home: string,
+  fromHeight: number,
+  local: Store['local'],
+  { height, validators: { length } }: Pick<ApplicationInfo, 'height' | 'validators'>,
+): Promise<number> {
+  const bytes = local.get(cometFolderKey);
+  const stored = bytes === undefined ? undefined : (JSON.parse(utf8Decode(bytes)) as StoredFolder);
+  const save = async (fencedThrough: number): Promise<number> => {
+    await local.put(cometFolderKey, utf8Encode(JSON.stringify({ fromHeight, fencedThrough })));
+    return fencedThrough;
+  };
+  if (stored?.fromHeight !== fromHeight) {
+    createHome(home);
+    return save(0);
+  }
+  if (hasSigningState(home)) return stored.fencedThrough;
+  // The fence is durable before the new folder hides the loss.
+  const through = await save(quorumOf(length) === length ? height : height + 2);
+  createHome(home);
+  return through;
+}

@@ -1,0 +1,73 @@
+import { certificateHashOf } from '../../ledger/certificate.ts';
+import { transactionHash } from '../../ledger/transaction.ts';
+import type { Application, ExecutedBlock } from '../../ports/application.ts';
+import type { Height } from '../../types/brand.ts';
+import type { Block, Certificate } from '../../types/chain.ts';
+import { BlockSizeLimit } from '../pool/block-size-limit.ts';
+import type { OrderingContext } from './ordering.ts';
+
+type Deps = Pick<OrderingContext, 'app' | 'self' | 'mempool' | 'sha256' | 'now' | 'log'>;
+
+/** Builds and executes proposals for the next height, for any engine. Their duration limits the size of the next ones. */
+export class BlockBuilder {
+  readonly #deps: Deps;
+  readonly #sizeLimit = new BlockSizeLimit();
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** Transactions of the next block, at most. */
+  get txsMax(): number {
+    const { blockTxsMax, timeoutProposeMs } = this.#deps.app.info().params;
+    return this.#sizeLimit.txsMax(blockTxsMax, timeoutProposeMs);
+  }
+
+  /** A block from the mempool; it may be empty. */
+  build(lastCertificate: Certificate | null): ExecutedBlock {
+    const { app, mempool, self, sha256, now } = this.#deps;
+    const info = app.info();
+    const startedMs = now();
+    const timeMs = Math.max(startedMs, info.timeMs + 1);
+    const txs = mempool.batch(info.params.blockBytesMax, this.txsMax, timeMs);
+    const executed = app.prepareProposal({
+      height: (info.height + 1) as Height,
+      proposer: self,
+      timeMs,
+      previous: info.blockId,
+      lastCertificate,
+      lastCertificateHash: certificateHashOf(lastCertificate, sha256),
+      txs,
+    });
+    this.#sizeLimit.note(txs.length, now() - startedMs);
+    this.#dropRefused(txs, executed);
+    return executed;
+  }
+
+  /** Executes the proposal of a peer. */
+  execute(block: Block): ReturnType<Application['processProposal']> {
+    const { app, now, log } = this.#deps;
+    const startedMs = now();
+    const result = app.processProposal(block);
+    this.#sizeLimit.note(block.txs.length, now() - startedMs);
+    const { height, proposer } = block.header;
+    if (!result.ok) log.warn({ height, proposer, code: result.code, reason: result.message }, 'refused an invalid block');
+    return result;
+  }
+
+  /**
+   * Drops transactions that the state machine refused: it would refuse them again, and each block would try them.
+   */
+  #dropRefused(offered: readonly Uint8Array[], executed: ExecutedBlock): void {
+    if (offered.length === executed.txs.length) return;
+    const { app, mempool, now, sha256 } = this.#deps;
+    const taken = new Set(executed.txs.map(({ hash }) => hash));
+    for (const bytes of offered) {
+      const hash = transactionHash(bytes, sha256);
+      if (taken.has(hash)) continue;
+      // One that still passes the check met a limit of the block: it waits for the next.
+      if (executed.txs.length > 0 && app.checkTx(bytes, now()).ok) continue;
+      mempool.remove(hash);
+    }
+  }
+}
