@@ -1,11 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import type { EngineSettings } from '../../../src/config/config.ts';
+import { engineReportKey, ENGINES_KEY } from '../../../src/modules/engine/state-keys.ts';
 import type { EnginePeriod } from '../../../src/modules/engine/types.ts';
 import type { EngineName } from '../../../src/types/chain.ts';
-import { ensureBinaries } from '../../../tools/control-plane/binaries.ts';
+import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { PortReservation } from '../../../tools/playground/ports.ts';
-import { Committee, type FaultNode } from './committee.ts';
+import { Committee, type Change, type FaultNode } from './committee.ts';
 import type { FoundingOptions } from './founding.ts';
 import type { Governing } from './governing.ts';
 import { waitFor } from './wait-for.ts';
@@ -35,14 +36,17 @@ export async function foundForCometBft(n = 4, options: FoundingOptions = {}): Pr
 }
 
 export async function enginePeriods(governing: Governing): Promise<readonly EnginePeriod[]> {
-  const { values } = await governing.reader.state(['engines']);
-  return values.get('engines') ? governing.document('engines') : [{ engine: 'embedded', fromHeight: 1, timeMs: 0 }];
+  const { values } = await governing.reader.state([ENGINES_KEY]);
+  const voted = values.get(ENGINES_KEY) ? await governing.document<EnginePeriod[]>(ENGINES_KEY) : [];
+  return [{ engine: 'embedded', fromHeight: 1, timeMs: 0 }, ...voted];
 }
 
 /** Returns when the chain has the reports of these nodes. */
 export async function reported(governing: Governing, nodes: readonly FaultNode[]): Promise<void> {
-  const keys = nodes.map(({ org }) => `engine-ready/${org}`);
+  const keys = nodes.map(({ org }) => engineReportKey(org));
   const haveReported = async (): Promise<true | undefined> => {
+    // Before the first block, nothing has a proof.
+    if ((await governing.reader.head()) === undefined) return undefined;
     const { values } = await governing.reader.state(keys);
     return keys.every((key) => values.get(key)) || undefined;
   };
@@ -68,6 +72,20 @@ export async function signing(nodes: readonly FaultNode[]): Promise<void> {
       throw new Error(`${node.org} does not sign: ${reasons.join('; ')}\n${node.run.logTail}`, { cause });
     });
   }
+}
+
+/** Makes changes until no running node is fenced, and returns them when all sign. */
+export async function untilAllSign(committee: Committee, prefix: string): Promise<readonly Change[]> {
+  const running = committee.nodes.filter(({ isRunning }) => isRunning);
+  const changes: Change[] = [];
+  const arePast = async (): Promise<true | undefined> => {
+    changes.push(await committee.change(`${prefix}-${changes.length}`));
+    const reasons = (await Promise.all(running.map(({ reader }) => reader.status()))).flatMap(({ notReady }) => notReady);
+    return reasons.every((reason) => !/signs nothing up to|must report their height/.test(reason)) || undefined;
+  };
+  await waitFor('the chain has passed every fence', arePast, TIMEOUT_MS);
+  await signing(running);
+  return changes;
 }
 
 /** Process id of a node's CometBFT; undefined if it has none. */

@@ -1,0 +1,161 @@
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { expectDeltaSigns, expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
+import {
+  cometBftPid,
+  configureCometBft,
+  enginePeriods,
+  foundForCometBft,
+  moveTo,
+  reported,
+  signing,
+  untilAllSign,
+} from '../harness/cometbft.ts';
+import type { Change, Committee, FaultNode } from '../harness/committee.ts';
+import { Governing, prepareJoiner, readerFromGenesis } from '../harness/governing.ts';
+import { Load } from '../harness/load.ts';
+import { waitFor } from '../harness/wait-for.ts';
+
+const TIMEOUT_MS = 300_000;
+const WAIT_MS = 90_000;
+const BEHIND_BLOCKS = 10;
+
+let committee: Committee;
+let governing: Governing;
+let joiner: FaultNode;
+let delta: FaultNode;
+const changes: Change[] = [];
+
+beforeAll(async () => {
+  committee = await foundForCometBft();
+  joiner = await prepareJoiner(committee);
+  await configureCometBft(joiner);
+  // It comes to a chain whose first block on CometBFT it has never executed.
+  appendFileSync(joiner.files.config, `catchUp:\n  snapshotFromBlocks: ${BEHIND_BLOCKS}\n`);
+  delta = committee.node('delta');
+  governing = new Governing(committee);
+  await committee.start();
+}, TIMEOUT_MS);
+
+afterAll(async () => {
+  governing.close();
+  await joiner.close();
+  await committee.close();
+}, TIMEOUT_MS);
+
+/** Changes are made before, during and after `body`. */
+async function underLoad(name: string, body: (load: Load) => Promise<void>): Promise<void> {
+  const load = new Load(committee, name, 2);
+  load.pauseMs = 150;
+  try {
+    await load.progress(2, WAIT_MS);
+    await body(load);
+    await load.progress(4, WAIT_MS);
+  } finally {
+    await load.stop();
+    changes.push(...load.changes);
+  }
+}
+
+async function restart(...nodes: readonly FaultNode[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.start()));
+  await Promise.all(nodes.map((node) => node.ready()));
+}
+
+/** A process that has ended stays a zombie until somebody collects it. */
+async function ended(pid: number | undefined): Promise<void> {
+  expect(pid).toBeDefined();
+  const stateOf = async (): Promise<string> => readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const hasEnded = async (): Promise<true | undefined> => /\) Z /.test(await stateOf().catch(() => ') Z ')) || undefined;
+  await waitFor(`process ${pid} has ended`, hasEnded, WAIT_MS);
+}
+
+const cometDir = ({ files }: FaultNode): string => join(files.dataDir, 'cometbft');
+
+/** Heights above `from` at which delta signed, by the certificates of alpha. */
+async function signedByDelta(from: number): Promise<number[]> {
+  const index = (await governing.reader.validatorSets()).at(-1)?.validators.findIndex(({ org }) => org === 'delta');
+  const signers = await committee.node('alpha').reader.signers(from + 1);
+  return signers.flatMap((indexes, i) => (indexes.includes(index ?? -1) ? [from + 1 + i] : []));
+}
+
+describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TIMEOUT_MS }, () => {
+  it('moves under load while a node is down, which then finds the move and signs', async () => {
+    await reported(governing, committee.nodes);
+    await delta.kill();
+    await underLoad('there', () => moveTo('cometbft', committee, governing));
+    expect((await governing.reader.head())?.certificate.comet).toBeDefined();
+    await restart(delta);
+    await signing(committee.nodes);
+    changes.push(await expectDeltaSigns(committee, 'after-the-move'));
+  });
+
+  it('makes a block only for a change, at the time of that change', async () => {
+    const { height } = await committee.agreed();
+    const beganMs = Date.now();
+    const count = 12;
+    for (let i = 0; i < count; i += 1) changes.push(await committee.mustChange(`one-of-a-row-${i}`));
+    const blocks = await committee.node('alpha').reader.blocks(height + 1);
+    // The two attestations of a change may be in two blocks. A chain that never rests makes dozens in each second.
+    expect(blocks.length).toBeLessThan(3 * count);
+    expect(blocks.at(-1)?.timeMs).toBeGreaterThanOrEqual(beganMs);
+  });
+
+  it('admits a validator that starts from a snapshot, needs its vote, and removes it again', async () => {
+    await underLoad('sets', async (load) => {
+      await governing.join(joiner, 1);
+      expect(joiner.run.logText).toContain('switched to the fetched state');
+      await signing([joiner]);
+      // Five validators tolerate one fault. The node of delta ends, and takes its CometBFT with it.
+      const pid = cometBftPid(delta);
+      await delta.kill();
+      await ended(pid);
+      await load.progress(3, WAIT_MS);
+      await restart(delta);
+      await governing.remove(joiner.org, 2);
+    });
+    const { header, certificate } = (await governing.reader.head()) ?? {};
+    expect(certificate?.comet?.height, 'one empty block for each change').toBe((header?.height ?? 0) + 2);
+    expect((await joiner.stop()).code).toBe(0);
+  });
+
+  it('signs no height again after the folder of CometBFT was lost, and then takes part', async () => {
+    await signing(committee.nodes);
+    const { height } = await committee.agreed();
+    await delta.stop();
+    rmSync(cometDir(delta), { recursive: true });
+    await restart(delta);
+    const { notReady } = await delta.reader.status();
+    expect(notReady.join()).toMatch(/signs nothing up to height \d+: the folder of CometBFT was lost/);
+    changes.push(...(await untilAllSign(committee, 'past-the-fence')));
+    changes.push(await expectDeltaSigns(committee, 'after-the-loss'));
+    expect(Math.min(...(await signedByDelta(height)))).toBeGreaterThan(height + 2);
+  });
+
+  it('moves back under load while a node is down, which then ends its CometBFT and signs', async () => {
+    await delta.kill();
+    await underLoad('back', () => moveTo('embedded', committee, governing));
+    expect((await governing.reader.head())?.certificate.comet).toBeUndefined();
+    await restart(delta);
+    await signing(committee.nodes);
+    changes.push(await expectDeltaSigns(committee, 'after-the-way-back'));
+    for (const node of committee.nodes) {
+      const isGone = async (): Promise<true | undefined> =>
+        (cometBftPid(node) === undefined && existsSync(cometDir(node)) && readdirSync(cometDir(node)).length === 0) ||
+        undefined;
+      await waitFor(`the CometBFT of ${node.org} and its files are gone`, isGone, WAIT_MS);
+    }
+  });
+
+  it('has lost no record; a reader that knows only the genesis follows, and fsck passes', async () => {
+    const log = await expectOneLogWith(committee, changes);
+    expect(log.filter(({ kind }) => kind === 'evidence')).toEqual([]);
+    expect((await enginePeriods(governing)).map(({ engine }) => engine)).toEqual(['embedded', 'cometbft', 'embedded']);
+    const stranger = readerFromGenesis(committee);
+    expect((await stranger.validatorSets()).map(({ validators }) => validators.length)).toEqual([4, 5, 4]);
+    expect(stranger.liars).toEqual([]);
+    stranger.close();
+    await expectSoundFolders(committee);
+  });
+});
