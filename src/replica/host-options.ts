@@ -20,7 +20,7 @@ export interface HostOptions {
   readonly config: NodeConfig;
   readonly genesis: LoadedGenesis;
   readonly self: Validator;
-  readonly identity: Pick<NodeIdentity, 'vote' | 'peer'>;
+  readonly identity: Pick<NodeIdentity, 'vote' | 'voteSeed' | 'peer'>;
   readonly metrics: NodeMetrics;
   readonly log: Logger;
   /** Reads now see the state after a block. */
