@@ -74,7 +74,7 @@ export function validatorDuties(core: NodeCore): ValidatorDuties {
     publish: (join) => own.submit({ kind: 'validator-join', ...join }),
   });
   const engineReport = new EngineReport({
-    settings: config.engine,
+    config,
     identity,
     app,
     registered: () => own.registered(),

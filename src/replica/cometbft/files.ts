@@ -2,13 +2,13 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { concatBytes, fromHex, toBase64 } from '../../codec/index.ts';
-import { generateSeed, signerFromSeed } from '../../crypto/index.ts';
+import { cometKeyJson } from '../../config/comet-identity.ts';
+import { generateSeed } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { replaceDurableFile } from '../../files/durable-file.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { ChainParams } from '../../types/chain.ts';
-import { genesisJson, publicKeyJson, type CometGenesis } from './genesis.ts';
+import { genesisJson, type CometGenesis } from './genesis.ts';
 
 /** The limit of macOS; Linux allows 107. */
 const socketPathBytesMax = 103;
@@ -130,16 +130,8 @@ export function writeFiles(settings: CometSettings, run: RunFolder): void {
   writeFileSync(join(home, 'config', 'genesis.json'), genesisJson(genesis));
   writeFileSync(join(home, 'config', 'config.toml'), tomlOf(configOf(settings, run)));
   const voteSeed = validatorKey !== null && 'seed' in validatorKey ? validatorKey.seed : generateSeed();
-  writeFileSync(run.nodeKeyFile, keyJson(nodeKey), { mode: 0o600 });
-  writeFileSync(run.validatorKeyFile, keyJson(voteSeed), { mode: 0o600 });
-}
-
-function keyJson(seed: Uint8Array): string {
-  const { publicKey } = signerFromSeed(seed);
-  return JSON.stringify({
-    pub_key: publicKeyJson(publicKey),
-    priv_key: { type: 'tendermint/PrivKeyEd25519', value: toBase64(concatBytes(seed, fromHex(publicKey))) },
-  });
+  writeFileSync(run.nodeKeyFile, cometKeyJson(nodeKey), { mode: 0o600 });
+  writeFileSync(run.validatorKeyFile, cometKeyJson(voteSeed), { mode: 0o600 });
 }
 
 type Sections = Readonly<Record<string, Readonly<Record<string, string | number | boolean>>>>;

@@ -1,4 +1,4 @@
-import { fromHex, toBase64 } from '../../codec/index.ts';
+import { cometPublicKey } from '../../config/comet-identity.ts';
 import { COMET_POWER } from '../../ledger/cometbft/transactions.ts';
 import { cometChainId } from '../../ledger/cometbft/vote.ts';
 import type { EnginePeriod } from '../../modules/engine/types.ts';
@@ -23,10 +23,6 @@ const consensusParams = {
   abci: { vote_extensions_enable_height: '0' },
 };
 
-export function publicKeyJson(key: PublicKeyHex): object {
-  return { type: 'tendermint/PubKeyEd25519', value: toBase64(fromHex(key)) };
-}
-
 /** CometBFT's `genesis.json`. */
 export function genesisJson({ chain, period, initialHeight, voteKeys }: CometGenesis): string {
   return JSON.stringify({
@@ -34,7 +30,7 @@ export function genesisJson({ chain, period, initialHeight, voteKeys }: CometGen
     chain_id: cometChainId(chain, period.fromHeight),
     initial_height: String(initialHeight),
     consensus_params: consensusParams,
-    validators: voteKeys.map((key) => ({ pub_key: publicKeyJson(key), power: String(COMET_POWER) })),
+    validators: voteKeys.map((key) => ({ pub_key: cometPublicKey(key), power: String(COMET_POWER) })),
     app_hash: '',
   });
 }

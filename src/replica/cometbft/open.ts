@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Logger } from 'pino';
-import { cometIdentityOf } from '../../config/comet-identity.ts';
+import { cometIdOf, loadCometNodeKey } from '../../config/comet-identity.ts';
 import type { EngineSettings } from '../../config/config.ts';
 import type { NodeIdentity } from '../../config/identity.ts';
 import type { Store } from '../../store/index.ts';
@@ -26,7 +26,8 @@ export async function openCometBft({ settings, dataDir, identity, store, log }: 
   const dir = join(dataDir, 'cometbft');
   const program = await findProgram(settings.program);
   new RunFolder(runDir, dir, listen).remove();
-  const { nodeKey, nodeId } = cometIdentityOf(identity);
+  const nodeKey = loadCometNodeKey(dataDir, identity.peer);
+  const nodeId = cometIdOf(nodeKey);
   const { voteSeed } = identity;
   const ownKey = voteSeed === null ? null : { seed: voteSeed };
   const validatorKey = signer === undefined ? ownKey : { signerListen: signer };

@@ -1,5 +1,5 @@
-import { cometIdentityOf } from '../../config/comet-identity.ts';
-import { hostAndPort, type EngineSettings } from '../../config/config.ts';
+import { cometIdOf, loadCometNodeKey } from '../../config/comet-identity.ts';
+import { hostAndPort, type NodeConfig } from '../../config/config.ts';
 import type { NodeIdentity } from '../../config/identity.ts';
 import { canonicalText } from '../../codec/index.ts';
 import type { CometNode, EngineReadyPayload } from '../../modules/engine/types.ts';
@@ -14,7 +14,7 @@ const everyMs = 500;
 const retryMs = 5_000;
 
 interface Deps {
-  readonly settings: EngineSettings | undefined;
+  readonly config: Pick<NodeConfig, 'engine' | 'dataDir'>;
   readonly identity: Pick<NodeIdentity, 'vote' | 'voteSeed' | 'peer'>;
   readonly app: Pick<Application, 'info'> & Pick<LedgerReader, 'cometNodes'>;
   /** This node's entry on the chain, as a validator or as a future one. */
@@ -60,9 +60,10 @@ export class EngineReport {
   }
 
   #configured({ peerAddress }: Validator): CometNode | null {
-    const { settings, identity } = this.#deps;
+    const { config, identity } = this.#deps;
+    const settings = config.engine;
     if (settings === undefined) return null;
-    const nodeId = (this.#nodeId ??= cometIdentityOf(identity).nodeId);
+    const nodeId = (this.#nodeId ??= cometIdOf(loadCometNodeKey(config.dataDir, identity.peer)));
     const { listen, sentries, address = peerAddress.replace(/\d+$/, String(hostAndPort(listen).port)) } = settings;
     return {
       nodeId,

@@ -394,7 +394,7 @@ export class SimNode implements Endpoint {
       } as HostOptions['config'],
       genesis,
       self: validatorOf(keys, orgOf(this.validator), this.voteKeyName),
-      identity: { vote: this.#voteSigner(life), peer: files },
+      identity: { vote: this.#voteSigner(life), voteSeed: new Uint8Array(32), peer: files },
       metrics: quietMetrics,
       log: quietLogger,
       onApplied: () => {
