@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
+import type { DeepPartial } from 'cosmjs-types/helpers';
 import { Request, Response } from 'cosmjs-types/tendermint/abci/types';
 
 /** A length has at most five bytes of seven bits. */
 const lengthBytesMax = 5;
 
-export type AbciAnswer = Parameters<typeof Response.fromPartial>[0];
+/** Absent fields have their default. */
+export type AbciAnswer = DeepPartial<Response>;
 export type AbciHandler = (request: Request) => AbciAnswer | Promise<AbciAnswer>;
 
 /**
@@ -46,7 +48,7 @@ export class AbciServer {
 }
 
 function frameOf(answer: AbciAnswer): Uint8Array {
-  const message = Response.encode(Response.fromPartial(answer)).finish();
+  const message = Response.encode(Response.fromPartial(answer as never)).finish();
   const length: number[] = [];
   let rest = message.length;
   for (; rest >= 0x80; rest >>>= 7) length.push((rest & 0x7f) | 0x80);
