@@ -6,7 +6,13 @@ import { syncDirectory } from '../files/sync-directory.ts';
 import { readNodeConfig } from '../config/config.ts';
 import { readGenesis } from './genesis-command.ts';
 import { forkKey } from '../replica/signing/stored-fork.ts';
-import { boundedFence, cometFolderKey, fenceKey, unboundedFence, walCreatedKey } from '../replica/signing/signing-fence.ts';
+import {
+  boundedFence,
+  cometFolderKey,
+  fenceKey,
+  unboundedFence,
+  walCreatedKey,
+} from '../replica/signing/signing-fence.ts';
 
 export interface RestoreOptions {
   readonly config: string;

@@ -122,6 +122,7 @@ export class ConsensusHost {
     metrics.releaseChanges.reset();
     for (const { cluster, state, count } of missingChanges(this.app))
       metrics.releaseChanges.inc({ cluster, state }, count);
+    metrics.cometBftDown.set(this.#parts.engine.isExternalDown ? 1 : 0);
     metrics.mempool.set(mempool.size);
     for (const [buffer, entries] of Object.entries(this.buffers())) metrics.buffers.set({ buffer }, entries);
     metrics.peersConnected.set(mesh.connected().length);

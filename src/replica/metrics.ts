@@ -63,6 +63,10 @@ export function createMetrics() {
     gossip: counter('transactions_received_total', 'Transactions pushed by peers', ['outcome'] as const),
     evidence: counter('evidence_total', 'Double signing (equivocation) of validators that this node has seen'),
     halted: gauge('halted', '1 if this node has stopped signing'),
+    cometBftDown: gauge(
+      'cometbft_down',
+      '1 if the chain runs on CometBFT, and that of this node does not run or is behind',
+    ),
     admissions: counter(
       'admission_reviews_total',
       'Admission reviews answered. With `unavailable`, `unknown` and `overloaded`, changes are refused because the chain cannot decide',

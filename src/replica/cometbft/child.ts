@@ -7,6 +7,7 @@ import { nativeBackend } from '../../crypto/index.ts';
 import { decodeCometTransactions } from '../../ledger/cometbft/transactions.ts';
 import { AbciServer, type AbciAnswer } from './abci-server.ts';
 import { readCommitted, RunFolder, writeCommitted, writeFiles, type CometSettings, type Committed } from './files.ts';
+import { nextDials, type CometPeers } from './peers.ts';
 import { CometProcess, type LogLine } from './process.ts';
 import { findProgram } from './program.ts';
 import { CometRpc } from './rpc.ts';
@@ -37,15 +38,6 @@ export interface CometApp {
   onProgress(): void;
   /** Another process signs with the vote key. */
   onDuplicateSigner(): void;
-}
-
-export interface CometPeers {
-  /** `id@host:port` of those that it dials. */
-  readonly addresses: readonly string[];
-  /** Ids of those that may connect. */
-  readonly ids: ReadonlySet<string>;
-  /** Rises when somebody loses the right to read blocks. Only that is worth a restart, which is the only way to close a connection. */
-  readonly generation: number;
 }
 
 export interface ChildDeps {
@@ -223,7 +215,7 @@ export class CometChild {
     this.#acceptsPeers = true;
     const { generation } = peers();
     for (let tick = 0; isRunning(); tick += 1) {
-      await this.#connect(tick === 0 ? firstDials : 1, generation);
+      await this.#connect(tick, generation);
       await this.#readState();
       if (tick % ticksPerNote === 0) this.#note();
       if (isRunning()) app?.onProgress();
@@ -232,13 +224,13 @@ export class CometChild {
   }
 
   /** CometBFT's own redialling backs off to hours, resolves a name only once, and knows no new validator. */
-  async #connect(dials: number, generationAtStart: number): Promise<void> {
+  async #connect(tick: number, generationAtStart: number): Promise<void> {
     const answer = await this.rpc.call<{ peers: { node_info: { id: string } }[] | null }>('net_info');
     const connected = (answer.peers ?? []).map(({ node_info: { id } }) => id);
     const { addresses, ids, generation } = this.#deps.peers();
     if (generation > generationAtStart && connected.some((id) => !ids.has(id))) return this.end();
-    for (const address of addresses) {
-      if (connected.some((id) => address.startsWith(id))) continue;
+    const dials = tick === 0 ? firstDials : 1;
+    for (const address of nextDials(addresses, connected, tick)) {
       // One call for each, so that a wrong address of one validator keeps no other from being dialled.
       this.rpc.call('dial_peers', { peers: Array.from({ length: dials }, () => address) }).catch(() => undefined);
     }

@@ -7,11 +7,10 @@ import type { Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, ChainParams } from '../../types/chain.ts';
 import type { ExternalEngine, SwitchContext } from '../ordering/engine-switch.ts';
 import type { Halt } from '../ordering/ordering.ts';
-import type { CometPeers } from './child.ts';
 import { DecidedBlocks } from './decided-blocks.ts';
 import { readCommitted, type CometSettings, type CometTimeouts, type Committed } from './files.ts';
 import { prepareFolder } from './lost-folder.ts';
-import { listedPeers, reportedPeers } from './peers.ts';
+import { IdLimit, listedPeers, reportedPeers, type CometPeers } from './peers.ts';
 import { Proposals } from './proposals.ts';
 import { Supervisor } from './supervisor.ts';
 
@@ -19,6 +18,9 @@ import { Supervisor } from './supervisor.ts';
 const startMaxMs = 30_000;
 /** CometBFT counts as behind if the ledger has this many more blocks, from peers. */
 const lagBlocksMax = 10;
+
+/** Beyond this size, a committee that has doubled is worth a restart, with which CometBFT polls each peer less often. */
+const smallCommittee = 4;
 
 export interface CometOptions extends Pick<CometSettings, 'program' | 'home' | 'runDir' | 'listen' | 'nodeKey'> {
   readonly period: EnginePeriod;
@@ -36,6 +38,7 @@ export class CometEngine implements ExternalEngine {
   readonly #proposals: Proposals;
   readonly #decided: DecidedBlocks;
   readonly #supervisor: Supervisor;
+  readonly #idLimit = new IdLimit();
   readonly #createdMs = performance.now();
   #halted: Halt | null = null;
   /** See `prepareFolder`. */
@@ -93,11 +96,13 @@ export class CometEngine implements ExternalEngine {
     const { child } = this.#supervisor;
     if (this.#context.app.outdated() !== null) return void this.stop();
     if (child === undefined) return;
-    // CometBFT reads its key and its timeouts only at its start.
-    const { validatorKey, timeouts } = child.settings;
+    // CometBFT reads its settings only at its start.
+    const { validatorKey, timeouts, validators } = child.settings;
+    const info = this.#context.app.info();
     const isCurrent =
       validatorKey === this.#keyAfter(child.committed) &&
-      JSON.stringify(timeouts) === JSON.stringify(timeoutsOf(this.#context.app.info().params));
+      JSON.stringify(timeouts) === JSON.stringify(timeoutsOf(info.params)) &&
+      info.validators.length < 2 * Math.max(validators, smallCommittee);
     if (isCurrent) this.transactionsAvailable();
     else child.end();
   }
@@ -142,6 +147,11 @@ export class CometEngine implements ExternalEngine {
     return failure === '' && child?.isInConsensus !== true && performance.now() < this.#createdMs + startMaxMs;
   }
 
+  get isRunning(): boolean {
+    const { child } = this.#supervisor;
+    return child?.isUp === true && child.isInConsensus && !this.#lags(child.committed);
+  }
+
   get fenceReason(): string {
     const { app, isFencedAt } = this.#context;
     const { child, failure } = this.#supervisor;
@@ -153,7 +163,7 @@ export class CometEngine implements ExternalEngine {
       return `it signs nothing up to height ${this.#lostThrough}: the folder of CometBFT was lost`;
     if (child?.isUp !== true) return 'it signs nothing yet: CometBFT is starting';
     const { chainHeight } = child.committed;
-    const isBehind = !child.isInConsensus || chainHeight + lagBlocksMax < height || this.#isFencedAt(chainHeight + 1);
+    const isBehind = !this.isRunning || this.#isFencedAt(chainHeight + 1);
     return isBehind ? `it signs nothing yet: CometBFT is at height ${chainHeight}, and waits for its peers` : '';
   }
 
@@ -165,6 +175,10 @@ export class CometEngine implements ExternalEngine {
     const { app, sha256 } = this.#context;
     const address = this.#supervisor.child?.roundState.proposer;
     return app.info().validators.find(({ voteKey }) => cometAddressOf(voteKey, sha256) === address)?.id ?? null;
+  }
+
+  #lags({ chainHeight }: Committed): boolean {
+    return chainHeight + lagBlocksMax < this.#context.app.info().height;
   }
 
   #isFencedAt(height: number): boolean {
@@ -203,7 +217,7 @@ export class CometEngine implements ExternalEngine {
     const { app, self } = this.#context;
     const { sentries, nodeId } = this.#options;
     if (sentries.length > 0) return listedPeers(sentries);
-    const others = [...app.cometNodes()].flatMap(([id, node]) => (id === self ? [] : [node]));
+    const others = [...app.cometNodes()].flatMap(([id, node]) => (id === self ? [] : [this.#idLimit.apply(id, node)]));
     return reportedPeers(others, nodeId, app.validatorSet().n);
   }
 

@@ -21,7 +21,13 @@ interface Options {
  * Checks what CometBFT will need, also on a chain that does not use it yet: the node reports that it is ready. Throws NODE_COMETBFT_PROGRAM,
  * NODE_COMETBFT_RUN_DIR.
  */
-export async function openCometBft({ settings, dataDir, identity, store, log }: Options): Promise<CreateExternalEngine> {
+export async function openCometBft({
+  settings,
+  dataDir,
+  identity,
+  store,
+  log,
+}: Options): Promise<CreateExternalEngine> {
   const { runDir, listen, sentries, signer } = settings;
   const dir = join(dataDir, 'cometbft');
   const program = await findProgram(settings.program);

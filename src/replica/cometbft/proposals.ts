@@ -58,7 +58,8 @@ export class Proposals {
     const { block, blockId } = decoded;
     const info = this.#deps.app.info();
     // A peer has sent the block before CometBFT saw its commit. The others may still need this vote.
-    if (slot === 'last') return blockId === info.blockId && this.#fits(txs, block, info.lastValidators, info.validators);
+    if (slot === 'last')
+      return blockId === info.blockId && this.#fits(txs, block, info.lastValidators, info.validators);
     if (!this.#isTimely(block)) return false;
     const result = this.#builder.execute(block);
     return result.ok && this.#fits(txs, block, info.validators, result.executed.nextValidators);

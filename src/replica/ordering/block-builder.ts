@@ -51,7 +51,8 @@ export class BlockBuilder {
     const result = app.processProposal(block);
     this.#sizeLimit.note(block.txs.length, now() - startedMs);
     const { height, proposer } = block.header;
-    if (!result.ok) log.warn({ height, proposer, code: result.code, reason: result.message }, 'refused an invalid block');
+    if (!result.ok)
+      log.warn({ height, proposer, code: result.code, reason: result.message }, 'refused an invalid block');
     return result;
   }
 

@@ -7,7 +7,8 @@ import { HeightAnnouncer, heightKind } from './height-announcer.ts';
 import type { Halt, Ordering, OrderingContext } from './ordering.ts';
 
 export interface SwitchContext extends OrderingContext {
-  readonly app: OrderingContext['app'] & Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'validatorSet'>;
+  readonly app: OrderingContext['app'] &
+    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'validatorSet'>;
 }
 
 type Shared = 'start' | 'transactionsAvailable' | 'blockApplied' | 'showsFork';
@@ -23,11 +24,14 @@ export interface ExternalEngine extends Pick<Ordering, Shared | SharedState> {
   review(): void;
   /** It will take part in a moment. */
   readonly isStarting: boolean;
+  /** It has caught up with its peers. */
+  readonly isRunning: boolean;
 }
 
 export type CreateExternalEngine = (context: SwitchContext, period: EnginePeriod) => ExternalEngine;
 
-const notConfigured = 'it signs nothing: the chain runs on CometBFT, and the configuration of this node has no `engine`';
+const notConfigured =
+  'it signs nothing: the chain runs on CometBFT, and the configuration of this node has no `engine`';
 
 /**
  * Gives each height to the engine that the committee has chosen for it. The embedded engine always exists, and begins only its own heights.
@@ -153,6 +157,11 @@ export class EngineSwitch implements Ordering {
 
   get isStarting(): boolean {
     return this.#external?.isStarting ?? false;
+  }
+
+  /** CometBFT decides the next height, and does not run here or is behind. */
+  get isExternalDown(): boolean {
+    return !this.#isEmbedded && this.#external?.isRunning !== true;
   }
 
   get halted(): Halt | null {

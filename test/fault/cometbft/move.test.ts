@@ -67,7 +67,8 @@ async function restart(...nodes: readonly FaultNode[]): Promise<void> {
 async function ended(pid: number | undefined): Promise<void> {
   expect(pid).toBeDefined();
   const stateOf = async (): Promise<string> => readFileSync(`/proc/${pid}/stat`, 'utf8');
-  const hasEnded = async (): Promise<true | undefined> => /\) Z /.test(await stateOf().catch(() => ') Z ')) || undefined;
+  const hasEnded = async (): Promise<true | undefined> =>
+    /\) Z /.test(await stateOf().catch(() => ') Z ')) || undefined;
   await waitFor(`process ${pid} has ended`, hasEnded, WAIT_MS);
 }
 

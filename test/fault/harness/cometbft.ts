@@ -80,7 +80,9 @@ export async function untilAllSign(committee: Committee, prefix: string): Promis
   const changes: Change[] = [];
   const arePast = async (): Promise<true | undefined> => {
     changes.push(await committee.change(`${prefix}-${changes.length}`));
-    const reasons = (await Promise.all(running.map(({ reader }) => reader.status()))).flatMap(({ notReady }) => notReady);
+    const reasons = (await Promise.all(running.map(({ reader }) => reader.status()))).flatMap(
+      ({ notReady }) => notReady,
+    );
     return reasons.every((reason) => !/signs nothing up to|must report their height/.test(reason)) || undefined;
   };
   await waitFor('the chain has passed every fence', arePast, TIMEOUT_MS);
