@@ -14,6 +14,7 @@ import {
   type Checkpoint,
   type Cosignature,
 } from '../../ledger/log/checkpoint.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { count, signatureText } from '../../schema/scalars.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { CryptoBackend } from '../../ports/crypto.ts';
@@ -73,6 +74,7 @@ export class Handovers {
   #timer: NodeJS.Timeout | undefined;
   #isSigning = false;
   #isWorking = false;
+  #turns = { set: 0, count: 0 };
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -160,7 +162,7 @@ export class Handovers {
     this.#isWorking = true;
     try {
       this.sign();
-      await this.#gather(set, previous, checkpoint);
+      if (this.#isItsTurn(set)) await this.#gather(set, previous, checkpoint);
     } catch (error) {
       // Without a quorum, too few validators have answered yet.
       if (!isChainError(error, 'LEDGER_CHECKPOINT_QUORUM'))
@@ -168,6 +170,13 @@ export class Handovers {
     } finally {
       this.#isWorking = false;
     }
+  }
+
+  /** With more than 23, validators begin one after the other: the notes of all 64 would cost each node 5,500 signature checks, and one pair is enough. */
+  #isItsTurn({ n, validators }: ValidatorSet): boolean {
+    this.#turns = { set: n, count: this.#turns.set === n ? this.#turns.count + 1 : 0 };
+    const position = validators.findIndex(({ id }) => id === this.#deps.self);
+    return validators.length <= EMBEDDED_VALIDATORS_MAX || this.#turns.count >= position;
   }
 
   async #gather(set: ValidatorSet, previous: ValidatorSet, checkpoint: Checkpoint): Promise<void> {

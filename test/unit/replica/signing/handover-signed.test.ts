@@ -29,7 +29,7 @@ function validatorAt({ before, after }: Readonly<Record<'before' | 'after', read
     },
   };
   const set: ValidatorSet = { n: 1, fromHeight: 6, validators: after, checkpoint: null, handover: null };
-  const process = (key: Signer) => {
+  const process = (key: Signer, mesh = network) => {
     const log = { size: 9 };
     const checkpoints: Checkpoints = new Checkpoints({
       origin,
@@ -50,7 +50,7 @@ function validatorAt({ before, after }: Readonly<Record<'before' | 'after', read
       self: alpha.id,
       origin,
       backend: nativeBackend,
-      network,
+      network: mesh,
       reader: {
         validatorSet: () => set,
         validatorSetNumber: () => ({ ...set, n: 0, fromHeight: 1, validators: before }),
@@ -124,4 +124,23 @@ describe('P7: every validator can sign the handover of a change', () => {
     expect(await isSigned(handovers, 'before', alpha)).toBe(true);
     expect(await isSigned(handovers, 'after', after[0]!)).toBe(true);
   });
+});
+
+it.each([
+  [23, 300],
+  [24, 24 * 300],
+])('the last of %i validators first asks for the signatures of the others after %i ms', async (n, afterMs) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const all = [...Array.from({ length: n - 1 }, (_, i) => validatorOf(`org-${i}`)), alpha];
+  const connected = vi.fn(() => []);
+  const { handovers } = validatorAt({ before: all, after: all }).process(signerByKey(alpha.checkpointKey), {
+    ...network,
+    connected,
+  });
+  handovers.start();
+  await vi.advanceTimersByTimeAsync(afterMs - 1);
+  expect(connected).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(connected).toHaveBeenCalledOnce();
 });
