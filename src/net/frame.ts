@@ -45,6 +45,8 @@ export function encodeFrame(type: FrameType, channel = 0, payload: Uint8Array = 
   return { header, payload, bytes: FRAME_HEADER_BYTES + payload.length };
 }
 
+const NO_BODY = Buffer.alloc(0);
+
 /**
  * Splits a byte stream into frames: push a chunk, then take frames until there is none. Payloads are copies that the caller owns. `next` throws
  * NET_FRAME_TOO_LARGE, NET_FRAME_MALFORMED or NET_FRAME_UNKNOWN; after that, the stream cannot be read further.
@@ -54,7 +56,7 @@ export class FrameDecoder {
   frameBytesMax: number;
   readonly #header = Buffer.alloc(FRAME_HEADER_BYTES);
   #headerFilled = 0;
-  #body: Buffer = Buffer.alloc(0);
+  #body: Buffer = NO_BODY;
   #bodyFilled = 0;
   #bodyBytes = 0;
   #chunk: Uint8Array = EMPTY;
@@ -82,7 +84,7 @@ export class FrameDecoder {
       payload: new Uint8Array(this.#body.buffer, this.#body.byteOffset, this.#bodyBytes),
     };
     this.#headerFilled = 0;
-    this.#body = Buffer.alloc(0);
+    this.#body = NO_BODY;
     this.#bodyFilled = 0;
     return frame;
   }
@@ -120,7 +122,7 @@ export class FrameDecoder {
       ? bytes
       : Math.min(this.#bodyBytes, Math.max(bytes, this.#body.length * 2, BODY_BYTES_INITIAL));
     const grown = Buffer.allocUnsafeSlow(size);
-    grown.set(this.#body.subarray(0, this.#bodyFilled));
+    if (this.#bodyFilled > 0) grown.set(this.#body.subarray(0, this.#bodyFilled));
     this.#body = grown;
   }
 

@@ -97,7 +97,7 @@ export class FramedSocket {
   close(code: ErrorCode, detail: string): void {
     if (this.closed) return;
     this.#flushPending = false;
-    this.#write(encodeFrame(FRAME_TYPE.close, 0, encodeReason({ id: 0, code, detail })));
+    this.#write([encodeFrame(FRAME_TYPE.close, 0, encodeReason({ id: 0, code, detail }))]);
     this.#end({ code, detail, by: 'local' });
   }
 
@@ -156,26 +156,31 @@ export class FramedSocket {
 
   #flush(): void {
     if (this.closed || this.#waitingForDrain) return;
-    this.#socket.cork();
-    while (this.#socket.writableLength < this.#limits.socketBytesMax) {
+    const frames: EncodedFrame[] = [];
+    for (let bytes = this.#socket.writableLength; bytes < this.#limits.socketBytesMax;) {
       const frame = this.queues.next();
       if (frame === undefined) break;
-      this.#write(frame);
+      frames.push(frame);
+      bytes += frame.bytes;
     }
+    // Corked, so that the bytes still count below even if the system takes them at once.
+    this.#socket.cork();
+    this.#write(frames);
     this.#waitingForDrain =
       this.#socket.writableLength >= this.#limits.socketBytesMax && this.#socket.writableNeedDrain;
     this.#socket.uncork();
   }
 
-  #write(frame: EncodedFrame): void {
+  /** In one piece: TLS would join several anyway, after the stream has done its bookkeeping for each. */
+  #write(frames: readonly EncodedFrame[]): void {
     // The peer may have closed its side. A write would only cause an error.
-    if (!this.#socket.writable) return;
-    this.#socket.cork();
-    this.#socket.write(frame.header);
-    if (frame.payload.length > 0) this.#socket.write(frame.payload);
-    this.#socket.uncork();
-    this.sent.frames += 1;
-    this.sent.bytes += frame.bytes;
+    if (frames.length === 0 || !this.#socket.writable) return;
+    const parts: Uint8Array[] = [];
+    for (const { header, payload } of frames) parts.push(header, payload);
+    const bytes = Buffer.concat(parts);
+    this.#socket.write(bytes);
+    this.sent.frames += frames.length;
+    this.sent.bytes += bytes.length;
   }
 
   #end(closing: Closing): void {
