@@ -259,7 +259,7 @@ class StateMachine {
   #process(block: Block): ExecutedBlock {
     const { header } = block;
     const { sha256, hash: chain } = this.chain;
-    checkBlockParts(block, this.#last.params, sha256);
+    const hashes = checkBlockParts(block, this.#last.params, sha256);
     checkContinues(header, this.#last, chain);
     const known = this.#executed.get(blockIdOf(header, sha256));
     if (known !== undefined) return known;
@@ -270,7 +270,7 @@ class StateMachine {
       const crypto = { ...backend, verifyEd25519, precommitBytes };
       verifyCertificateAt(block.lastCertificate, lastValidators, chain, crypto, lastComet);
     }
-    const txs = block.txs.map((bytes) => this.cache.decode(bytes));
+    const txs = block.txs.map((bytes, i) => this.cache.decode(bytes, hashes[i]));
     const refuse = (tx: DecodedTransaction, error: unknown): never => {
       const refusal = this.#refusalOf(error);
       const reason = { height: header.height, index: txs.indexOf(tx), reason: refusal.message };

@@ -51,6 +51,9 @@ export interface Committed {
 
 /** How many proposals to search for the previous one: a digest leads only to the newest. */
 const SEARCHED_PROPOSALS_MAX = 500;
+/** Any reader of the API chooses keys. */
+const KEPT_VALUES_MAX = 64;
+const KEPT_VALUE_BYTES_MAX = 16 * 1024;
 
 function previousProposal(docs: DocumentReader, { id, instance, cluster }: Proposal): Proposal | null {
   if (instance === 1) return null;
@@ -128,7 +131,7 @@ export function createReader(
       return new Map(listOf(docs(), KEY.orgs).map((org) => [org as OrgId, askedSince(docs(), all, org as OrgId)]));
     },
     liveProposals: live,
-    stateGet: (key) => committed().base.get(key),
+    stateGet: valuesOfLastBlock(committed),
     prove: (key): StateProof => committed().tree.prove(key),
     bucketHashes: () => committed().tree.bucketHashes(),
     nextDue: () => dueList(docs())[0] ?? null,
@@ -156,6 +159,21 @@ export function createReader(
       docs().get<{ readonly sequence: number }>(observerKey(cluster, node))?.sequence ?? -1,
     spoolHead: (node, spool) => docs().get<SpoolHead>(spoolKey(node, spool)),
     spoolTotals: (node) => docs().get<SpoolTotals>(spoolsKey(node)),
+  };
+}
+
+/** Hooks and observers ask for the same few keys for each change. Callers must not change the bytes. */
+function valuesOfLastBlock(committed: () => Committed): LedgerReader['stateGet'] {
+  const values = new Map<string, Uint8Array | undefined>();
+  let of: AppState | undefined;
+  return (key) => {
+    const { base, state } = committed();
+    if (state !== of || values.size >= KEPT_VALUES_MAX) values.clear();
+    of = state;
+    if (values.has(key)) return values.get(key);
+    const value = base.get(key);
+    if ((value?.length ?? 0) <= KEPT_VALUE_BYTES_MAX) values.set(key, value);
+    return value;
   };
 }
 

@@ -37,18 +37,16 @@ export class TxCache {
     this.#bytesMax = bytesMax;
   }
 
-  /** Throws the errors of decodeTransaction; such bytes are not remembered. */
-  decode(bytes: Uint8Array): DecodedTransaction {
-    const hash = transactionHash(bytes, this.#crypto.sha256);
+  /** Throws the errors of decodeTransaction; such bytes are not remembered. `hash`: that of the bytes, if the caller has computed it. */
+  decode(bytes: Uint8Array, hash = transactionHash(bytes, this.#crypto.sha256)): DecodedTransaction {
     const known = this.#entries.get(hash);
     if (known !== undefined) return known.decoded;
     const decoded = decodeTransaction(bytes, this.#crypto.sha256, hash);
     this.#entries.set(hash, { decoded, verified: undefined });
     this.#bytes += bytes.length;
-    for (const oldest of this.#entries.keys()) {
-      if (this.#entries.size <= ENTRIES_MAX && this.#bytes <= this.#bytesMax) break;
-      this.#forget(oldest);
-    }
+    // Only if it is full: the search for the oldest entry passes all that were deleted.
+    while (this.#entries.size > ENTRIES_MAX || this.#bytes > this.#bytesMax)
+      this.#forget(this.#entries.keys().next().value as string);
     return decoded;
   }
 

@@ -1,10 +1,9 @@
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import type { Json, JsonObject } from '../types/json.ts';
 import { fromBase64, toBase64 } from './base64.ts';
-import { concatBytes } from './bytes.ts';
+import { bytesEqual, concatBytes } from './bytes.ts';
 import { canonicalText } from './json-canonical.ts';
 import { parseJson } from './json-parse.ts';
-import { quickJson } from './json-quick.ts';
 import { utf8Decode, utf8Encode } from './utf8.ts';
 
 export interface EnvelopeSignature {
@@ -43,16 +42,21 @@ export function decodeEnvelope(bytes: Uint8Array, limits: { readonly bytesMax: n
   return quickEnvelope(bytes, limits.bytesMax) ?? strictEnvelope(bytes, limits.bytesMax);
 }
 
-/**
- * A fast path: parses with JSON.parse, and accepts the result only if encoding it gives the same bytes. For all other input, strictEnvelope reports
- * what is wrong.
- */
+const PAYLOAD_START = utf8Encode('{"payload":"');
+const QUOTE = 0x22;
+/** What follows the payload, if there is one signature and no text needs an escape. */
+const PLAIN_REST = /^","payloadType":"([\w./+-]*)","signatures":\[\{"keyid":"(\w*)","sig":"([^"]*)"\}\]\}$/;
+
+/** A fast path for the form of every transaction. strictEnvelope reads all other input, or reports what is wrong. */
 function quickEnvelope(bytes: Uint8Array, bytesMax: number): Envelope | undefined {
-  if (bytes.length > bytesMax) return undefined;
+  const start = PAYLOAD_START.length;
+  const end = bytes.indexOf(QUOTE, start);
+  if (bytes.length > bytesMax || end < 0 || !bytesEqual(bytes.subarray(0, start), PAYLOAD_START)) return undefined;
   try {
-    const text = utf8Decode(bytes);
-    const json = quickJson(text);
-    return json === undefined ? undefined : envelopeOf(json, text);
+    const [, payloadType, keyid, sig] = PLAIN_REST.exec(utf8Decode(bytes.subarray(end))) ?? [];
+    if (payloadType === undefined || keyid === undefined || sig === undefined) return undefined;
+    const payload = fromBase64(utf8Decode(bytes.subarray(start, end)));
+    return { payloadType, payload, signatures: [{ keyid, sig: fromBase64(sig) }] };
   } catch (error) {
     if (!isChainError(error)) throw error;
     return undefined;

@@ -110,11 +110,10 @@ function writeArray(array: readonly unknown[], depthLeft: number, out: Output): 
   out.put(']');
 }
 
-/** Keys in the order of their UTF-16 code units (RFC 8785 section 3.2.3), which is what sort() does by itself. */
 function writeObject(object: Record<string, unknown>, depthLeft: number, out: Output): void {
   if (!isPlainObject(object)) throw refused('an object of a class');
   let before = '{';
-  for (const key of Object.keys(object).sort()) {
+  for (const key of sortedKeys(object)) {
     const member = object[key];
     if (member === undefined) continue;
     out.put(`${before}${quoted(key)}:`);
@@ -122,6 +121,22 @@ function writeObject(object: Record<string, unknown>, depthLeft: number, out: Ou
     write(member, depthLeft, out);
   }
   out.put(before === '{' ? '{}' : '}');
+}
+
+/** Up to this many keys are sorted by insertion: sort() allocates a kilobyte for each call. */
+const FEW_KEYS = 24;
+
+/** In the order of their UTF-16 code units (RFC 8785 section 3.2.3), which is that of sort() and of `<`. */
+function sortedKeys(object: object): readonly string[] {
+  const keys = Object.keys(object);
+  if (keys.length > FEW_KEYS) return keys.sort();
+  for (let i = 1; i < keys.length; i++) {
+    const key = keys[i] as string;
+    let at = i;
+    for (; at > 0 && key < (keys[at - 1] as string); at--) keys[at] = keys[at - 1] as string;
+    keys[at] = key;
+  }
+  return keys;
 }
 
 /** Printable ASCII without quote and backslash: JSON does not escape it. */

@@ -20,8 +20,7 @@ export function quickCanonical(text: string, depthMax: number): Json | undefined
   }
 }
 
-/** Does not check that the text is canonical: the caller writes the value again and compares. */
-export function quickJson(text: string): Json | undefined {
+function quickJson(text: string): Json | undefined {
   try {
     return JSON.parse(text) as Json;
   } catch {

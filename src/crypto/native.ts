@@ -54,6 +54,8 @@ const SHA256_BYTES = 32;
 /** More than the largest leaf; a longer input gets its own array. */
 const JOIN_BYTES = 128 * 1024;
 const joined = Buffer.alloc(JOIN_BYTES);
+/** The first bytes of `joined`, by their number: for the short inputs of trees and keys, a new view is as much garbage as the result. */
+const shortViews = Array.from({ length: 256 }, (_, length) => new Uint8Array(joined.buffer, joined.byteOffset, length));
 /** Bytes of UTF-8 for one UTF-16 unit, at most. */
 const UNIT_BYTES_MAX = 3;
 
@@ -73,7 +75,9 @@ function sha256(...parts: readonly (Uint8Array | string)[]): Uint8Array {
       at += part.length;
     }
   }
-  const text = digest('sha256', new Uint8Array(whole.buffer, whole.byteOffset, at), 'binary');
+  // A short input always fits into `joined`.
+  const input = at < shortViews.length ? shortViews[at] : undefined;
+  const text = digest('sha256', input ?? new Uint8Array(whole.buffer, whole.byteOffset, at), 'binary');
   const result = new Uint8Array(SHA256_BYTES);
   for (let i = 0; i < SHA256_BYTES; i++) result[i] = text.charCodeAt(i);
   return result;

@@ -68,13 +68,13 @@ export function txRootOf(hashes: readonly Hash[], sha256: Sha256): Hash {
 /**
  * Throws unless header, last certificate and transactions belong together and the block is within the governed limits. Does not verify the
  * certificate's signatures: verifyCertificate does, with the validator set of the height before. LEDGER_BLOCK_TX_ROOT, LEDGER_BLOCK_LAST_CERTIFICATE,
- * LEDGER_BLOCK_TOO_LARGE.
+ * LEDGER_BLOCK_TOO_LARGE. Returns the hashes of the transactions.
  */
 export function checkBlockParts(
   block: Block,
   limits: { readonly blockBytesMax: number; readonly blockTxsMax: number },
   sha256: Sha256,
-): void {
+): readonly Hash[] {
   const { header, lastCertificate, txs } = block;
   within('transactions', txs.length, limits.blockTxsMax);
   within('bytes of transactions', txBytesOf(txs), limits.blockBytesMax);
@@ -82,6 +82,7 @@ export function checkBlockParts(
   const hashes = txs.map((tx) => transactionHash(tx, sha256));
   if (txRootOf(hashes, sha256) !== header.txRoot)
     throw new ChainError('LEDGER_BLOCK_TX_ROOT', { height: header.height });
+  return hashes;
 }
 
 /** The size that counts for `blockBytesMax`: the envelope lines, without framing, header and certificate, which are small and fixed. */

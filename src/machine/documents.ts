@@ -7,6 +7,8 @@ export type ReadDocuments = Pick<DocumentReader, 'get'>;
 
 /** Parsed documents that are kept from block to block. About a dozen of them are needed by every transaction. */
 const KEPT_MAX = 4_096;
+/** Kept in place of a document that does not exist. Most reads find none, and a transaction repeats them when it is executed. */
+const ABSENT = Symbol('absent');
 
 /**
  * State values as parsed documents (the tree has canonical JSON). Each is parsed once, so never change a document that
@@ -29,9 +31,13 @@ export class DocumentReader {
 
   get<T>(key: string): T | undefined {
     const known = this.parsed.get(key);
-    if (known !== undefined) return known as T;
+    if (known !== undefined) return known === ABSENT ? undefined : (known as T);
     const bytes = this.#state.get(key);
-    if (bytes === undefined) return undefined;
+    if (bytes === undefined) {
+      // Anybody can make a node look for keys that do not exist, also while no block comes.
+      if (this.parsed.size <= KEPT_MAX) this.parsed.set(key, ABSENT);
+      return undefined;
+    }
     const value = parseDocument<T>(bytes);
     this.parsed.set(key, value);
     return value;

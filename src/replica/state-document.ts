@@ -1,3 +1,4 @@
+import { utf8Decode } from '../codec/index.ts';
 import type { ReadDocuments } from '../machine/documents.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 
@@ -6,7 +7,7 @@ type Reader = Pick<LedgerReader, 'stateGet'>;
 /** A document of the committed state, as the state machine wrote it; undefined if the key does not exist. */
 export function stateText(reader: Reader, key: string): string | undefined {
   const bytes = reader.stateGet(key);
-  return bytes === undefined ? undefined : new TextDecoder().decode(bytes);
+  return bytes === undefined ? undefined : utf8Decode(bytes);
 }
 
 /** The parsed document. Its type is not checked, because only the state machine writes there. */

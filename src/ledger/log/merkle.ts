@@ -44,21 +44,17 @@ export function appendLeaves(
   leafHashes: readonly Uint8Array[],
 ): AppendedLeaves {
   const nodes: NodeWrite[] = [];
-  const fresh = new Map<string, Uint8Array>();
-  const read: NodeReader = (level, index) => fresh.get(`${level}/${index}`) ?? reader(level, index);
-  const write = (level: number, index: number, hash: Uint8Array): void => {
-    fresh.set(`${level}/${index}`, hash);
-    nodes.push([level, index, hash]);
-  };
+  // Of the new nodes, only the last one of each level is read: as a left sibling, or for the root.
+  const last: NodeWrite[] = [];
+  const read: NodeReader = (level, index) => (last[level]?.[1] === index ? last[level][2] : reader(level, index));
   let size = sizeBefore;
   for (const hash of leafHashes) {
     let current = hash;
-    let index = size;
-    write(0, index, current);
-    for (let level = 0; index % 2 === 1; level++) {
-      current = nodeHash(sha256, nodeAt(read, level, index - 1), current);
-      index = (index - 1) / 2;
-      write(level + 1, index, current);
+    for (let level = 0, index = size; ; level++, index = (index - 1) / 2) {
+      const left = index % 2 === 1 ? nodeAt(read, level, index - 1) : undefined;
+      nodes.push((last[level] = [level, index, current]));
+      if (left === undefined) break;
+      current = nodeHash(sha256, left, current);
     }
     size++;
   }

@@ -10,10 +10,15 @@ import {
   bucketOf,
   decodeBucket,
   encodeBucket,
+  STATE_HASH_BYTES,
   stateNodeHash,
   type BucketEntry,
 } from './state-bucket.ts';
 import { checkStateKey } from './state-key.ts';
+
+const NO_HASHES = new Uint8Array(0);
+/** Enough for a block with one transaction. */
+const HASHES_BYTES_MIN = 128 * STATE_HASH_BYTES;
 
 /** A position in an overlay's history. */
 export type StateMark = number & { readonly stateMark: unique symbol };
@@ -48,7 +53,9 @@ export class StateOverlay implements StateWriter {
   readonly #stale = new Set<number>();
   /** Encoded buckets that differ from the tree's. */
   readonly #buckets = new Map<number, Uint8Array>();
-  readonly #nodes = new Map<number, Uint8Array>();
+  /** Where the hash of each changed node is in `#hashes`. A block changes tens of nodes for each transaction: too many for an array each. */
+  readonly #nodes = new Map<number, number>();
+  #hashes = NO_HASHES;
 
   constructor(base: CommittedState, sha256: Sha256) {
     this.base = base;
@@ -110,10 +117,13 @@ export class StateOverlay implements StateWriter {
       .map(([bucket, bytes]) => [bucket, bytes.length === 0 ? null : bytes] as const);
   }
 
-  /** Hashes of tree nodes, by heap number, that differ from the committed ones or were computed again. */
-  changedNodes(): ReadonlyMap<number, Uint8Array> {
+  /** Writes the hashes of the changed nodes into those of all nodes, which are in the order of their heap numbers. */
+  copyNodesTo(all: Uint8Array): void {
     this.#refresh();
-    return this.#nodes;
+    const hashes = this.#hashes;
+    this.#nodes.forEach((at, node) => {
+      for (let i = 0; i < STATE_HASH_BYTES; i++) all[node * STATE_HASH_BYTES + i] = hashes[at + i] ?? 0;
+    });
   }
 
   #change(key: string, value: Uint8Array | null): void {
@@ -137,7 +147,7 @@ export class StateOverlay implements StateWriter {
       const bytes = this.#encode(bucket, committed);
       if (bytesEqual(bytes, committed)) this.#buckets.delete(bucket);
       else this.#buckets.set(bucket, bytes);
-      this.#nodes.set(BUCKET_COUNT + bucket, bucketHash(this.#sha256, bytes));
+      this.#setNode(BUCKET_COUNT + bucket, bucketHash(this.#sha256, bytes));
       level.add((BUCKET_COUNT + bucket) >> 1);
     }
     this.#stale.clear();
@@ -145,7 +155,7 @@ export class StateOverlay implements StateWriter {
     while (level.size > 0) {
       const above = new Set<number>();
       for (const node of level) {
-        this.#nodes.set(node, stateNodeHash(this.#sha256, this.#nodeAt(2 * node), this.#nodeAt(2 * node + 1)));
+        this.#setNode(node, stateNodeHash(this.#sha256, this.#nodeAt(2 * node), this.#nodeAt(2 * node + 1)));
         if (node > 1) above.add(node >> 1);
       }
       level = above;
@@ -171,7 +181,19 @@ export class StateOverlay implements StateWriter {
   }
 
   #nodeAt(node: number): Uint8Array {
-    return this.#nodes.get(node) ?? this.base.nodeAt(node);
+    const at = this.#nodes.get(node);
+    return at === undefined ? this.base.nodeAt(node) : this.#hashes.subarray(at, at + STATE_HASH_BYTES);
+  }
+
+  #setNode(node: number, hash: Uint8Array): void {
+    const at = this.#nodes.get(node) ?? this.#nodes.size * STATE_HASH_BYTES;
+    if (at === this.#hashes.length) {
+      const grown = new Uint8Array(Math.max(HASHES_BYTES_MIN, 2 * at));
+      grown.set(this.#hashes);
+      this.#hashes = grown;
+    }
+    this.#nodes.set(node, at);
+    this.#hashes.set(hash, at);
   }
 
   #checkBase(): void {

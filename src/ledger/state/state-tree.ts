@@ -66,7 +66,7 @@ export class StateTree implements StateReader {
     if (overlay.base !== this || overlay.baseVersion !== this.#version) {
       throw new ChainError('LEDGER_STATE_OVERLAY', { detail: 'the state below it has changed' });
     }
-    for (const [node, hash] of overlay.changedNodes()) this.#setNode(node, hash);
+    overlay.copyNodesTo(this.#nodes);
     this.#version++;
   }
 

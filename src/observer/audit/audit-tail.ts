@@ -28,6 +28,7 @@ export interface AuditPosition {
 export class AuditTail {
   readonly #deps: Deps;
   #position: AuditPosition | null;
+  #buffer: Buffer | undefined;
   #rest = '';
   #decoder = new StringDecoder('utf8');
   #timer: NodeJS.Timeout | undefined;
@@ -100,7 +101,7 @@ export class AuditTail {
     try {
       // It was rotated at this moment: the next check finds both files.
       if ((await file.stat()).ino !== inode) return;
-      const buffer = Buffer.alloc(chunkBytes);
+      const buffer = (this.#buffer ??= Buffer.alloc(chunkBytes));
       for (let offset = from; !this.#stopped;) {
         const { bytesRead } = await file.read(buffer, 0, chunkBytes, offset);
         if (bytesRead === 0) break;

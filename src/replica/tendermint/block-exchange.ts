@@ -123,7 +123,11 @@ export class BlockExchange {
 
   /** A transaction arrived: a block may be complete now. */
   onTransaction(): void {
-    for (const blockId of [...this.#wanted.keys()]) this.#assemble(blockId);
+    for (const blockId of [...this.#wanted.keys()]) {
+      // From the end, where the newest transactions are: this runs for each of hundreds that are still on their way.
+      const hashes = this.#announcements.get(blockId)?.hashes;
+      if (hashes?.findLast((hash) => !this.#deps.mempool.has(hash)) === undefined) this.#assemble(blockId);
+    }
   }
 
   /** Answers for the mesh. */

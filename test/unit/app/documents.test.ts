@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { utf8Encode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { DocumentReader, Documents } from '../../../src/machine/documents.ts';
@@ -23,7 +23,7 @@ function begin() {
     const overlay = tree.overlay();
     return { overlay, docs: new Documents(overlay, committed) };
   };
-  return { committed, commit, block };
+  return { tree, committed, commit, block };
 }
 
 test('a block reads committed values, and its own changes', () => {
@@ -63,4 +63,26 @@ test('what a block changed or deleted is read again once it is committed', () =>
   third.docs.delete('a');
   commit(third.overlay);
   expect([committed.get('a'), block().docs.get('a')]).toEqual([undefined, undefined]);
+});
+
+test('a key that a failed transaction deleted and then missed is there again', () => {
+  const { docs } = begin().block();
+  const fail = () =>
+    docs.atomically(() => {
+      docs.delete('a');
+      expect(docs.get('a')).toBeUndefined();
+      throw new Error('half way');
+    });
+  expect(fail).toThrow('half way');
+  expect(docs.get('a')).toEqual({ n: 1 });
+});
+
+test('a missing key is looked up once, but only some thousand of them are remembered', () => {
+  const { tree, committed } = begin();
+  const lookUp = vi.spyOn(tree, 'get');
+  const keys = Array.from({ length: 5_000 }, (_, i) => `missing/${i}`);
+  for (const key of keys) committed.get(key);
+  lookUp.mockClear();
+  expect([committed.get('missing/0'), committed.get('missing/4999')]).toEqual([undefined, undefined]);
+  expect(lookUp.mock.calls).toEqual([['missing/4999']]);
 });
