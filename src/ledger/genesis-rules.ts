@@ -4,6 +4,7 @@ import { SINCE_VERSION } from '../types/rules.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { operatorProblem } from '../governance/operators.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../schema/limits.ts';
+import { faultyMax } from '../math/quorum.ts';
 import { configPolicyOutOfRange, paramsOutOfRange, type OutOfRange } from './params-range.ts';
 import { LABEL_PATTERN } from '../schema/scalars.ts';
 
@@ -55,8 +56,15 @@ export function storeProblem(
   if (cluster === undefined) return `there is no cluster ${store.cluster}`;
   const named = [...cluster.observers, ...cluster.hooks.flatMap(({ orgs }) => orgs)];
   const missing = validators.map(({ org }) => org).filter((org) => !named.includes(org));
-  if (missing.length === 0) return undefined;
+  if (missing.length === 0) return storeHooksProblem(cluster, validators.length);
   return `every node keeps the store, but cluster ${cluster.name} does not name ${missing.join(', ')}: add them as observers`;
+}
+
+/** The store believes a record that all hooks have witnessed, so f organisations must not be able to answer all of them. */
+export function storeHooksProblem({ name, hooks }: ClusterRecord, validators: number): string | undefined {
+  const needed = faultyMax(validators) + 1;
+  if (hooks.length >= needed) return undefined;
+  return `with ${validators} organisations, the store needs ${needed} hooks, but cluster ${name} has ${hooks.length}`;
 }
 
 /** Earlier versions leave no choice. Throws LEDGER_GENESIS_RECEIPTS. */

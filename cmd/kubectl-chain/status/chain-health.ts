@@ -74,6 +74,7 @@ export interface StatusJson extends EmergenciesJson {
     readonly count: number;
     readonly signedHeight: number;
     readonly recordedHeight: number;
+    readonly inStore?: true;
   }[];
   readonly clusters: readonly {
     readonly name: string;
@@ -367,16 +368,18 @@ function doubleSignerLine({
   count,
   signedHeight,
   recordedHeight,
+  inStore,
 }: StatusJson['doubleSigners'][number]): string {
-  return `${validator} signed two different votes at height ${signedHeight} (${count} ${count === 1 ? 'proof' : 'proofs'} on the log, the last in block ${recordedHeight})`;
+  return `${validator} signed two different votes at height ${signedHeight}${inStore ? ' of the store' : ''} (${count} ${count === 1 ? 'proof' : 'proofs'} on the log, the last in block ${recordedHeight})`;
 }
 
 function describeEquivocations(all: EquivocationSummary): StatusJson['doubleSigners'] {
-  return Object.entries(all).map(([validator, { count, signedHeight, height }]) => ({
+  return Object.entries(all).map(([validator, { count, signedHeight, height, inStore }]) => ({
     validator,
     count,
     signedHeight,
     recordedHeight: height,
+    ...(inStore && { inStore }),
   }));
 }
 

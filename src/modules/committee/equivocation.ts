@@ -11,25 +11,31 @@ import type { VerifyEd25519 } from '../../ports/crypto.ts';
 import type { Validator } from '../../types/chain.ts';
 import { setAtComet } from '../engine/heights.ts';
 import { enginePeriods } from '../engine/periods.ts';
+import { STORE_KEY } from '../store/state-keys.ts';
+import type { StoreRecord } from '../store/types.ts';
 import { EQUIVOCATIONS_KEY } from './state-keys.ts';
 
 /**
  * For each validator: the number of proofs and, for the latest one, the height that was signed twice and the height of
- * the record.
+ * the record. With `inStore`, the first is a height of the store.
  */
 export type EquivocationSummary = Readonly<
-  Record<string, { readonly count: number; readonly signedHeight: number; readonly height: number }>
+  Record<
+    string,
+    { readonly count: number; readonly signedHeight: number; readonly height: number; readonly inStore?: true }
+  >
 >;
 
 /** The leaf stays forever. The state remembers the double signature for this time, so that it is not recorded again. */
 const EQUIVOCATION_RETENTION_MS = 400 * 86_400_000;
 
-/** A signed vote of either engine. */
+/** A signed vote of either engine, or of the store. */
 interface Vote {
   /** A validator signs once for each. Steps of different engines, or of different periods on CometBFT, never have the same name. */
   readonly step: string;
   /** Ours. For CometBFT's empty block after a change of the set, that of our next block. */
   readonly height: number;
+  readonly inStore?: true;
   readonly content: string;
   /** With the keys at that height. A key may have been replaced since, but its old signatures still count. */
   readonly validators: readonly Validator[];
@@ -58,12 +64,21 @@ function cometVote({ chain, docs }: Execution, signed: Uint8Array): Vote | undef
   return { step, height: height - set.n, content, validators: set.validators, rules };
 }
 
+/** The state does not know who decided which height of the store, so only the present keys count. */
+function storeVote({ chain, docs, validators }: Execution, signed: Uint8Array): Vote | undefined {
+  const vote = readSignedVote(signed);
+  if (vote === undefined || vote.chain !== docs.get<StoreRecord>(STORE_KEY)?.chain) return undefined;
+  const { height, round, type, content } = vote;
+  const step = `store/${height}/${round}/${type}`;
+  return { step, height, inStore: true, content, validators, rules: [chain.verifyEd25519] };
+}
+
 /** Two conflicting signatures of one validator for one step, verified. Throws LEDGER_EVIDENCE. */
 export function executeEvidence(x: Execution, { validator, first, second }: EvidencePayload): Outcome {
   const refuse = (reason: string): ChainError => new ChainError('LEDGER_EVIDENCE', { validator, reason });
   const [a, b] = [first, second].map(({ bytes, signature }): Vote => {
     const signed = fromBase64(bytes);
-    const vote = embeddedVote(x, signed) ?? cometVote(x, signed);
+    const vote = embeddedVote(x, signed) ?? cometVote(x, signed) ?? storeVote(x, signed);
     if (vote === undefined) throw refuse('the bytes are not a vote on this chain');
     const { voteKey } = validatorById(vote.validators, validator);
     if (!vote.rules.some((verify) => verify(voteKey, signed, fromBase64(signature))))
@@ -78,7 +93,12 @@ export function executeEvidence(x: Execution, { validator, first, second }: Evid
   const all = x.docs.get<EquivocationSummary>(EQUIVOCATIONS_KEY) ?? {};
   x.docs.put(EQUIVOCATIONS_KEY, {
     ...all,
-    [validator]: { count: (all[validator]?.count ?? 0) + 1, signedHeight: a.height, height: x.height },
+    [validator]: {
+      count: (all[validator]?.count ?? 0) + 1,
+      signedHeight: a.height,
+      height: x.height,
+      ...(a.inStore && { inStore: true }),
+    },
   });
   return done();
 }

@@ -10,6 +10,7 @@ import { keyDelayMs } from '../committee/member-keys.ts';
 import { listOf } from '../../machine/lists.ts';
 import { JOINERS_KEY } from '../committee/state-keys.ts';
 import { checkMeteredClusters } from '../metering/committee-changes.ts';
+import { checkStoreHooks } from '../store/definition.ts';
 import { dueId } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 
@@ -61,6 +62,8 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
     checkFeasible(name, spec, orgs, clusters);
     if (x.appVersion >= SINCE_VERSION.signedAuthors && !tolerated.includes(digest)) checkSecondVoter(name, spec, orgs);
   }
-  checkMeteredClusters(x.docs, orgs.length + listOf(x.docs, JOINERS_KEY).length);
+  const validators = orgs.length + listOf(x.docs, JOINERS_KEY).length;
+  checkMeteredClusters(x.docs, validators);
+  checkStoreHooks(x.docs, validators);
   if (orgs.length === 0) throw invalidConfig('orgs', 'no organisation would remain');
 }

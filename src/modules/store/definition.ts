@@ -1,7 +1,7 @@
 import { canonicalText } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { domainHashHex } from '../../ledger/domain-hash.ts';
-import { storeProblem } from '../../ledger/genesis-rules.ts';
+import { storeHooksProblem, storeProblem } from '../../ledger/genesis-rules.ts';
 import { clusterRecord } from '../../machine/active-config.ts';
 import { invalidConfig } from '../../machine/config-refusal.ts';
 import type { Documents, ReadDocuments } from '../../machine/documents.ts';
@@ -26,6 +26,14 @@ export function putStore(x: Execution, { type, ...definition }: ConfigChanges['s
   if (!isQuorum(x.validators.length - remote.length, x.validators.length))
     throw invalidConfig(type, `the store needs vote keys in the nodes, and ${remote.join(', ')} use a remote signer`);
   writeStoreRecord(x.docs, x.chain, definition, x.height);
+}
+
+/** After each configuration. `validators` includes those who are joining. Throws GOVERNANCE_CONFIG_INVALID. */
+export function checkStoreHooks(docs: ReadDocuments, validators: number): void {
+  const store = docs.get<StoreRecord>(STORE_KEY);
+  const cluster = store && clusterRecord(docs, store.cluster);
+  const problem = cluster && storeHooksProblem(cluster, validators);
+  if (problem !== undefined) throw invalidConfig('cluster-put', problem);
 }
 
 /** The id covers the import, so nodes that started from different files share no vote. */

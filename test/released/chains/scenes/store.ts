@@ -1,18 +1,33 @@
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { CLUSTER, hashOf } from '../../../unit/app/test-chain.ts';
-import { anchorOf, refusalOf } from '../../../unit/modules/store/reports.ts';
-import type { Recorder, Scene } from '../recorder.ts';
+import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
+import { hashOf, ORGS } from '../../../unit/app/test-chain.ts';
+import { anchorOf, doubleSigningOf, refusalOf } from '../../../unit/modules/store/reports.ts';
+import { versionOf, type Recorder, type Scene } from '../recorder.ts';
 
-/** The vote, an anchor, one that too few signed, and a batch that two nodes refuse. */
+const observers = ORGS as readonly string[] as OrgId[];
+const hooks = observers.slice(0, 2).map((org) => ({ name: org, orgs: [org] }));
+const cluster = { name: 'kept' as ClusterId, uid: '', hooks, observers };
+
+/** The vote, one that would leave too few hooks, an anchor, one that too few signed, a batch that two nodes refuse, and double signing. */
 function store(chain: Recorder): void {
   if (chain.document(STORE_KEY) === null)
-    chain.decide({ type: 'store-put', cluster: CLUSTER, importSha256: hashOf('import') });
+    chain.decide(
+      { type: 'cluster-put', cluster, replaces: null },
+      { type: 'store-put', cluster: cluster.name, importSha256: hashOf('import') },
+    );
+  const fewer = {
+    type: 'cluster-put',
+    cluster: { ...cluster, hooks: hooks.slice(1) },
+    replaces: versionOf(cluster),
+  } as const;
+  chain.must(chain.configure('alpha', [fewer]), 'REFUSED GOVERNANCE_CONFIG_INVALID');
   const { height } = chain.app.info();
   chain.send(anchorOf(chain, height));
   chain.must(chain.offer(anchorOf(chain, height + 1, 2)).txs.length, 0);
   const batch = hashOf(chain.fresh('batch'));
   chain.send(refusalOf(chain, 'alpha', batch), refusalOf(chain, 'beta', batch));
+  chain.send(doubleSigningOf(chain, height));
 }
 
 export const STORE: readonly Scene[] = [{ name: 'store', since: SINCE_VERSION.store, play: store }];

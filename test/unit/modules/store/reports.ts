@@ -24,6 +24,17 @@ export function anchorOf(chain: TestChain, height: number, signers = Infinity, i
   return { kind: 'store-anchor', node: 'alpha' as ValidatorId, header, certificate } as const;
 }
 
+/** Delta has signed a block of the store, and nil; the second on this chain. */
+export function doubleSigningOf(chain: TestChain, height: number, other = storeChainOf(chain)) {
+  const vote = (id: Hash, blockId: Hash | null) => {
+    const bytes = signBytes(id, { type: 'precommit', height: height as Height, round: 0 as Round, blockId });
+    const { voteKey } = chain.app.validators().find(({ org }) => org === 'delta')!;
+    return { bytes: toBase64(bytes), signature: toBase64(signerByKey(voteKey).sign(bytes)) };
+  };
+  const [first, second] = [vote(storeChainOf(chain), hashOf('block')), vote(other, null)];
+  return { kind: 'evidence', node: 'alpha' as ValidatorId, validator: 'delta' as ValidatorId, first, second } as const;
+}
+
 /** Of a batch that gamma sent, with the signature of `signer`. */
 export function refusalOf(chain: TestChain, node: string, batch: Hash, signer = 'gamma') {
   const sender = 'gamma' as OrgId;

@@ -1,16 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { validateGenesis } from '../../../../src/ledger/genesis-rules.ts';
+import { versionHash } from '../../../../src/ledger/version-hash.ts';
+import { EQUIVOCATIONS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import { findingKey } from '../../../../src/modules/findings/state-keys.ts';
 import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import type { StoreRecord } from '../../../../src/modules/store/types.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
-import { alone, CLUSTER, genesisOf, hashOf, START_MS } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, hashOf, sha256, START_MS, validatorOf } from '../../app/test-chain.ts';
+import { descriptorOf } from '../committee/set-changes.ts';
 import { findingBy } from '../findings/findings.ts';
 import { stored, voteOn } from '../metering/metered-chain.ts';
-import { anchorOf, refusalOf } from './reports.ts';
+import { anchorOf, doubleSigningOf, refusalOf } from './reports.ts';
 
-const genesis = genesisOf({ appVersion: 7 });
+const genesis = genesisOf({ appVersion: 7, hooks: 2 });
 const withStore: Genesis = { ...genesis, store: { cluster: CLUSTER } };
 const put = { type: 'store-put', cluster: CLUSTER } as const;
 
@@ -29,6 +32,7 @@ describe('the store begins', () => {
   const few = ['alpha', 'beta'] as OrgId[];
   test.each<[string, Partial<Genesis>]>([
     ['needs version 7', { appVersion: 6 }],
+    ['needs 2 hooks, but cluster prod has 1', { clusters: genesisOf({ hooks: 1 }).clusters }],
     ['there is no cluster other', { store: { cluster: 'other' as ClusterId } }],
     [
       'does not name gamma, delta',
@@ -54,6 +58,32 @@ describe('the store begins', () => {
     const use = { id: 1, number: 1, orgs: [whose.org], timeMs: START_MS, signature: '00'.repeat(64) };
     expect(chain.app.ticketProblem(request, use)).toContain('kept in the store');
   });
+});
+
+test('no vote leaves the cluster of the store with f hooks or fewer', () => {
+  const chain = alone(withStore);
+  const cluster = genesis.clusters[0]!;
+  const withHooks = (hooks: number) =>
+    ({
+      type: 'cluster-put',
+      cluster: genesisOf({ hooks }).clusters[0]!,
+      replaces: versionHash(sha256, cluster),
+    }) as const;
+  const join = (org: string) =>
+    ({ type: 'validator-join', descriptor: descriptorOf(validatorOf(org)), replaces: null }) as const;
+  expect(voteOn(chain, [withHooks(1)])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
+  expect(voteOn(chain, [join('epsilon'), join('zeta')])).toBe('EXECUTED');
+  expect(voteOn(chain, [join('eta')])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
+  expect(voteOn(chain, [join('eta'), withHooks(3)])).toBe('EXECUTED');
+});
+
+test('P3 double signing in the store is evidence, but one vote on each chain is not', () => {
+  const chain = alone(withStore).ready();
+  expect(chain.verdict(doubleSigningOf(chain, 1, chain.app.genesisHash))).toBe('LEDGER_EVIDENCE');
+  expect(chain.verdict(doubleSigningOf(chain, 9_000))).toBe('DONE OK');
+  expect(stored(chain, EQUIVOCATIONS_KEY)).toMatchObject({ delta: { signedHeight: 9_000, inStore: true } });
+  const without = alone(genesis).ready();
+  expect(without.verdict(doubleSigningOf(without, 1))).toBe('LEDGER_EVIDENCE');
 });
 
 test('an anchor needs the certificate of a quorum for exactly its header on the chain of the store, and only rises', () => {
