@@ -142,7 +142,7 @@ export interface ProposedWrite extends Write {
 export type Verdict =
   { readonly ok: true; readonly record: RecordUse | null } | { readonly ok: false; readonly reason: string };
 
-/** What the sender and each signer ask about every write. Answer without a promise where nothing has to be waited for; else within 3 s. */
+/** What the sender and each signer ask about every write. Answer without a promise where nothing has to be waited for; else within 3 s, or reject as `barrier` does. */
 export type WriteCheck = (write: ProposedWrite) => Verdict | Promise<Verdict>;
 
 /** A decided block of the store. The main chain verifies it. */

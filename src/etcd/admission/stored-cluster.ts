@@ -14,8 +14,8 @@ const LISTED_MAX = 10_000;
 export type StoreReads = Pick<StoreView, 'revision' | 'get' | 'range'>;
 
 /**
- * The other objects on which a write depends, from this node's copy of the store. A signer never asks an API server. The copy may be behind, but it has
- * the replaced value, and so the namespace, CRD and owners that were there before it.
+ * The other objects on which a write depends, from this node's copy of the store. A signer never asks an API server. The copy may be behind, unless
+ * the caller has waited for the read barrier.
  */
 export class StoredCluster {
   readonly #store: StoreReads;

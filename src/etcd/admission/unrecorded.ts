@@ -13,16 +13,17 @@ import {
   replicasPathOf,
   type ObjectWrite,
 } from './object-write.ts';
-import type { StoredCluster } from './stored-cluster.ts';
 import { versionOf } from './stored-object.ts';
 
 /** True, or the facts of which one must be true in the store. With none, the write needs a record. */
 export type Exemption = true | readonly ControllerPrecondition[];
 
+type IsAutoscaled = (replicas: number) => boolean;
+
 /** Whether an honest API server makes such a write without an admitted record. Who asked it for the write is not known. */
-export function exemptionOf(write: ObjectWrite, governance: Governance, cluster: StoredCluster): Exemption {
+export function exemptionOf(write: ObjectWrite, governance: Governance, isAutoscaled: IsAutoscaled): Exemption {
   const { resource, operation, before, after } = write;
-  if (operation === 'UPDATE') return ofUpdate(write, governance, cluster);
+  if (operation === 'UPDATE') return ofUpdate(write, governance, isAutoscaled);
   if (before !== null && (isTerminating(before) || write.custom?.isTerminating === true)) return true;
   const exclusions = [...governance.controlPlane, ...governance.operators];
   const excluded = byExclusions(
@@ -33,8 +34,8 @@ export function exemptionOf(write: ObjectWrite, governance: Governance, cluster:
   return [...excluded, { kind: 'namespace-deletion', namespace }];
 }
 
-function ofUpdate(write: ObjectWrite, governance: Governance, cluster: StoredCluster): Exemption {
-  const { key, resource } = write;
+function ofUpdate(write: ObjectWrite, governance: Governance, isAutoscaled: IsAutoscaled): Exemption {
+  const { resource } = write;
   const { controlPlane, operators } = governance;
   const [after, before] = normalSides(write);
   const isApproval = approvesCertificate(write);
@@ -47,11 +48,7 @@ function ofUpdate(write: ObjectWrite, governance: Governance, cluster: StoredClu
     byExclusions(excludedWrites(exclusions, 'UPDATE', resource, object, before, subresources));
   const replicas = replicasPathOf(write);
   const isScale = replicas !== undefined && differOnlyIn(after, before, replicas, ...free);
-  if (
-    isScale &&
-    (cluster.isAutoscaled(resource.kind, key, Number(at(after, ...replicas))) ||
-      by(operators, before, ['scale']) === true)
-  )
+  if (isScale && (isAutoscaled(Number(at(after, ...replicas))) || by(operators, before, ['scale']) === true))
     return true;
   const subresources = isApproval ? ['approval'] : ['', 'status'];
   if (by(operators, after, subresources) === true) return true;

@@ -15,7 +15,7 @@ import { isTerminating } from '../../observer/drift/tracked-object.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { UserBinding } from '../../types/chain.ts';
 import type { JsonObject } from '../../types/json.ts';
-import type { ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
+import type { KeyValueStore, ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
@@ -34,7 +34,7 @@ const LEASED = /^\/registry\/(?:masterleases|peerserverleases|events)\//;
 const POLL_MS = 4;
 
 export interface CheckDeps {
-  readonly store: StoreReads & { isUsed(record: string): boolean };
+  readonly store: StoreReads & Pick<KeyValueStore, 'barrier'> & { isUsed(record: string): boolean };
   readonly main: MainState;
   readonly leaves: MainLeaves;
   readonly governance: () => Governance;
@@ -56,22 +56,26 @@ interface Pending {
 const ACCEPTED: Verdict = { ok: true, record: null };
 const refused = (reason: string): Verdict => ({ ok: false, reason });
 
-/** The check of README.md. It answers without a promise unless it has to wait or to look up owners. */
+/**
+ * The check of README.md. It answers without a promise unless it has to wait, or another object decides: a sender chooses its signers, and one that it
+ * has cut off from the others would still see an autoscaler, an owner or a CRD that is long gone.
+ */
 export function createWriteCheck(deps: CheckDeps): WriteCheck {
   const cluster = new StoredCluster(deps.store);
-  const decide = (write: ProposedWrite): Verdict | Pending => {
+  const decide = (write: ProposedWrite, isCurrent: boolean): Verdict | Pending => {
     try {
-      return check(deps, cluster, write);
+      return check(deps, cluster, write, isCurrent);
     } catch (error) {
       if (!isChainError(error)) throw error;
       return refused(`no review could describe this change (${error.code})`);
     }
   };
 
-  async function wait(write: ProposedWrite, first: Pending): Promise<Verdict> {
+  async function wait(write: ProposedWrite): Promise<Verdict> {
+    await deps.store.barrier();
     const untilMs = performance.now() + deps.waitMs;
     const progress = (): number => deps.main.info().height + deps.store.revision;
-    let found: Verdict | Pending = first;
+    let found = decide(write, true);
     for (let round = 0, seen = progress(); 'pending' in found; round += 1) {
       for (const precondition of found.preconditions ?? [])
         if (!(await cluster.isForged(precondition))) return ACCEPTED;
@@ -79,19 +83,19 @@ export function createWriteCheck(deps: CheckDeps): WriteCheck {
       while (seen === progress() && performance.now() < untilMs) await sleep(POLL_MS);
       if (performance.now() >= untilMs) return refused(found.pending);
       seen = progress();
-      found = decide(write);
+      found = decide(write, true);
     }
     return found;
   }
 
   return (write) => {
     const named = (verdict: Verdict): Verdict => (verdict.ok ? verdict : refused(`${write.key}: ${verdict.reason}`));
-    const found = decide(write);
-    return 'pending' in found ? wait(write, found).then(named) : named(found);
+    const found = decide(write, false);
+    return 'pending' in found ? wait(write).then(named) : named(found);
   };
 }
 
-function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite): Verdict | Pending {
+function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, isCurrent: boolean): Verdict | Pending {
   if (write.key === COMPACTION_KEY) return checkCompaction(write, deps.store.revision);
   if (!write.key.startsWith(REGISTRY)) return ACCEPTED;
   if (write.lease !== 0 && !LEASED.test(write.key)) return refused('only events may have a lease');
@@ -131,21 +135,25 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite): V
       pending: `it removes or changes the gate's entry of hook ${hook}; a new address or authority needs \`kubectl chain propose authority\``,
     };
   if (!isGoverned && !claims) return ACCEPTED;
+  if (custom !== undefined && !isCurrent) return { pending: 'its CRD may have changed' };
   const flaw = flawOf(change);
   if (flaw !== undefined) return refused(flaw);
   if (claims) return findRecord(deps, governance, write, change);
-  return checkGoverned(deps, cluster, write, change);
+  const preconditions = exemptionOf(
+    change,
+    governance,
+    (replicas) => isCurrent && cluster.isAutoscaled(resource.kind, key, replicas),
+  );
+  return preconditions === true ? ACCEPTED : checkGoverned(deps, write, change, preconditions);
 }
 
 function checkGoverned(
   deps: CheckDeps,
-  cluster: StoredCluster,
   write: ProposedWrite,
   change: ObjectWrite,
+  preconditions: readonly ControllerPrecondition[],
 ): Verdict | Pending {
   const governance = deps.governance();
-  const preconditions = exemptionOf(change, governance, cluster);
-  if (preconditions === true) return ACCEPTED;
   if (isObservedOnly(change.resource.group) && isPermittedConfiguration(change, governance, deps.main, deps.context))
     return ACCEPTED;
   const found = findRecord(deps, governance, write, change);
@@ -215,7 +223,8 @@ function findRecord(
     if (store.isUsed(use.id)) pending = `record ${use.id} was used before`;
     else if (isBorrowed(record, write, deps, governance))
       pending = `record ${use.id} was admitted because of its user, who is not bound to ${write.sender}`;
-    else return write.claimed === null ? refused('its batch does not name the record') : { ok: true, record: use };
+    else if (write.claimed === null) pending = 'its batch does not name the record';
+    else return { ok: true, record: use };
   }
   return { pending };
 }

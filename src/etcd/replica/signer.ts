@@ -3,7 +3,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { batchSignBytes } from '../../modules/store/batch-signature.ts';
 import type { VerifyEd25519 } from '../../ports/crypto.ts';
 import type { Hash, OrgId, ValidatorId } from '../../types/brand.ts';
-import type { RecordUse, Verdict, Write, WriteCheck } from '../ports.ts';
+import { StoreRefusal, type RecordUse, type Verdict, type Write, type WriteCheck } from '../ports.ts';
 import type { StoreApplication } from '../state/application.ts';
 import {
   approvalBytes,
@@ -97,7 +97,10 @@ export class BatchSigner {
       const found = await this.#objection(operation, batch, sender.org);
       return found && { ...found, at };
     });
-    const objection = (await Promise.all(verdicts)).find((each) => each !== undefined);
+    const objections = await Promise.all(verdicts).catch((error: unknown) => {
+      throw error instanceof StoreRefusal ? new ChainError('NODE_NOT_READY', { reason: 'it has no quorum' }) : error;
+    });
+    const objection = objections.find((each) => each !== undefined);
     if (objection === undefined)
       return new ByteWriter()
         .u8(0)

@@ -15,10 +15,12 @@ export const GATE: Plain = webhookConfiguration({ name: 'kubectl-chain', hooks }
 const bytesOf = (value: Plain | string): Buffer =>
   Buffer.from(typeof value === 'string' ? value : JSON.stringify(value));
 
-/** The check of one node with a real main chain. The objects that it finds are given by the test, all at revision 5. */
+/** The check of one node with a real main chain. The objects that it finds are given by the test, by default at revision 5. */
 export class Signer {
   readonly chain: TestChain;
   readonly used = new Set<string>();
+  /** What the other nodes have stored already, and this one gets at its next read barrier. */
+  catchUp = (): unknown => undefined;
   readonly #objects = new Map<string, KeyValue>();
   readonly #decided: DecidedChain;
   #node!: Node;
@@ -57,6 +59,7 @@ export class Signer {
         revision: 5,
         get: (key) => this.#objects.get(key),
         range: ({ key, end }) => [...this.#objects.values()].filter((one) => one.key >= key && one.key < end),
+        barrier: async () => void this.catchUp(),
         isUsed: (record) => this.used.has(record),
       },
       main,
@@ -70,8 +73,8 @@ export class Signer {
   }
 
   /** `key` is below `/registry/`. */
-  has(key: string, object: Plain): this {
-    const revisions = { createRevision: 5, modRevision: 5, version: 1, lease: 0, org: 'alpha' };
+  has(key: string, object: Plain, modRevision = 5): this {
+    const revisions = { createRevision: 5, modRevision, version: 1, lease: 0, org: 'alpha' };
     this.#objects.set(`/registry/${key}`, { key: `/registry/${key}`, ...revisions, value: () => bytesOf(object) });
     return this;
   }

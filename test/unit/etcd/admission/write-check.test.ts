@@ -168,6 +168,30 @@ describe('P1: a governed object', () => {
     expect(await signer.verdict(WEB, withSpec(web, { replicas: 0, ...template('evil') }))).toContain(NO_RECORD);
   });
 
+  test('gets nothing from an autoscaler, a namespace or a CRD that only a signer who is behind still sees', async () => {
+    const autoscaler = (maxReplicas: number) => ({
+      spec: { maxReplicas, scaleTargetRef: { kind: 'Deployment', name: 'web' } },
+    });
+    const namespace = (metadata: Plain) => objectOf('v1', 'Namespace', 'shop', { metadata });
+    const names = { plural: 'widgets', kind: 'Widget' };
+    const definition = (subresources: Plain) => ({
+      spec: { group: 'example.com', scope: 'Namespaced', names, versions: [{ name: 'v1' }], subresources },
+    });
+    const [WIDGET, widget] = ['example.com/widgets/shop/w', objectOf('example.com/v1', 'Widget', 'shop/w')];
+    const CRD = 'apiextensions.k8s.io/customresourcedefinitions/widgets.example.com';
+    const cases: [other: string, old: Plain, present: Plain, key: string, value: Plain | null][] = [
+      ['horizontalpodautoscalers/shop/h', autoscaler(9), autoscaler(2), WEB, withSpec(web, { replicas: 9 })],
+      ['namespaces/shop', namespace(DELETING), namespace({}), WEB, null],
+      [CRD, definition({ status: {} }), definition({}), WIDGET, { ...widget, status: { ready: true } }],
+    ];
+    const signer = (await Signer.start([SHOP])).has(WEB, web).has(WIDGET, widget);
+    for (const [other, old, present, ...write] of cases) {
+      expect(await signer.has(other, old).verdict(...write), other).toBe('free');
+      signer.catchUp = () => signer.has(other, present, 6);
+      expect(await signer.verdict(...write), other).toContain(NO_RECORD);
+    }
+  });
+
   test('is deleted by its record, with its namespace, or after its owner', async () => {
     const held = withMetadata(map, { finalizers: ['example.com/hold'] });
     const signer = (await Signer.start([SHOP]))
