@@ -237,7 +237,8 @@ program
   .description('prepare a stopped node to start from a backup, or without its write-ahead log')
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('--through <height>', 'highest height at which the node may have signed (default: ask the peers)', height)
-  .action(async (options: { config: string; through?: number }) => {
+  .option('--store-through <height>', 'the same for the store that takes the place of etcd', height)
+  .action(async (options: { config: string; through?: number; storeThrough?: number }) => {
     const { runRestore } = await import('../src/operate/restore.ts');
     await runRestore(options);
   });

@@ -69,7 +69,7 @@ const storeSchema = z.strictObject({
     /** By organisation. Any other is expected on the host of its validator, at the port of `listen`. */
     addresses: z.record(z.string(), listenSchema).default({}),
   }),
-  /** The file of `chain-node store import`, if the committee voted for one. It is read at the first start. */
+  /** The file of `chain-node store import`, if the committee voted for one. It is read at the first start; without it, the node fetches a snapshot. */
   importFile: file.optional(),
   limits: storeLimitsSchema.prefault({}),
 });
@@ -158,6 +158,9 @@ export type NodeConfig = z.infer<typeof schema> & { readonly file: string };
 export type StoreSettings = z.infer<typeof storeSchema>;
 export type EngineSettings = z.infer<typeof engineSchema>;
 export type ClusterSettings = NonNullable<NodeConfig['cluster']>;
+
+/** The files of the store, which takes the place of etcd. */
+export const storeDirOf = (dataDir: string): string => resolve(dataDir, 'store');
 
 /**
  * Reads and checks a configuration file; `fail` reports a further mistake at a field. Throws CONFIG_UNREADABLE, or CONFIG_INVALID with line and column

@@ -1,17 +1,20 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { hostAndPort, type NodeConfig, type StoreSettings } from '../config/config.ts';
+import { hostAndPort, storeDirOf, type NodeConfig, type StoreSettings } from '../config/config.ts';
 import type { NodeIdentity } from '../config/identity.ts';
 import { listening } from '../config/listen.ts';
-import { ChainError } from '../errors/chain-error.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
+import { evidenceOf } from '../replica/signing/evidence.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
+import { databaseFolder, looksCut, requireReadable } from '../store/index.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { createStoreRules } from './admission/rules.ts';
-import type { CreateStoreRules, StoreRules } from './ports.ts';
+import type { CreateStoreRules, Dump, StoreRules } from './ports.ts';
 import type { MainChain, ReplicaOptions } from './replica/options.ts';
 import { StoreReplica } from './replica/replica.ts';
 import { serveEtcd } from './server/server.ts';
@@ -51,6 +54,7 @@ export class StoreService {
   #waiting: NodeJS.Timeout | undefined;
   #starting: Promise<void> | undefined;
   #replica: StoreReplica | undefined;
+  #isStopped = false;
   #server: { stop(): Promise<void> } | undefined;
 
   constructor(deps: Deps) {
@@ -80,6 +84,7 @@ export class StoreService {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true;
     clearInterval(this.#waiting);
     await this.#starting;
     await this.#server?.stop();
@@ -94,13 +99,15 @@ export class StoreService {
       Object.hasOwn(addresses, org)
         ? (addresses[org] as string)
         : peerAddress.replace(/\d+$/, String(hostAndPort(listen).port));
+    const dir = storeDirOf(config.dataDir);
+    if (looksCut(join(dir, databaseFolder))) await requireReadable(join(dir, databaseFolder));
     const store = await this.#ports.openReplica({
-      dir: join(config.dataDir, 'store'),
+      dir,
       genesis: {
         chain,
         validators: host.app.validatorsAt(sinceHeight),
         params: genesis.genesis.params,
-        ...(importHash === null ? {} : { imported: { hash: importHash, read: () => this.#readImport(importHash) } }),
+        ...(importHash === null ? {} : { imported: { hash: importHash, read: this.#readerOf(importHash) } }),
       },
       self: self.id,
       vote: identity.vote,
@@ -110,17 +117,40 @@ export class StoreService {
       main: this.#mainChain(),
       log,
       fatal,
+      alarms: this.#alarms(chain),
     });
     this.#replica = store;
     await listening('the mesh of the store', listen, store.start());
+    const { app } = store.consensus;
+    if (!app.hasState)
+      log.warn(
+        { importSha256: importHash, importFile: settings.importFile },
+        'the store waits for a snapshot from another node; if it is new, a quorum needs its import as store.importFile',
+      );
+    // Until then it would show an empty cluster.
+    while (!app.hasState && !this.#isStopped) await sleep(checkIntervalMs);
+    if (this.#isStopped) return;
     this.#server = await serveEtcd({ store, settings: settings.api, registry: metrics.registry, log });
     log.info({ height: store.height, revision: store.revision }, 'store started');
   }
 
-  #readImport(hash: Hash): ReturnType<typeof readDump> {
+  /** The file has all Secrets, so operators delete it after the move. */
+  #readerOf(hash: Hash): (() => Promise<Dump>) | undefined {
     const { importFile } = this.#deps.settings;
-    if (importFile === undefined) throw new ChainError('ETCD_IMPORT_NEEDED', { hash });
-    return readDump(importFile, hash);
+    return importFile === undefined || !existsSync(importFile) ? undefined : () => readDump(importFile, hash);
+  }
+
+  #alarms(chain: Hash): NonNullable<ReplicaOptions['alarms']> {
+    const { metrics, own, log } = this.#deps;
+    return {
+      halted: metrics.halted,
+      onEquivocation: (validator, equivocation) => {
+        metrics.evidence.inc();
+        own
+          .submit(evidenceOf(chain, validator, equivocation))
+          .catch((error: Error) => log.warn({ reason: error.message }, 'could not report the double signing'));
+      },
+    };
   }
 
   #mainChain(): MainChain {

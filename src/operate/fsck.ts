@@ -16,6 +16,7 @@ import type { Hash } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { readNodeConfig } from '../config/config.ts';
 import { readGenesis } from './genesis-command.ts';
+import { checkStoreFolder } from './store-folder.ts';
 import { ledgerFunctions } from '../replica/blocks/ledger-functions.ts';
 import { storedSets } from '../replica/blocks/stored-sets.ts';
 
@@ -46,7 +47,8 @@ export async function runFsck(options: FsckOptions): Promise<number> {
   const store = await openStoreForReading(dataDir, { chain: genesis.hash, whole: true });
   try {
     const findings: FsckProblem[] = [];
-    for (const finding of problemsOf(store, genesis)) {
+    const second = await checkStoreFolder(dataDir);
+    for (const finding of [second.problems, problemsOf(store, genesis)].values().flatMap((some) => some)) {
       findings.push(finding);
       if (options.output !== 'json') console.log(`${finding.code}  ${finding.where}: ${finding.detail}`);
       if (findings.length >= problemsMax) break;
@@ -60,7 +62,10 @@ export async function runFsck(options: FsckOptions): Promise<number> {
       logRoot: state?.logRoot ?? null,
       stateRoot: state?.stateRoot ?? null,
       ...(store.gap === null ? {} : { lacks: lackedHeights(store.gap) }),
+      ...(second.summary && { store: second.summary }),
     };
+    if (options.output !== 'json' && second.summary !== undefined)
+      console.log(`the store is sound: height ${second.summary.height}, revision ${second.summary.revision}`);
     if (options.output === 'json') console.log(JSON.stringify({ ...summary, problems: findings }));
     else
       console.log(

@@ -28,6 +28,7 @@ import { readNodeConfig, type NodeConfig } from '../config/config.ts';
 import { readGenesis } from './genesis-command.ts';
 import { fenceKey, unboundedFence, walCreatedKey } from '../replica/signing/signing-fence.ts';
 import { PeerBlocks } from './peer-blocks.ts';
+import { repairStoreFolder } from './store-folder.ts';
 import { storedSets } from '../replica/blocks/stored-sets.ts';
 import { executeCertified } from '../replica/blocks/sync.ts';
 
@@ -72,8 +73,9 @@ async function repair(config: NodeConfig, options: RepairOptions): Promise<numbe
   if (finishSwap(config.dataDir)) say('completed the interrupted repair');
   rmSync(work, { recursive: true, force: true });
 
+  const moved = await repairStoreFolder(config.dataDir, say);
   const problem = await firstProblem(options.config);
-  if (problem === null) return report(options.output, { height: null, healed: [] });
+  if (problem === null) return report(options.output, { height: null, healed: [], ...moved });
   say(`damage: ${problem.text}`);
   const old = problem.isReadable ? await openStoreForReading(config.dataDir, { chain: genesis.hash }) : null;
   try {
@@ -82,7 +84,7 @@ async function repair(config: NodeConfig, options: RepairOptions): Promise<numbe
     writeFileSync(join(work, repairCompleteMarker), '');
     syncDirectory(work);
     finishSwap(config.dataDir);
-    return report(options.output, { height, healed, bodies });
+    return report(options.output, { height, healed, bodies, ...moved });
   } finally {
     await old?.close();
   }
@@ -286,11 +288,17 @@ function finishSwap(dataDir: string): boolean {
 
 function report(
   output: string,
-  result: { height: number | null; healed: readonly ReplacedBlock[]; bodies?: { kept: number; lost: number } },
+  result: {
+    height: number | null;
+    healed: readonly ReplacedBlock[];
+    bodies?: { kept: number; lost: number };
+    damagedStore?: string;
+  },
 ): number {
-  const { height, healed, bodies } = result;
+  const { height, healed, bodies, damagedStore } = result;
   if (output === 'json') console.log(JSON.stringify({ ok: true, ...result }));
-  else if (bodies === undefined) console.log('no problems found: nothing to repair');
+  else if (bodies === undefined)
+    console.log(damagedStore === undefined ? 'no problems found: nothing to repair' : 'no other problems found');
   else {
     for (const { height: at, reason, from } of healed)
       console.log(`replaced block ${at} with the copy of ${from}: ${reason}`);

@@ -5,6 +5,7 @@ import { copyStore, openStore, openStoreForReading } from '../store/index.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { readNodeConfig } from '../config/config.ts';
 import { readGenesis } from './genesis-command.ts';
+import { backUpStoreFolder, fenceStoreFolder } from './store-folder.ts';
 import { forkKey } from '../replica/signing/stored-fork.ts';
 import {
   boundedFence,
@@ -18,6 +19,8 @@ export interface RestoreOptions {
   readonly config: string;
   /** The operator confirms that this node signed nothing above this height. If absent, the node asks its peers. */
   readonly through?: number;
+  /** The same for the store that takes the place of etcd. */
+  readonly storeThrough?: number;
 }
 
 /**
@@ -25,7 +28,7 @@ export interface RestoreOptions {
  * know what it signed later. So it is fenced at first (see `SigningFence`), and begins a new log. Keeps the old log. Throws
  * STORE_NOT_FOUND, STORE_IN_USE.
  */
-export async function runRestore({ config: file, through }: RestoreOptions): Promise<void> {
+export async function runRestore({ config: file, through, storeThrough }: RestoreOptions): Promise<void> {
   const config = readNodeConfig(file);
   const genesis = await readGenesis(config.genesisFile);
   if (!existsSync(join(config.dataDir, 'db', 'data.mdb')))
@@ -47,6 +50,7 @@ export async function runRestore({ config: file, through }: RestoreOptions): Pro
     await store.local.delete(walCreatedKey);
     await store.local.delete(cometFolderKey);
     await store.local.delete(forkKey);
+    await fenceStoreFolder(config.dataDir, storeThrough);
     console.log(
       `restored at height ${Math.max(0, store.lastHeight())}. ` +
         (through === undefined
@@ -67,6 +71,7 @@ export async function runBackup(options: { readonly config: string; readonly out
   const genesis = await readGenesis(config.genesisFile);
   if (existsSync(options.out)) throw new ChainError('NODE_FILE_EXISTS', { file: options.out });
   await copyStore(config.dataDir, options.out);
+  await backUpStoreFolder(config.dataDir, options.out);
   const copy = await openStoreForReading(options.out, { chain: genesis.hash });
   try {
     console.log(`copied the chain up to height ${Math.max(0, copy.lastHeight())} to ${options.out}`);

@@ -10,6 +10,7 @@ export { databaseFolder, Store, type CommittedBlock } from './store.ts';
 export { LocalValues } from './lmdb/local.ts';
 export { Table, type Write as TableWrite } from './lmdb/table.ts';
 export { ProcessLock } from './lmdb/process-lock.ts';
+export { looksCut, requireReadable } from './lmdb/readable.ts';
 export { lackedHeights, type HistoryGap } from './lmdb/spaces.ts';
 export type { BodyInfo } from './lmdb/bodies.ts';
 export type { IndexKeys, IndexPage } from './lmdb/audit-index.ts';

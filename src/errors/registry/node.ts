@@ -187,11 +187,6 @@ export const nodeErrors = {
     (p) => `a batch, block or snapshot of the store is invalid at height ${p.height}: ${p.reason}`,
     'The node ignores it. If this repeats, check the clock and the version of the node that sent it.',
   ),
-  ETCD_IMPORT_NEEDED: entry<{ hash: string }>(
-    500,
-    (p) => `the store begins with the import that has SHA-256 ${p.hash}, and the configuration names no file`,
-    'Get the file from another organisation and name it in store.importFile.',
-  ),
   ETCD_VALUE_MISSING: entry<{ revision: number }>(
     500,
     (p) => `the database of the store lacks a value of revision ${p.revision}`,

@@ -76,11 +76,12 @@ export class StoreConsensus {
     this.#listener = listener;
     this.sign = (message) => signatures.sign(vote, message);
     this.verify = signatures.verify;
+    const { halted = { set: () => undefined } } = options.alarms ?? {};
     const loaded = database.load();
     this.app = new StoreApplication({ ...genesis, verify: this.verify }, loaded, loaded.last?.header ?? null);
     this.snapshots = new SnapshotServer(this.app, database);
     this.#pipeline = new CommitPipeline(database, (height) => this.engine.blockStored(height), fatal);
-    this.#halt = new HaltState({ store: database, metrics: { halted: { set: () => undefined } }, log, fatal });
+    this.#halt = new HaltState({ store: database, metrics: { halted }, log, fatal });
     this.mesh = this.#createMesh();
     this.gossip = this.#createGossip();
     this.#applier = this.#createApplier();
@@ -107,8 +108,7 @@ export class StoreConsensus {
   async start(): Promise<void> {
     this.#followPeers();
     await this.mesh.start();
-    if (this.app.height > 0) this.engine.start();
-    this.#fence.resolve().then((through) => through === null || this.engine.start(), this.#options.fatal);
+    if (this.app.hasState) this.#startEngine();
   }
 
   /** `peersHeight`: one that an honest validator has reached. */
@@ -117,8 +117,9 @@ export class StoreConsensus {
     this.snapshots.tick();
     this.gossip.repush();
     for (const { hash } of this.#mempool.expire(now(), expiryGraceMs)) this.gossip.forget(hash);
-    this.#stuckTicks = peersHeight > this.app.height && !this.isHalted ? this.#stuckTicks + 1 : 0;
-    if (this.#stuckTicks >= syncTicks) this.#syncer.want((peersHeight + 1) as Height, null);
+    const isBehind = peersHeight > this.app.height || !this.app.hasState;
+    this.#stuckTicks = isBehind && !this.isHalted ? this.#stuckTicks + 1 : 0;
+    if (this.#stuckTicks >= syncTicks) this.#wantBlocks((peersHeight + 1) as Height, null);
     if (this.#stuckTicks < snapshotTicks) return;
     this.#fetching ??= this.#fetchSnapshot()
       .catch(this.#options.fatal)
@@ -135,6 +136,15 @@ export class StoreConsensus {
     await this.#fetching;
     await Promise.all([this.#database.flush(), this.#pipeline.drained()]);
     await this.engine.close();
+  }
+
+  #startEngine(): void {
+    if (this.app.height > 0) this.engine.start();
+    this.#fence.resolve().then((through) => through === null || this.engine.start(), this.#options.fatal);
+  }
+
+  #wantBlocks(target: Height, from: ValidatorId | null): void {
+    if (this.app.hasState) this.#syncer.want(target, from);
   }
 
   /** The validators of the main chain may connect before the store has followed it, and with their newest keys. */
@@ -166,6 +176,7 @@ export class StoreConsensus {
     this.#stuckTicks = syncTicks;
     if (!head?.last || head.last.header.height <= app.height || this.#isStopped) return this.#database.endStaging();
     const certificate = decodeCertificate(head.last.certificate);
+    const isFirst = !app.hasState;
     const durable = this.#database.adopt(head, head.counters.revision);
     app.reset(this.#database.load(), head.last.header);
     this.#applier.skipTo(certificate);
@@ -173,6 +184,7 @@ export class StoreConsensus {
     this.#listener.onApplied(null);
     await durable;
     this.#applier.confirmSynced(certificate);
+    if (isFirst && !this.#isStopped) this.#startEngine();
     log.info({ height: certificate.height, peer }, 'switched to a snapshot of the store');
   }
 
@@ -214,7 +226,8 @@ export class StoreConsensus {
   async #onRequest(from: ValidatorId, method: string, bytes: Uint8Array): Promise<Uint8Array> {
     switch (method) {
       case 'sign':
-        if (this.isHalted) throw new ChainError('NODE_NOT_READY', { reason: 'its store has halted' });
+        if (this.isHalted || !this.app.hasState)
+          throw new ChainError('NODE_NOT_READY', { reason: 'its store has halted, or waits for a snapshot' });
         return this.#listener.onSign(from, bytes);
       case 'blocks':
         return serveRange(this.#database, bytes);
@@ -268,7 +281,7 @@ export class StoreConsensus {
   }
 
   #createEngine(createOrdering: CreateOrdering): Ordering {
-    const { genesis, self, vote, log, fatal, world = realWorld } = this.#options;
+    const { genesis, self, vote, log, fatal, alarms, world = realWorld } = this.#options;
     const halt = this.#halt;
     return createOrdering({
       chain: genesis.chain,
@@ -289,17 +302,18 @@ export class StoreConsensus {
       now,
       log,
       metrics: { decided: () => undefined, refusedMessage: () => undefined },
-      onEvidence: ({ first: { height, round, validator } }) =>
-        log.error(
-          { validator: this.app.validatorsAt(height)[validator]?.id, height, round },
-          'a validator signed two conflicting messages of the store',
-        ),
+      onEvidence: (equivocation) => {
+        const { height, round, validator: index } = equivocation.first;
+        const validator = this.app.validatorsAt(height)[index]?.id;
+        log.error({ validator, height, round }, 'a validator signed two conflicting messages of the store');
+        if (validator !== undefined) alarms?.onEquivocation(validator, equivocation);
+      },
       onDuplicateSigner: (height) => {
         if (halt.duplicateSigner !== '') return;
         this.engine.stopSigning();
         halt.foundDuplicateSigner(height);
       },
-      onSyncWanted: (target, from) => this.#syncer.want(target, from),
+      onSyncWanted: (target, from) => this.#wantBlocks(target, from),
       onHalt: (reason) => halt.halted(reason),
       fatal,
     });

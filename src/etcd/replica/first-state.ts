@@ -8,17 +8,21 @@ import type { ReplicaOptions } from './options.ts';
 const chainKey = 'chain';
 const entriesPerWrite = 1_000;
 
-/** Gives a new database the state before the first block: empty, or that of the import. Throws STORE_OTHER_CHAIN, and the errors of reading. */
+/**
+ * Gives a new database the state before the first block: empty, or that of the import. It gets revision 0, and waits for a snapshot, if this node does
+ * not have the import, or if the main log has a head of the store: nodes that have all lost their folders must not begin again with an empty cluster.
+ * Throws STORE_OTHER_CHAIN, and the errors of reading.
+ */
 export async function prepareDatabase(
   database: StoreDatabase,
   cipher: ValueCipher,
-  { dir, genesis, log }: ReplicaOptions,
+  { dir, genesis, main, log }: ReplicaOptions,
 ): Promise<void> {
   const { chain, validators, imported } = genesis;
   if (database.head !== undefined) {
     const found = database.local.text(chainKey) ?? '';
     if (found !== chain) throw new ChainError('STORE_OTHER_CHAIN', { dir, expected: chain, found });
-    return;
+    if (database.head.counters.revision > 0) return;
   }
   await Promise.all([
     database.local.put(chainKey, Buffer.from(chain)),
@@ -27,7 +31,8 @@ export async function prepareDatabase(
   database.beginStaging();
   const sum = new SetHash();
   let floor = 0;
-  if (imported !== undefined) {
+  const needsSnapshot = main.anchoredHeight() > 0 || (imported !== undefined && imported.read === undefined);
+  if (!needsSnapshot && imported?.read !== undefined) {
     const dump = await imported.read();
     const staged: StoredEntry[] = [];
     for await (const { key, value, createRevision, modRevision, version } of dump.entries) {
@@ -43,7 +48,7 @@ export async function prepareDatabase(
     await database.stage(staged, []);
     floor = dump.revision;
   }
-  const revision = floor + 1;
+  const revision = needsSnapshot ? 0 : floor + 1;
   const counters = {
     revision,
     compacted: imported === undefined ? 0 : revision,

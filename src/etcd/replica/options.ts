@@ -7,9 +7,11 @@ import { nativeBackend } from '../../crypto/index.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import { createMesh } from '../../net/index.ts';
 import type { Signer, VerifyEd25519 } from '../../ports/crypto.ts';
+import type { NodeMetrics } from '../../replica/metrics.ts';
 import { openWal, Table } from '../../store/index.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';
 import type { ChainParams, Validator } from '../../types/chain.ts';
+import type { Equivocation } from '../../vote-formats.ts';
 import type { Dump, StoreRules } from '../ports.ts';
 
 /** The main chain, as far as this node has executed it. */
@@ -38,7 +40,8 @@ export interface ReplicaOptions {
     readonly chain: Hash;
     readonly validators: readonly Validator[];
     readonly params: ChainParams;
-    readonly imported?: { readonly hash: Hash; readonly read: () => Promise<Dump> };
+    /** Without `read`, this node does not have the file. */
+    readonly imported?: { readonly hash: Hash; readonly read: (() => Promise<Dump>) | undefined };
   };
   readonly self: ValidatorId;
   readonly vote: Signer;
@@ -49,6 +52,11 @@ export interface ReplicaOptions {
   readonly log: Logger;
   /** This process cannot continue and must end. */
   readonly fatal: (error: unknown) => void;
+  /** Beside the log, which always has them. */
+  readonly alarms?: {
+    readonly halted: Pick<NodeMetrics['halted'], 'set'>;
+    readonly onEquivocation: (validator: ValidatorId, equivocation: Equivocation) => void;
+  };
   /** Default: `realWorld`. */
   readonly world?: StoreWorld;
 }

@@ -109,7 +109,7 @@ export class StoreReplica extends View implements KeyValueStore {
       this.#barrier.tick();
       this.consensus.tick(this.#barrier.peersHeight);
       this.#sender.tick();
-      this.#upkeep.tick();
+      if (this.consensus.app.hasState) this.#upkeep.tick();
       this.#wake();
     }, tickMs);
   }

@@ -49,11 +49,11 @@ export class SnapshotServer {
     };
   }
 
-  /** Empty if the peer can get its next block here, or has just had an offer. */
+  /** The request has the block that the peer needs next, or 0 if none would help. Empty if that block is here, or the peer has just had an offer. */
   serveHead(from: ValidatorId, request: Uint8Array): Uint8Array {
-    const next = new ByteReader(request).u64() + 1;
+    const next = new ByteReader(request).u64();
     const { height, state } = this.#app;
-    if (next > height || this.#database.block(next) !== undefined || this.#offers.get(from)?.ticks === 0)
+    if (Math.max(1, next) > height || this.#database.block(next) !== undefined || this.#offers.get(from)?.ticks === 0)
       return new Uint8Array();
     const { revision } = state.counters;
     const items: Offer['items'][number][] = [...state.deadlines];
@@ -89,7 +89,7 @@ export class SnapshotServer {
 
 interface FetchDeps {
   readonly chain: Hash;
-  readonly app: Pick<StoreApplication, 'height'>;
+  readonly app: Pick<StoreApplication, 'height' | 'hasState'>;
   readonly database: StoreDatabase;
   readonly network: Pick<PeerNetwork, 'request'>;
   readonly main: Pick<MainChain, 'validators' | 'anchoredHeight'>;
@@ -104,7 +104,7 @@ export async function fetchSnapshot(deps: FetchDeps, peer: ValidatorId): Promise
   const { app, database, network } = deps;
   const ask = (method: string, number: number): Promise<Uint8Array> =>
     network.request(peer, method, new ByteWriter().u64(number).finish(), requestTimeoutMs);
-  const answer = await ask('snapshot', app.height);
+  const answer = await ask('snapshot', app.hasState ? app.height + 1 : 0);
   if (answer.length === 0) return undefined;
   const head = decodeHead(answer);
   const invalid = (reason: string): ChainError =>

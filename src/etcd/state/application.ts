@@ -91,6 +91,11 @@ export class StoreApplication implements Application {
     return this.#header?.height ?? 0;
   }
 
+  /** False while it waits for its first snapshot: it can execute no block. */
+  get hasState(): boolean {
+    return this.#state.counters.revision > 0;
+  }
+
   get validators(): readonly Validator[] {
     return this.#state.counters.validators;
   }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../seed.ts';
 import { bytes, EtcdClient } from './harness/client.ts';
-import { Certificates } from './harness/endpoint.ts';
+import { Certificates, FORBIDDEN } from './harness/endpoint.ts';
 import { FAULTS } from './harness/faults.ts';
 import { objectionTo, Recording, until } from './harness/history.ts';
 import { HONEST, StoreProcesses } from './harness/processes.ts';
@@ -29,7 +29,13 @@ afterAll(async () => {
 
 test('with a liar, kill -9, partitions and compaction, the history is linearizable and watches keep their guarantees', async () => {
   expect(await objectionTo(file)).toBeUndefined();
-  expect(nodes.hasLied).toBe(true);
+  expect(nodes.said).toContain('lied');
+});
+
+test('no write that only the liar has signed is stored', async () => {
+  await until('a refusal', () => nodes.said.includes('refused'));
+  using client = new EtcdClient(nodes.endpoints[0]!);
+  await expect.poll(() => client.call('Range', { key: bytes(FORBIDDEN) })).toMatchObject({ count: 0 });
 });
 
 test('without a quorum, watches end and requests are refused with "no leader", while the own copy can be read', async () => {

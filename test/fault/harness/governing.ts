@@ -123,11 +123,11 @@ export class Governing {
   }
 
   /** Returns when the organisation is not a validator any more and both quorums have signed. */
-  async remove(org: string, n: number): Promise<void> {
+  async remove(org: string, n: number, before: readonly ConfigChange[] = []): Promise<void> {
     const validators = await this.document<readonly Validator[]>(KEY.validators);
     const leaving = validators.find((validator) => validator.org === org) as Validator;
     const replaces = versionHash(nativeBackend.sha256, leaving);
-    await this.decide([{ type: 'validator-remove', org: org as OrgId, replaces }]);
+    await this.decide([...before, { type: 'validator-remove', org: org as OrgId, replaces }]);
     await this.#handedOver(n);
   }
 

@@ -66,7 +66,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   operate: [
     ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'store', 'net', 'config'],
-    ...['replica/blocks', 'replica/signing'],
+    ...['replica/blocks', 'replica/signing', 'etcd/replica'],
   ],
 };
 const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'app'];

@@ -1,9 +1,11 @@
-/** One node of the store with its etcd API, as a process. Its input has one line, a `NodePlan`; it ends with its input. It prints "lied" once. */
+/** One node of the store with its etcd API, as a process. Its input has one line, a `NodePlan`; it ends with its input. A liar prints "lied" once, and "refused" for its own writes. */
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StoreRefusal } from '../../../../src/etcd/ports.ts';
 import { realWorld, type StoreWorld } from '../../../../src/etcd/replica/options.ts';
 import { startStore, type StorePlan } from '../../../unit/etcd/stores.ts';
-import { serve, type Endpoint } from './endpoint.ts';
+import { FORBIDDEN, serve, type Endpoint } from './endpoint.ts';
 
 export interface NodePlan {
   readonly plan: StorePlan;
@@ -39,6 +41,10 @@ const input = createInterface(process.stdin).once('close', () => process.exit())
 const [line] = (await once(input, 'line')) as [string];
 const { plan, index, endpoint, addresses, defect } = JSON.parse(line) as NodePlan;
 const store = await startStore(plan, index, {
+  createCheck:
+    () =>
+    ({ key }) =>
+      key === FORBIDDEN && defect !== 'lies' ? { ok: false, reason: 'no record' } : { ok: true, record: null },
   change: (options) => ({
     ...options,
     peer: { ...options.peer, addressOf: ({ id }) => addresses[id]! },
@@ -47,3 +53,9 @@ const store = await startStore(plan, index, {
 });
 if (defect === 'reads-own-copy') store.barrier = async () => {};
 await serve(store, endpoint);
+// The liar signs anything, so its own check lets this through.
+if (defect === 'lies')
+  for (; ; await sleep(500))
+    await store
+      .write({ key: FORBIDDEN, compare: null, value: Buffer.from('x'), lease: 0 })
+      .catch(({ reason }: StoreRefusal) => reason === 'denied' && console.log('refused'));

@@ -10,6 +10,9 @@ import { createAuthority, issue } from '../../../../tools/control-plane/pki.ts';
 import { freePorts } from '../../../../tools/control-plane/ports.ts';
 import { startStores } from '../../../unit/etcd/stores.ts';
 
+/** In a store of processes, honest nodes sign no write to this key. */
+export const FORBIDDEN = 'forbidden';
+
 /** What a client needs. The Go programs read it as JSON. */
 export interface Endpoint {
   readonly url: string;

@@ -12,12 +12,13 @@ export const HONEST = [0, 1, 2];
 export const LIAR = 3;
 export const ALL = [...HONEST, LIAR];
 
-/** A store of four processes without a main chain, one of which lies about its height. Their links go through this process. */
+/** A store of four processes without a main chain, one of which lies about its height and signs anything. Their links go through this process. */
 export class StoreProcesses {
   readonly orgs: readonly string[];
   readonly endpoints: readonly Endpoint[];
   readonly links: LinkProxy;
-  hasLied = false;
+  /** The output of the liar. */
+  said = '';
   readonly #common: Pick<NodePlan, 'plan' | 'addresses' | 'defect'>;
   readonly #children = new Map<number, ChildProcess>();
 
@@ -55,7 +56,7 @@ export class StoreProcesses {
       const program = join(import.meta.dirname, 'child-node.ts');
       const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit'] });
       child.stdin.write(`${JSON.stringify(plan)}\n`);
-      child.stdout.on('data', (text: Buffer) => (this.hasLied ||= text.includes('lied')));
+      child.stdout.on('data', (text: Buffer) => (this.said += text.toString()));
       this.#children.set(index, child);
     }
   }

@@ -1,13 +1,15 @@
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { encodeConsensusMessage } from '../../../../src/codec/consensus-wire.ts';
+import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
 import type { Anchor, RefusedBatch, Write, WriteResult } from '../../../../src/etcd/ports.ts';
 import { realWorld, type StoreWorld } from '../../../../src/etcd/replica/options.ts';
 import type { StoreReplica } from '../../../../src/etcd/replica/replica.ts';
 import { decodeAnswer, encodeRequest } from '../../../../src/etcd/replica/signer.ts';
 import { BATCH_LIFE_MS, batchHash, encodeBatch } from '../../../../src/etcd/state/batch.ts';
 import { batchSignBytes } from '../../../../src/modules/store/batch-signature.ts';
-import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
+import type { Hash, Height, OrgId, Round, ValidatorId, ValidatorIndex } from '../../../../src/types/brand.ts';
 import { beat, filesOf, forgetfulLimits } from '../heartbeats.ts';
 import { startStores, type Stores } from '../stores.ts';
 
@@ -89,6 +91,23 @@ describe('four nodes of the store', { timeout: 300_000 }, () => {
     };
     expect(decodeAnswer(await ask(BATCH_LIFE_MS))).toHaveLength(64);
     await expect(ask(3_600_000)).rejects.toMatchObject({ code: 'NET_REFUSED' });
+  });
+
+  it('raise the alarm about a validator that signs twice', async () => {
+    const named = new Set<string>();
+    const alarms = { halted: { set: () => undefined }, onEquivocation: (id: string) => void named.add(id) };
+    const { at } = await start({ change: (options) => ({ ...options, alarms }) });
+    const { mesh, sign } = at(3).consensus;
+    const signTwice = (): string[] => {
+      for (const blockId of [null, 'cd'.repeat(32) as Hash]) {
+        const vote = { type: 'prevote', height: 1 as Height, round: 0 as Round, blockId } as const;
+        const signature = sign(signBytes('ab'.repeat(32) as Hash, vote));
+        const message = encodeConsensusMessage({ kind: 'vote', ...vote, validator: 3 as ValidatorIndex, signature });
+        mesh.send('org-0' as ValidatorId, 'consensus', Buffer.concat([Buffer.of(1), message]));
+      }
+      return [...named];
+    };
+    await expect.poll(signTwice).toEqual(['org-3']);
   });
 
   it('end a lease and compact old history while no client writes', async () => {
@@ -183,6 +202,25 @@ describe('four nodes of the store', { timeout: 300_000 }, () => {
     await at(1).barrier();
     expect(at(1).get('a')).toMatchObject({ createRevision: 7, version: 4 });
     await expect.poll(() => anchors.at(-1)?.header.height).toBe(at(0).height);
+  });
+
+  it('never begin again with an empty cluster, if the main log has a head and all have lost their folders', async () => {
+    let anchored = 0;
+    const { at, plan, stopNode, startNode } = await start({
+      change: (options) => ({ ...options, main: { ...options.main, anchoredHeight: () => anchored } }),
+    });
+    await put(at(0), 'old', 'x');
+    anchored = 1;
+    await Promise.all([0, 1, 2, 3].map(stopNode));
+    renameSync(join(plan.dir, 'org-0'), join(plan.dir, 'kept'));
+    for (const org of ['org-1', 'org-2', 'org-3']) rmSync(join(plan.dir, org), { recursive: true });
+    await Promise.all([0, 1, 2, 3].map(startNode));
+    await expect(put(at(0), 'new', 'x')).rejects.toMatchObject({ reason: 'no-leader' });
+    await stopNode(0);
+    rmSync(join(plan.dir, 'org-0'), { recursive: true });
+    renameSync(join(plan.dir, 'kept'), join(plan.dir, 'org-0'));
+    await startNode(0);
+    await expect.poll(() => at(3).get('old')?.value().toString()).toBe('x');
   });
 
   it('follow the main chain when it replaces a validator', async () => {
