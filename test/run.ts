@@ -21,7 +21,7 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
   cli: ['kube-apiserver', 'etcd', 'kubectl'],
   cluster: [
     ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
-    ...['helm', 'helm4', 'argocd', 'flux'],
+    ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl'],
   ] as const,
   fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests'],
   install: ['krew', ...MACHINE_BINARIES],

@@ -43,6 +43,9 @@ export const EXCLUSIVE_FILES = [
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 
+/** `npm run test:store` sets it. */
+export const isOnStore = process.env['PLAYGROUND_STORE'] === 'chain';
+
 /** What `npm run test:store` runs without etcd. The other files need an etcd, a cluster that works without a quorum, or earlier rules. */
 export const STORE_FILES = ['approvals', 'mutations', 'peers', 'taken-names', 'workflow'].map(
   (name) => `test/cluster/${name}.test.ts`,

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
+import { BUILT_IN } from '../../src/etcd/admission/keys.ts';
 import { EtcdClient, keyBytes } from '../../src/etcd/transfer/etcd-client.ts';
 import type { NodeState } from '../../tools/playground/state.ts';
 import { storeAddress } from '../../tools/playground/store.ts';
@@ -65,6 +66,17 @@ test('P1 without etcd, a change needs its votes, is rolled out, and is in the au
     .toMatchObject({ replicas: 2, updatedReplicas: 2, availableReplicas: 2 });
   const { stdout } = await playground.chain(null, ['audit', 'deployment/web', '-n', 'prod-shop']);
   expect(stdout).toMatch(/ADMITTED[^]*REFUSED/);
+});
+
+test('the signers know every resource that this version of Kubernetes stores', async () => {
+  const { stdout } = await world.playground.kubectl('admin', ['api-resources', '--verbs=watch', '--output=json']);
+  type Served = { name: string; group?: string; kind: string; namespaced: boolean };
+  const served = (JSON.parse(stdout) as { resources: Served[] }).resources
+    // They are stored as the events of the core group.
+    .filter(({ group }) => group !== 'events.k8s.io');
+  expect(served.length).toBeGreaterThan(50);
+  for (const { name: resource, group = '', kind, namespaced } of served)
+    expect([...BUILT_IN.values()]).toContainEqual({ group, resource, kind, namespaced });
 });
 
 test('P5 no file of a node has the value of a Secret', async () => {

@@ -13,6 +13,7 @@ export const BINARY_NAMES = [
   'pause',
   'pod-requests',
   'etcdctl',
+  'etcdutl',
   'etcd-history',
   'storage-tests',
   'helm',
@@ -108,10 +109,11 @@ export function describeBinary(name: BinaryName): Binary {
         ldflags: STRIPPED,
       };
     case 'etcdctl':
+    case 'etcdutl':
       return {
         version: ETCD_VERSION,
         moduleDir: CONTROL_PLANE_MODULE,
-        goPackage: 'go.etcd.io/etcd/etcdctl/v3',
+        goPackage: `go.etcd.io/etcd/${name}/v3`,
         ldflags: STRIPPED,
       };
     case 'etcd-history':

@@ -2,14 +2,21 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
+import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
+import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import { startPlayground, type Playground, type PlaygroundOptions } from '../../../tools/playground/playground.ts';
+import { isOnStore } from '../../tiers.ts';
 import { Committee } from './committee.ts';
 
 const START_TIMEOUT_MS = 300_000;
 const STOP_TIMEOUT_MS = 90_000;
 
-/** `npm run test:store` sets it. */
-const isOnStore = process.env['PLAYGROUND_STORE'] === 'chain';
+/** Many policies of the tests exclude this user. The store honours that only at the API server of the user's organisation. */
+const bindAdmin = {
+  type: 'binding-put',
+  binding: { cluster: CLUSTER_NAME as ClusterId, user: 'admin', org: 'alpha' as OrgId, member: null },
+  replaces: null,
+} as const;
 
 export interface World {
   readonly playground: Playground;
@@ -28,6 +35,7 @@ export function withPlayground(
     dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-cluster-'));
     const playground = await startPlayground({ ...(isOnStore && { store: 'chain' }), ...options, dir });
     world = { playground, committee: new Committee(playground) };
+    if (isOnStore) await world.committee.decide([bindAdmin]);
     await prepare(world);
   }, START_TIMEOUT_MS);
 

@@ -24,6 +24,7 @@ require (
 	github.com/mattn/go-runewidth v0.0.19 // indirect
 	github.com/olekukonko/tablewriter v0.0.5 // indirect
 	github.com/stretchr/testify v1.11.1 // indirect
+	go.etcd.io/etcd/etcdutl/v3 v3.6.8
 )
 
 require (

@@ -1,5 +1,6 @@
 import { EXCLUSIONS, usersOf } from '../../../../src/change/index.ts';
 import { nodeAgents } from '../../../../tools/playground/full-control-plane.ts';
+import { isOnStore } from '../../../tiers.ts';
 import type { Row } from '../row.ts';
 import { isAvailable, isThere, type Attempt, type Identity, type Stage } from '../stage.ts';
 import { configMap, MERGE_PATCH, pod, secret, workload } from './manifests.ts';
@@ -62,6 +63,8 @@ async function reach(s: Stage): Promise<Attempt[]> {
     ...(workload('ReplicaSet', 'y') as object),
     metadata: { name: 'y', ...ownedBy('apps/v1', 'Deployment') },
   };
+  // Without an autoscaler, the store refuses another number.
+  const spec = isOnStore ? {} : { replicas: 0 };
   return [
     await s.raw('POST', '/apis/apps/v1/namespaces/$/replicasets', {
       as: controller('deployment-controller'),
@@ -74,7 +77,7 @@ async function reach(s: Stage): Promise<Attempt[]> {
     await s.raw('PATCH', '/apis/apps/v1/namespaces/$/deployments/x/scale', {
       as: controller('horizontal-pod-autoscaler'),
       contentType: MERGE_PATCH,
-      body: { spec: { replicas: 0 } },
+      body: { spec },
     }),
     await s.raw('DELETE', '/api/v1/namespaces/$/pods/x', { as: controller('pod-garbage-collector') }),
     await s.raw('POST', '/api/v1/namespaces/$/endpoints', {
