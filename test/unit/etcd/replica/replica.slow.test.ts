@@ -9,7 +9,8 @@ import type { StoreReplica } from '../../../../src/etcd/replica/replica.ts';
 import { decodeAnswer, encodeRequest } from '../../../../src/etcd/replica/signer.ts';
 import { BATCH_LIFE_MS, batchHash, encodeBatch } from '../../../../src/etcd/state/batch.ts';
 import { batchSignBytes } from '../../../../src/modules/store/batch-signature.ts';
-import type { Hash, Height, OrgId, Round, ValidatorId, ValidatorIndex } from '../../../../src/types/brand.ts';
+import type { Hash, Height, OrgId, Round, ValidatorId } from '../../../../src/types/brand.ts';
+import type { ValidatorIndex } from '../../../../src/types/consensus.ts';
 import { beat, filesOf, forgetfulLimits } from '../heartbeats.ts';
 import { startStores, type Stores } from '../stores.ts';
 
