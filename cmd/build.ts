@@ -5,7 +5,7 @@
 import { build, type Plugin } from 'esbuild';
 import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -19,6 +19,25 @@ const oneLanguage: Plugin = {
       loader: 'js',
       resolveDir: dirname(path),
     }));
+  },
+};
+
+/**
+ * An import of a module of Node.js reads all its exports, and many of these load further modules when they are read: `node:util` loads worker threads,
+ * `node:crypto` Web Crypto, `node:tls` the root certificates. So each file gets a module of its own, of which the bundle keeps the names that it uses.
+ */
+const usedBuiltinsOnly: Plugin = {
+  name: 'used-builtins-only',
+  setup: (building) => {
+    building.onResolve({ filter: /^node:(crypto|fs|process|tls|util)$/ }, ({ path, kind, importer }) =>
+      kind === 'import-statement' ? { path, namespace: 'builtin', suffix: `?${relative(root, importer)}` } : undefined,
+    );
+    building.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => {
+      const module = `/* @__PURE__ */ process.getBuiltinModule('${path}')`;
+      const names = Object.keys(process.getBuiltinModule(path) ?? {}).filter((name) => /^[a-z]\w*$/i.test(name));
+      const lines = names.map((name) => `export const ${name} = /* @__PURE__ */ Reflect.get(${module}, '${name}');`);
+      return { contents: [...lines, `export default ${module};`].join('\n') };
+    });
   },
 };
 
@@ -54,7 +73,11 @@ const copiedDefinitions: Plugin = {
 };
 
 /** Each entry point becomes a program of this name in the folder. */
-export async function compile(outFolder: string, entryPoints: Readonly<Record<string, string>>): Promise<void> {
+export async function compile(
+  outFolder: string,
+  entryPoints: Readonly<Record<string, string>>,
+  plugins: readonly Plugin[] = [],
+): Promise<void> {
   await build({
     entryPoints,
     // The same sources give the same bytes in any folder.
@@ -74,7 +97,7 @@ export async function compile(outFolder: string, entryPoints: Readonly<Record<st
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
     },
-    plugins: [oneLanguage, compiledWorkers, copiedDefinitions],
+    plugins: [oneLanguage, compiledWorkers, copiedDefinitions, ...plugins],
     loader: { '.proto': 'copy' },
     logLevel: 'warning',
   });
@@ -83,7 +106,7 @@ export async function compile(outFolder: string, entryPoints: Readonly<Record<st
 /** Returns the path of the executable. */
 export async function buildPlugin(outFolder: string): Promise<string> {
   rmSync(outFolder, { recursive: true, force: true });
-  await compile(outFolder, { 'kubectl-chain': join(root, 'cmd', 'kubectl-chain.ts') });
+  await compile(outFolder, { 'kubectl-chain': join(root, 'cmd', 'kubectl-chain.ts') }, [usedBuiltinsOnly]);
   const plugin = join(outFolder, 'kubectl-chain.mjs');
   chmodSync(plugin, 0o755);
   return plugin;
