@@ -60,6 +60,16 @@ export function identify(pid: number): ProcessIdentity | undefined {
   return startedAt === undefined ? undefined : { pid, startedAt };
 }
 
+/** The running processes that its main thread has started. Only Linux tells them. */
+export function childrenOf(pid: number): ProcessIdentity[] {
+  try {
+    const pids = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g) ?? [];
+    return pids.flatMap((child) => identify(Number(child)) ?? []);
+  } catch {
+    return [];
+  }
+}
+
 /** True while exactly this process runs or still has files and ports open. A zombie does not count. */
 export function isAlive(identity: ProcessIdentity): boolean {
   return startTime(identity.pid) === identity.startedAt;

@@ -18,7 +18,7 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
     chainHome: layout.chainHome,
     profile: state.profile,
     cluster: CLUSTER_NAME,
-    nodes: state.nodes.map(({ org, ports, process, logFile }) => ({
+    nodes: state.nodes.map(({ org, ports, process, logFile, enginePort }) => ({
       org,
       pid: process?.pid ?? -1,
       apiUrl: `https://127.0.0.1:${ports.api}`,
@@ -27,6 +27,7 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
       dataDir: layout.org(org).dataDir,
       configFile: layout.org(org).config,
       logFile,
+      ...(enginePort !== undefined && { cometbftAddress: `127.0.0.1:${enginePort}` }),
     })),
     members: state.nodes.map(({ org, person }) => ({
       name: person,

@@ -1,15 +1,17 @@
 /** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain of several organisations, which keeps running. */
 import { parseArgs } from 'node:util';
 import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
+import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { attachPlayground, startPlayground, stopPlayground } from './playground.ts';
 import { mustRun } from './run-command.ts';
 import { PROFILES, type Profile } from './organisations.ts';
-import { CONTROL_PLANES, isRunning, STORES, type ControlPlane } from './state.ts';
+import { CONTROL_PLANES, ENGINES, isRunning, STORES, type ControlPlane } from './state.ts';
 
 const USAGE = `usage: npm run playground -- COMMAND --dir D
   up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start everything and wait until it is ready
           [--rules N] [--receipts]   found the chain on an older version of its rules, or with receipts
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
+          [--engine embedded|cometbft]   cometbft: the members vote for the move, and each node runs one
   down                      stop everything and keep the data; \`up\` continues with it
   status                    print one JSON object; exit 1 if anything is down
   kill    --node K          kill -9
@@ -27,6 +29,7 @@ const OPTIONS = {
   profile: { type: 'string' },
   'control-plane': { type: 'string' },
   store: { type: 'string' },
+  engine: { type: 'string' },
   import: { type: 'string' },
   rules: { type: 'string' },
   receipts: { type: 'boolean' },
@@ -54,6 +57,9 @@ async function up(dir: string, values: Values): Promise<void> {
   const controlPlane = oneOf<ControlPlane>('control-plane', values['control-plane'], CONTROL_PLANES);
   const store = oneOf('store', values.store, STORES);
   if (values.import !== undefined && store !== 'chain') throw new UsageError('--import needs --store chain');
+  const engine = oneOf('engine', values.engine, ENGINES);
+  if (engine === 'cometbft' && Number(values.rules) < SINCE_VERSION.engines)
+    throw new UsageError(`--engine cometbft needs --rules ${SINCE_VERSION.engines} or later`);
   const startedMs = performance.now();
   const onProgress = (line: string) => {
     process.stderr.write(`${((performance.now() - startedMs) / 1000).toFixed(1).padStart(6)} s  ${line}\n`);
@@ -69,6 +75,7 @@ async function up(dir: string, values: Values): Promise<void> {
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
     ...(values.receipts === true ? { receipts: true } : {}),
     ...(store === undefined ? {} : { store }),
+    ...(engine === undefined ? {} : { engine }),
     ...(typeof values.import === 'string' ? { importFile: values.import } : {}),
     ...(profile === undefined ? {} : { profile }),
     ...(controlPlane === undefined ? {} : { controlPlane }),

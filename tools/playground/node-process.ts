@@ -2,7 +2,7 @@ import { openSync, fstatSync, closeSync, readSync, writeFileSync, readFileSync }
 import { Agent, get } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
-import { isAlive, startProcess, type ProcessIdentity } from '../control-plane/process.ts';
+import { childrenOf, isAlive, startProcess, terminate, type ProcessIdentity } from '../control-plane/process.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { CLUSTER_NAME, NODE } from './paths.ts';
 import type { NodeState, ProgramState } from './state.ts';
@@ -22,7 +22,7 @@ export function writeNodeConfig(
   nodeAgents: readonly string[],
   auditLog: string,
   canary?: object,
-  store?: object,
+  sections: { readonly store?: object | undefined; readonly engine?: object | undefined } = {},
 ): void {
   const { genesis, dataDir, nodeDir, observerKubeconfig, config } = layout.org(node.org);
   const pair = (name: string) => ({ key: `${nodeDir}/tls/${name}.key`, certificate: `${nodeDir}/tls/${name}.crt` });
@@ -43,13 +43,23 @@ export function writeNodeConfig(
     metrics: { listen: `127.0.0.1:${ports.metrics}` },
     webhook: { listen: `127.0.0.1:${ports.webhook}`, ...pair('webhook'), clientCa: webhookClientCa, nodeAgents },
     cluster: { name: CLUSTER_NAME, kubeconfig: observerKubeconfig, auditLog, ...(canary && { canary }) },
-    store,
+    ...sections,
   });
   writeFileSync(config, text);
 }
 
 export function startProgram(program: ProgramState, detached: boolean): Promise<ProcessIdentity> {
   return startProcess({ command: NODE, args: program.args, logFile: program.logFile, detached });
+}
+
+/**
+ * Ends a node by `end`, and returns when its CometBFT has ended too. That one notices by itself that its node is gone, but a moment later, and until then it
+ * keeps its port.
+ */
+export async function endWithChildren(node: ProcessIdentity, end: () => Promise<void>): Promise<void> {
+  const children = isAlive(node) ? childrenOf(node.pid) : [];
+  await end();
+  await Promise.all(children.map((child) => terminate(child, 0)));
 }
 
 /**

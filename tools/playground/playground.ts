@@ -1,16 +1,27 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
+import type { EngineName } from '../../src/types/chain.ts';
+import { ensureBinaries } from '../control-plane/build.ts';
 import { attachCluster, startCluster, type Cluster, type ClusterOptions } from '../control-plane/cluster.ts';
 import { withLock } from '../control-plane/lock.ts';
 import { isAlive, sendSignal, terminate, waitUntilGone } from '../control-plane/process.ts';
 import { GO_ENVIRONMENT } from '../control-plane/running.ts';
+import { engineSection, moveTo } from './engine.ts';
 import { writeEnv } from './env.ts';
 import { makeGenesis, makeKeys, runGenesisCommands, runKeyCommands, writePassphrase, writePlan } from './founding.ts';
 import { addFakeNodes, nodeAgents, waitUntilDeployed } from './full-control-plane.ts';
 import { failoverArguments, installHooks, waitUntilHooked, writeHookConfig, writeHookFiles } from './hooks.ts';
 import { playgroundLayout, type PlaygroundLayout } from './layout.ts';
-import { getApi, httpsGet, nodeArguments, startProgram, waitForProgram, writeNodeConfig } from './node-process.ts';
+import {
+  endWithChildren,
+  getApi,
+  httpsGet,
+  nodeArguments,
+  startProgram,
+  waitForProgram,
+  writeNodeConfig,
+} from './node-process.ts';
 import { OBSERVERS_GROUP, observerUser, writeObserverKubeconfigs } from './observers.ts';
 import {
   hookGroups,
@@ -25,6 +36,7 @@ import { PortReservation } from './ports.ts';
 import { runCommand, type CommandOptions, type CommandResult, type Runner } from './run-command.ts';
 import { runPlugin, type PluginOptions } from './run-plugin.ts';
 import {
+  engineOf,
   hasState,
   isRunning,
   readState,
@@ -54,6 +66,8 @@ export interface PlaygroundOptions {
   readonly store?: Store;
   /** The file of `chain-node store import` that the store begins with. */
   readonly importFile?: string;
+  /** Default: embedded. With `cometbft`, the members vote for the move: that is proposal 1. */
+  readonly engine?: EngineName;
   /** In addition to what the playground gives its control plane. */
   readonly cluster?: Pick<ClusterOptions, 'components' | 'users' | 'extraApiServerArgs'>;
   /** True: everything continues after this process. Default: false, everything ends with it, for whatever reason. */
@@ -207,6 +221,11 @@ async function found(layout: PlaygroundLayout, options: PlaygroundOptions): Prom
     await addFakeNodes(cluster, controlPlane);
     options.onProgress?.('installing the webhook configuration');
     await playground.installHooks();
+    if (options.engine === 'cometbft') {
+      options.onProgress?.('voting for the move to CometBFT');
+      await moveTo(playground, 'cometbft');
+      await playground.waitUntilHooked();
+    }
     await waitUntilDeployed(cluster, controlPlane);
     await markReady(playground);
     return playground;
@@ -228,6 +247,7 @@ async function foundChain(
   const profile = options.profile ?? profileDefault(orgs.length);
   const groups = hookGroups(orgs, profile);
   const store = options.store === 'chain' ? storePlan(options) : undefined;
+  const cometbft = options.engine === 'cometbft' ? await cometbftProgram(options) : undefined;
   clear(layout);
   for (const dir of [layout.dir, layout.orgsDir, layout.hooksDir, layout.staticDir])
     mkdirSync(dir, { recursive: true, mode: 0o700 });
@@ -239,7 +259,7 @@ async function foundChain(
   const storeServes = Promise.withResolvers<void>();
   storeServes.promise.catch(() => {});
   try {
-    const nodes = await planNodes(layout, orgs, ports, store !== undefined);
+    const nodes = await planNodes(layout, orgs, ports, store !== undefined, cometbft !== undefined);
     const [first] = nodes;
     const hookPorts = await ports.take(groups.length);
     const hooks = groups.map((group, i): HookState => {
@@ -292,8 +312,10 @@ async function foundChain(
     writeState(layout, state);
     for (const node of nodes) {
       const { webhookClientCaFile, auditLog } = cluster;
-      const section = store && storeSection(layout, node, nodes, options.importFile);
-      writeNodeConfig(layout, node, webhookClientCaFile, nodeAgents(controlPlane), auditLog, options.canary, section);
+      writeNodeConfig(layout, node, webhookClientCaFile, nodeAgents(controlPlane), auditLog, options.canary, {
+        store: store && storeSection(layout, node, nodes, options.importFile),
+        engine: cometbft === undefined ? undefined : engineSection(cometbft, node.enginePort ?? 0),
+      });
       if (store) await setUpStore(layout, node, run);
     }
     writeHookFiles(layout, hooks, nodes, options.steady);
@@ -327,7 +349,8 @@ async function startAgain(
   const controlPlane = options.controlPlane ?? state.controlPlane;
   const store = storeOf(state);
   const isSame = orgs === state.nodes.length && profile === state.profile && controlPlane === state.controlPlane;
-  if (!isSame || (options.store ?? store) !== store) {
+  const engine = engineOf(state);
+  if (!isSame || (options.store ?? store) !== store || (options.engine ?? engine) !== engine) {
     throw new Error(
       `${layout.dir} contains a playground with other options: start it without options, or delete the folder`,
     );
@@ -335,6 +358,7 @@ async function startAgain(
   if (detached !== state.detached)
     throw new Error(`${layout.dir} contains a playground of another kind: delete the folder`);
   try {
+    if (engine === 'cometbft') await cometbftProgram(options);
     say('restarting the control plane');
     if (store === 'etcd') await cluster.startAll();
     const playground = handle(layout, cluster);
@@ -352,11 +376,16 @@ async function startAgain(
   }
 }
 
+async function cometbftProgram({ onProgress = () => {}, signal }: PlaygroundOptions): Promise<string> {
+  return (await ensureBinaries(['cometbft'], { onProgress, signal })).cometbft;
+}
+
 async function planNodes(
   layout: PlaygroundLayout,
   orgs: readonly Organisation[],
   ports: PortReservation,
   hasStore: boolean,
+  hasCometbft: boolean,
 ): Promise<NodeState[]> {
   const nodes: NodeState[] = [];
   for (const { name, person } of orgs) {
@@ -364,7 +393,12 @@ async function planNodes(
     const args = nodeArguments(layout, name);
     const node = { org: name, person, ports: { peer, api, metrics, webhook }, args, logFile: layout.org(name).log };
     const [storeApi = 0, storePeer = 0] = await ports.take(hasStore ? 2 : 0);
-    nodes.push(hasStore ? { ...node, storePorts: { api: storeApi, peer: storePeer } } : node);
+    const [enginePort] = await ports.take(hasCometbft ? 1 : 0);
+    nodes.push({
+      ...node,
+      ...(hasStore && { storePorts: { api: storeApi, peer: storePeer } }),
+      ...(enginePort !== undefined && { enginePort }),
+    });
   }
   return nodes;
 }
@@ -421,7 +455,7 @@ async function startPrograms(
   say(`starting ${nodes.length} nodes`);
   for (const [i, node] of nodes.entries()) {
     signal?.throwIfAborted();
-    await ports.release(...Object.values(node.ports), ...Object.values(node.storePorts ?? {}));
+    await ports.release(...Object.values(node.ports), ...Object.values(node.storePorts ?? {}), node.enginePort ?? 0);
     await playground.startNode(i, { isReady: false });
   }
   await Promise.all(nodes.map((_, i) => playground.waitUntilReady(i)));
@@ -464,7 +498,7 @@ async function stopEverything(layout: PlaygroundLayout, cluster: Cluster | undef
   if (hasState(layout)) {
     const { nodes, hooks } = readState(layout);
     const programs = [...nodes, ...hooks].flatMap(({ process }) => process ?? []);
-    await Promise.all(programs.map((process) => terminate(process, STOP_GRACE_MS)));
+    await Promise.all(programs.map((process) => endWithChildren(process, () => terminate(process, STOP_GRACE_MS))));
   }
   await cluster?.stop();
 }
@@ -499,11 +533,13 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
 
   async function end(index: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const process = processOf(index);
-    sendSignal(process, signal);
-    // A stopped process would not receive SIGTERM.
-    if (signal === 'SIGTERM') sendSignal(process, 'SIGCONT');
-    if (!(await waitUntilGone(process, STOP_GRACE_MS)))
-      throw new Error(`node ${index} is still running after ${signal}`);
+    await endWithChildren(process, async () => {
+      sendSignal(process, signal);
+      // A stopped process would not receive SIGTERM.
+      if (signal === 'SIGTERM') sendSignal(process, 'SIGCONT');
+      if (!(await waitUntilGone(process, STOP_GRACE_MS)))
+        throw new Error(`node ${index} is still running after ${signal}`);
+    });
   }
 
   async function waitUntilReady(index: number, timeoutMs = READY_TIMEOUT_MS): Promise<void> {

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import type { EngineName } from '../../src/types/chain.ts';
 import { writeFileAtomically } from '../control-plane/files.ts';
 import { withLock } from '../control-plane/lock.ts';
 import { isAlive, type ProcessIdentity } from '../control-plane/process.ts';
@@ -17,6 +18,8 @@ export interface NodeState extends ProgramState {
   readonly ports: { readonly peer: number; readonly api: number; readonly metrics: number; readonly webhook: number };
   /** Only if the chain takes the place of etcd. */
   readonly storePorts?: { readonly api: number; readonly peer: number };
+  /** Of its CometBFT, if the playground began with that engine. */
+  readonly enginePort?: number;
 }
 
 export interface HookState extends ProgramState, HookGroup {
@@ -28,6 +31,8 @@ export type ControlPlane = (typeof CONTROL_PLANES)[number];
 
 export const STORES = ['etcd', 'chain'] as const;
 export type Store = (typeof STORES)[number];
+
+export const ENGINES: readonly EngineName[] = ['embedded', 'cometbft'];
 
 /** Content of `playground.json`: everything that a later process needs to inspect, disturb and stop it. */
 export interface PlaygroundState {
@@ -75,6 +80,11 @@ export function isRunning(program: ProgramState | undefined): boolean {
 
 export function storeOf({ nodes }: Pick<PlaygroundState, 'nodes'>): Store {
   return nodes[0]?.storePorts === undefined ? 'etcd' : 'chain';
+}
+
+/** The one that `up` was told. A vote may have moved the chain since. */
+export function engineOf({ nodes }: Pick<PlaygroundState, 'nodes'>): EngineName {
+  return nodes[0]?.enginePort === undefined ? 'embedded' : 'cometbft';
 }
 
 export function withNode(state: PlaygroundState, index: number, process: ProcessIdentity): PlaygroundState {

@@ -1,0 +1,71 @@
+/** The parts of a playground whose chain runs on CometBFT. It is founded on the embedded engine like every chain, and moves by a real vote. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { EngineJson } from '../../cmd/kubectl-chain/engine/engine-state.ts';
+import type { NodeStatus } from '../../src/ports/api-backend.ts';
+import type { EngineName } from '../../src/types/chain.ts';
+import { getApi, waitForProgram } from './node-process.ts';
+import { faultsTolerated } from './organisations.ts';
+import type { Playground } from './playground.ts';
+import { succeeded } from './run-command.ts';
+
+const WAIT_MS = 120_000;
+const POLL_INTERVAL_MS = 300;
+
+/** `engine` in node.yaml. */
+export const engineSection = (program: string, port: number): object => ({ program, listen: `127.0.0.1:${port}` });
+
+async function plugin({ chain }: Playground, member: string | null, ...args: string[]): Promise<string> {
+  return succeeded(['kubectl-chain', ...args], await chain(member, args, { timeoutMs: WAIT_MS })).stdout;
+}
+
+/** What `kubectl chain engine` shows. */
+export async function readEngine(playground: Playground): Promise<EngineJson> {
+  return JSON.parse(await plugin(playground, null, 'engine', '--output=json')) as EngineJson;
+}
+
+/** The first person runs `kubectl chain propose` with these arguments, and a majority approves. Returns when it is executed. */
+export async function decide(playground: Playground, ...what: string[]): Promise<void> {
+  const people = playground.state.nodes.map(({ person }) => person);
+  const [proposal = ''] = (await plugin(playground, people[0] ?? '', 'propose', ...what, '--yes')).split(' ');
+  for (const person of people.slice(0, Math.floor(people.length / 2) + 1))
+    await plugin(playground, person, 'vote', proposal, '--approve', '--yes');
+  await plugin(playground, null, 'wait', proposal, '--for=executed');
+}
+
+/** Holds the vote as soon as the chain would accept it. Returns when every running node takes part on that engine. */
+export async function moveTo(playground: Playground, engine: EngineName): Promise<void> {
+  const { nodes } = playground.state;
+  const deadline = performance.now() + WAIT_MS;
+  for (;;) {
+    const { validators } = await readEngine(playground);
+    const missing = validators.filter(({ obstacles }) => obstacles[engine] !== null);
+    const haveReported = validators.every(({ report }) => report !== null);
+    if (haveReported && missing.length <= faultsTolerated(validators.length)) break;
+    if (performance.now() > deadline) {
+      const reasons = missing.map(({ org, obstacles }) => `${org} ${obstacles[engine]}`);
+      throw new Error(`not ready for ${engine} after ${WAIT_MS} ms: ${reasons.join('; ')}`);
+    }
+    await sleep(POLL_INTERVAL_MS);
+  }
+  await decide(playground, 'engine', engine);
+
+  const lastHeight = await lastHeightBefore(playground, engine);
+  for (const [i, node] of nodes.entries()) {
+    const takesPart = async (): Promise<boolean> => {
+      const { height, notReady } = JSON.parse((await getApi(playground.layout, node, '/v1/status')).text) as NodeStatus;
+      const reasons = notReady.filter((reason) => reason.includes('CometBFT'));
+      if (reasons.length > 0) throw new Error(reasons.join('; '));
+      return height >= lastHeight;
+    };
+    if (playground.isRunning(i)) await waitForProgram(`node ${i} (${node.org})`, node, takesPart, WAIT_MS);
+  }
+}
+
+/** The height of the block that executed the move. The plugin may read from a node that is a block behind. */
+async function lastHeightBefore(playground: Playground, engine: EngineName): Promise<number> {
+  for (;;) {
+    const { name, fromHeight } = await readEngine(playground);
+    if (name === engine) return fromHeight - 1;
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
