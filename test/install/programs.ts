@@ -1,13 +1,20 @@
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildPrograms } from '../../cmd/build.ts';
-import { imageArchive, makeImage } from '../../tools/release/image.ts';
+import { imageArchive, makeImage, withCometbft } from '../../tools/release/image.ts';
 import { version } from '../../src/version.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 
+interface CompiledPrograms {
+  readonly bin: string;
+  readonly image: string;
+  /** Writes the archive of the image with CometBFT, and returns its path. */
+  readonly imageWithCometbft: () => Promise<string>;
+}
+
 /** Compiles both programs, and copies them into a folder for the PATH and into the container image of a release. */
-export async function compiledPrograms(folder: string): Promise<{ readonly bin: string; readonly image: string }> {
+export async function compiledPrograms(folder: string): Promise<CompiledPrograms> {
   const programs = join(folder, 'programs');
   const bin = join(folder, 'bin');
   const image = join(folder, 'image.tar');
@@ -19,6 +26,12 @@ export async function compiledPrograms(folder: string): Promise<{ readonly bin: 
     writeFileSync(file, `#!/bin/sh\nexec ${process.execPath} ${join(programs, name, `${name}.mjs`)} "$@"\n`);
     chmodSync(file, 0o755);
   }
-  writeFileSync(image, imageArchive(await makeImage({ programs, version, arch: process.arch })));
-  return { bin, image };
+  const plain = await makeImage({ programs, version, arch: process.arch });
+  writeFileSync(image, imageArchive(plain));
+  const imageWithCometbft = async (): Promise<string> => {
+    const file = join(folder, 'cometbft-image.tar');
+    writeFileSync(file, imageArchive(await withCometbft(plain)));
+    return file;
+  };
+  return { bin, image, imageWithCometbft };
 }

@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { findProgram } from '../../src/replica/cometbft/program.ts';
 import { version } from '../../src/version.ts';
+import { describeBinary } from '../../tools/control-plane/binaries.ts';
 import { ensureBinaries } from '../../tools/control-plane/build.ts';
 import { ensurePackages } from './machine/packages.ts';
 
@@ -95,8 +97,10 @@ test.each([
 test('helm accepts the chart, whose nodes run the image of the same release', async () => {
   const { helm } = await ensureBinaries(['helm']);
   const chart = join(release, `kubectl-chain-${version}-chart.tgz`);
-  const { stdout } = await run(helm, ['template', 'alpha', chart, '--set=org=alpha', '--kube-version=1.36.0']);
-  expect(stdout).toContain(`image: kubectl-chain:${version}\n`);
+  const rendered = async (...values: string[]): Promise<string> =>
+    (await run(helm, ['template', 'alpha', chart, '--set=org=alpha', '--kube-version=1.36.0', ...values])).stdout;
+  expect(await rendered()).toContain(`image: kubectl-chain:${version}\n`);
+  expect(await rendered('--set=engine.cometbft=true')).toContain(`image: kubectl-chain:${version}-cometbft\n`);
 });
 
 test("the archive without Node.js uses the machine's Node.js, and reports if it is too old", async () => {
@@ -119,10 +123,15 @@ test.each([
 ])('the image for %s has all that its programs need', async (architecture, arch) => {
   const [archive, image] = [join(folder, `archive-${arch}`), join(folder, `image-${arch}`)];
   for (const made of [archive, image]) mkdirSync(made);
-  const name = `kubectl-chain-${version}-image-linux-${architecture}.tar`;
-  execFileSync('tar', ['-C', archive, '-xf', join(release, name)]);
-  const [{ Layers }] = JSON.parse(readFileSync(join(archive, 'manifest.json'), 'utf8')) as [{ Layers: string[] }];
-  for (const layer of Layers) execFileSync('tar', ['-C', image, '-xzf', join(archive, layer)]);
+  const layersOf = (tag: string): string[] => {
+    execFileSync('tar', ['-C', archive, '-xf', join(release, `kubectl-chain-${tag}-image-linux-${architecture}.tar`)]);
+    const [{ RepoTags, Layers }] = JSON.parse(readFileSync(join(archive, 'manifest.json'), 'utf8')) as [DockerManifest];
+    expect(RepoTags).toEqual([`kubectl-chain:${tag}`]);
+    return Layers;
+  };
+  const unpack = (layer: string) => execFileSync('tar', ['-C', image, '-xzf', join(archive, layer)]);
+  const layers = layersOf(version);
+  for (const layer of layers) unpack(layer);
   const text = (path: string): string => readFileSync(join(image, path), 'utf8');
   expect(text('usr/share/doc/libc6/copyright')).toContain('GNU C Library');
   expect(text('usr/share/doc/libgcc-s1/copyright')).toContain('GCC RUNTIME LIBRARY EXCEPTION');
@@ -156,18 +165,36 @@ test.each([
     { mode: 0o755 },
   );
   expect(await inside('/tmp/store.mjs')).toBe('value\n');
+
+  const withCometbft = layersOf(`${version}-cometbft`);
+  expect(withCometbft.slice(0, -1)).toEqual(layers);
+  unpack(withCometbft.at(-1)!);
+  const program = join(image, 'bin', 'cometbft');
+  expect(await findProgram(program)).toBe(program);
+  const { stdout: built } = await run('go', ['version', '-m', program]);
+  expect(built).toContain(`GOARCH=${architecture}\n`);
+  const modules = [...built.matchAll(/^\t(?:mod|dep)\t(\S+)\t(\S+)/gm)].map(([, path, of]) => `== ${path} ${of}`);
+  expect(text('app/LICENSES.cometbft').match(/^== .*/gm)).toEqual(['== Go', ...modules.toSorted()]);
+  const asked = [...emulator.slice(0, 1), '/bin/cometbft', 'version'];
+  const { stdout: said } = await run('unshare', ['--user', '--map-root-user', 'chroot', image, ...asked]);
+  expect(said).toContain(`+v${describeBinary('cometbft').version}\n`);
 });
 
-test('the image for several platforms has the same images', async () => {
+test.each([version, `${version}-cometbft`])('the image %s for several platforms has the same images', async (tag) => {
   const read = async (archive: string, file: string): Promise<Manifests> =>
-    JSON.parse((await run('tar', ['-xOf', join(release, `kubectl-chain-${version}-${archive}.tar`), file])).stdout);
+    JSON.parse((await run('tar', ['-xOf', join(release, `kubectl-chain-${tag}-${archive}.tar`), file])).stdout);
   const [all] = (await read('image', 'index.json')).manifests;
   const { manifests } = await read('image', `blobs/${all!.digest.replace(':', '/')}`);
   const each = await Promise.all(['amd64', 'arm64'].map((arch) => read(`image-linux-${arch}`, 'index.json')));
   expect(manifests).toEqual(each.map((index) => ({ ...index.manifests[0], annotations: undefined })));
-  const { stdout } = await run('tar', ['-tf', join(release, `kubectl-chain-${version}-image.tar`)]);
+  const { stdout } = await run('tar', ['-tf', join(release, `kubectl-chain-${tag}-image.tar`)]);
   for (const { digest } of manifests) expect(stdout).toContain(digest.slice('sha256:'.length));
 });
+
+interface DockerManifest {
+  readonly RepoTags: string[];
+  readonly Layers: string[];
+}
 
 interface Manifests {
   readonly manifests: readonly { readonly digest: string }[];

@@ -21,6 +21,8 @@ export const BINARY_NAMES = [
   'argocd',
   'flux',
   'cometbft',
+  'cometbft-amd64',
+  'cometbft-arm64',
   'krew',
 ] as const;
 
@@ -37,6 +39,8 @@ export interface Binary {
   readonly ldflags: readonly string[];
   /** False for a client that runs for seconds in all tests together: optimising it would take longer than it saves. */
   readonly isOptimised?: false;
+  /** It is built for Linux on this architecture, for an image. Default: for this machine. */
+  readonly architecture?: 'amd64' | 'arm64';
   /** The program is the package's tests, built from a copy of their module in which `file` has the content of our file `replacement`. */
   readonly tests?: { readonly module: string; readonly file: string; readonly replacement: string };
 }
@@ -178,6 +182,10 @@ export function describeBinary(name: BinaryName): Binary {
         // 0.38.27 calls itself 0.38.26, in a constant. `cometbft version` prints this after a plus sign.
         ldflags: [...STRIPPED, `-X github.com/cometbft/cometbft/version.TMGitCommitHash=v${COMETBFT_VERSION}`],
       };
+    case 'cometbft-amd64':
+      return { ...describeBinary('cometbft'), architecture: 'amd64' };
+    case 'cometbft-arm64':
+      return { ...describeBinary('cometbft'), architecture: 'arm64' };
     case 'krew':
       return {
         version: KREW_VERSION,

@@ -169,7 +169,7 @@ function runGoBuild(
     {
       cwd: binary.moduleDir,
       // The next build removes what an interrupted one left.
-      env: { ...goEnvironment(), GOTMPDIR: dirname(output) },
+      env: { ...goEnvironment(binary), GOTMPDIR: dirname(output) },
       stdio: ['ignore', 'ignore', 'pipe'],
       // A process group, so that the compilers that Go has started end with it.
       detached: true,
@@ -211,8 +211,9 @@ function runGoBuild(
  * Static binaries, no go.work of a parent folder, and a compiler that collects its garbage less often. Everything else (GOPROXY, GOFLAGS, caches) comes
  * from the caller.
  */
-function goEnvironment(): NodeJS.ProcessEnv {
-  return { GOGC: '400', GOMEMLIMIT: '2GiB', ...process.env, CGO_ENABLED: '0', GOWORK: 'off' };
+export function goEnvironment({ architecture }: Pick<Binary, 'architecture'> = {}): NodeJS.ProcessEnv {
+  const target = architecture && { GOOS: 'linux', GOARCH: architecture };
+  return { GOGC: '400', GOMEMLIMIT: '2GiB', ...process.env, CGO_ENABLED: '0', GOWORK: 'off', ...target };
 }
 
 async function requireGo(name: BinaryName, binary: Binary): Promise<void> {

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { cometbftFiles } from './cometbft.ts';
 import { fetchedLibraries, installedLibraries, libraryLicenses, type Arch } from './libraries.ts';
 import { filesOf, licenses, lockedPackage, requiredPackages, root } from './sources.ts';
 import { tar, type Entry } from '../../src/files/tar.ts';
@@ -34,58 +35,77 @@ interface Descriptor {
   readonly size: number;
 }
 
+interface Layer {
+  readonly descriptor: Descriptor;
+  readonly entry: Entry;
+  /** Digest of its archive before the compression. */
+  readonly diffId: string;
+}
+
 export interface Image {
   readonly version: string;
+  readonly tag: string;
   readonly manifest: Descriptor & { readonly platform: { readonly architecture: string; readonly os: string } };
   readonly config: Descriptor;
-  readonly layers: readonly Descriptor[];
+  readonly layers: readonly Layer[];
   readonly blobs: readonly Entry[];
 }
 
 export async function makeImage(source: ImageSource): Promise<Image> {
-  const architecture = source.arch === 'x64' ? 'amd64' : source.arch;
-  const blobs: Entry[] = [];
-  const add = (mediaType: string, content: Buffer): Descriptor => {
-    const { descriptor, entry } = blob(mediaType, content);
-    blobs.push(entry);
-    return descriptor;
-  };
-
   // Nodes that have the previous release only fetch the second layer.
-  const archives = [system(source), application(source)].map((entries) => tar(entries));
-  const compressed = await Promise.all(archives.map((archive) => promisify(gzip)(archive)));
-  const layers = compressed.map((layer) => add('application/vnd.oci.image.layer.v1.tar+gzip', layer));
-  const config = add(
+  const layers = await Promise.all([system(source), application(source)].map((entries) => layerOf(entries)));
+  return imageOf(source.version, source.version, source.arch === 'x64' ? 'amd64' : source.arch, layers);
+}
+
+/** The same image with one more layer. @throws Error naming Go if it is missing or too old. */
+export async function withCometbft({ version, manifest: { platform }, layers }: Image): Promise<Image> {
+  const layer = await layerOf(await cometbftFiles(platform.architecture));
+  return imageOf(version, `${version}-cometbft`, platform.architecture, [...layers, layer]);
+}
+
+async function layerOf(entries: readonly Entry[]): Promise<Layer> {
+  const archive = tar(entries);
+  const compressed = await promisify(gzip)(archive);
+  return { ...blob('application/vnd.oci.image.layer.v1.tar+gzip', compressed), diffId: `sha256:${sha256(archive)}` };
+}
+
+function imageOf(version: string, tag: string, architecture: string, layers: readonly Layer[]): Image {
+  const platform = { architecture, os: 'linux' };
+  const config = blob(
     'application/vnd.oci.image.config.v1+json',
     json({
-      architecture,
-      os: 'linux',
+      ...platform,
       config: {
         User: `${USER_ID}:${USER_ID}`,
         // Any other user has no home in /etc/passwd, and only /tmp may be writable.
         Env: ['PATH=/bin', 'HOME=/tmp'],
         Entrypoint: ['chain-node'],
         WorkingDir: '/',
-        Labels: {
-          'org.opencontainers.image.version': source.version,
-          'org.opencontainers.image.licenses': 'Apache-2.0',
-        },
+        Labels: { 'org.opencontainers.image.version': version, 'org.opencontainers.image.licenses': 'Apache-2.0' },
       },
-      rootfs: { type: 'layers', diff_ids: archives.map((archive) => `sha256:${sha256(archive)}`) },
+      rootfs: { type: 'layers', diff_ids: layers.map(({ diffId }) => diffId) },
     }),
   );
-  const manifest = add(MANIFEST, json({ schemaVersion: 2, mediaType: MANIFEST, config, layers }));
-  const platform = { architecture, os: 'linux' };
-  return { version: source.version, manifest: { ...manifest, platform }, config, layers, blobs };
+  const manifest = blob(
+    MANIFEST,
+    json({
+      schemaVersion: 2,
+      mediaType: MANIFEST,
+      config: config.descriptor,
+      layers: layers.map(({ descriptor }) => descriptor),
+    }),
+  );
+  const blobs = [...layers, config, manifest].map(({ entry }) => entry);
+  return { version, tag, manifest: { ...manifest.descriptor, platform }, config: config.descriptor, layers, blobs };
 }
 
 /** An archive for `ctr images import`, `kind load image-archive`, `minikube image load`, `docker load` and `podman load`. */
-export function imageArchive({ version, manifest, config, layers, blobs }: Image): Buffer {
+export function imageArchive({ tag, manifest, config, layers, blobs }: Image): Buffer {
   // For Docker, which reads no OCI layout unless containerd stores its images.
   const docker = [
-    { Config: pathOf(config), RepoTags: [`kubectl-chain:${version}`], Layers: layers.map((layer) => pathOf(layer)) },
+    { Config: pathOf(config), RepoTags: [`kubectl-chain:${tag}`], Layers: layers.map(({ entry }) => entry.path) },
   ];
-  return tar([...layout(version, manifest), { path: 'manifest.json', content: json(docker) }, ...blobs]);
+  return tar([...layout(tag, manifest), { path: 'manifest.json', content: json(docker) }, ...blobs]);
 }
 
 /** An OCI archive of one image for several platforms. */
@@ -94,11 +114,11 @@ export function imageIndexArchive(images: readonly [Image, ...Image[]]): Buffer 
   const { descriptor, entry } = blob(INDEX, json({ schemaVersion: 2, mediaType: INDEX, manifests }));
   // Images may share a blob.
   const blobs = new Map(images.flatMap((image) => image.blobs.map((each) => [each.path, each])));
-  return tar([...layout(images[0].version, descriptor), entry, ...blobs.values()]);
+  return tar([...layout(images[0].tag, descriptor), entry, ...blobs.values()]);
 }
 
-function layout(version: string, manifest: Descriptor): Entry[] {
-  const name = `docker.io/library/kubectl-chain:${version}`;
+function layout(tag: string, manifest: Descriptor): Entry[] {
+  const name = `docker.io/library/kubectl-chain:${tag}`;
   const annotations = { 'io.containerd.image.name': name, 'org.opencontainers.image.ref.name': name };
   return [
     { path: 'oci-layout', content: json({ imageLayoutVersion: '1.0.0' }) },

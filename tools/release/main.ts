@@ -20,7 +20,7 @@ import { parseArgs } from 'node:util';
 import { buildPrograms } from '../../cmd/build.ts';
 import { version } from '../../src/version.ts';
 import { chartArchive } from './chart.ts';
-import { imageArchive, imageIndexArchive, makeImage, type Image } from './image.ts';
+import { imageArchive, imageIndexArchive, makeImage, withCometbft, type Image } from './image.ts';
 import { krewManifest, pluginArchive, PLATFORMS, type PublishedArchive } from './plugin.ts';
 import { lockedPackage, root } from './sources.ts';
 
@@ -65,10 +65,12 @@ async function writeRelease(folder: string, aside: string, baseUrl: string): Pro
   const prefix = `kubectl-chain-${version}`;
 
   const images = await imagesOf(programs, aside);
-  for (const image of images)
-    write(`${prefix}-image-linux-${image.manifest.platform.architecture}.tar`, imageArchive(image));
-  const [first, second] = images;
-  if (first && second) write(`${prefix}-image.tar`, imageIndexArchive([first, second]));
+  for (const ofOneTag of [images, await imagesWithCometbft(images)]) {
+    for (const image of ofOneTag)
+      write(`kubectl-chain-${image.tag}-image-linux-${image.manifest.platform.architecture}.tar`, imageArchive(image));
+    const [first, second] = ofOneTag;
+    if (first && second) write(`kubectl-chain-${first.tag}-image.tar`, imageIndexArchive([first, second]));
+  }
 
   const plugin = join(programs, 'kubectl-chain');
   const archives: PublishedArchive[] = [];
@@ -100,6 +102,16 @@ async function imagesOf(programs: string, aside: string): Promise<Image[]> {
     console.warn(`skipping the image for ${other}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return images;
+}
+
+/** Only these need Go. */
+async function imagesWithCometbft(images: readonly Image[]): Promise<Image[]> {
+  try {
+    return await Promise.all(images.map(withCometbft));
+  } catch (error) {
+    console.warn(`skipping the images with CometBFT: ${error instanceof Error ? error.message : String(error)}`);
+    return [];
+  }
 }
 
 const aside = mkdtempSync(join(tmpdir(), 'kubectl-chain-release-'));

@@ -49,6 +49,8 @@ export function requiredPackages(names: readonly string[], found = new Set<strin
   return [...found].toSorted();
 }
 
+export const LICENSE_FILE = /^(licen[cs]e|copying|notice)/i;
+
 /** Licenses of the C libraries in the native module of a package. */
 const COMPILED_IN: Readonly<Record<string, readonly string[]>> = {
   lmdb: ['lmdb/libraries/liblmdb/COPYRIGHT', 'lmdb/libraries/liblmdb/LICENSE', 'lz4/lib/LICENSE'].map(
@@ -62,7 +64,7 @@ export function licenses(): string {
     .map((name) => {
       const folder = join(root, 'node_modules', name);
       const { version, license } = describePackage(folder);
-      const files = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
+      const files = readdirSync(folder).filter((file) => LICENSE_FILE.test(file));
       const texts = [...files.toSorted(), ...(COMPILED_IN[name] ?? [])].map((file) =>
         readFileSync(join(folder, file), 'utf8').trim(),
       );

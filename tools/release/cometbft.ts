@@ -1,0 +1,51 @@
+/** CometBFT, built from the module that `tools/cometbft` pins, as files of an image. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Entry } from '../../src/files/tar.ts';
+import { describeBinary, type Binary } from '../control-plane/binaries.ts';
+import { ensureBinaries, goEnvironment } from '../control-plane/build.ts';
+import { LICENSE_FILE } from './sources.ts';
+
+/** Debian keeps Go's licence apart from its sources. */
+const DEBIAN_DOCS = '/usr/share/doc';
+
+/** `architecture` is the name that Go and OCI use. @throws Error naming Go if it is missing or too old. */
+export async function cometbftFiles(architecture: string): Promise<Entry[]> {
+  const name = architecture === 'arm64' ? 'cometbft-arm64' : 'cometbft-amd64';
+  const { [name]: program } = await ensureBinaries([name]);
+  return [
+    { path: 'bin/cometbft', content: readFileSync(program), mode: 0o755 },
+    { path: 'app/LICENSES.cometbft', content: licenses(describeBinary(name)) },
+  ];
+}
+
+/** Of Go, and of each module whose code is in the program. */
+function licenses(binary: Binary): string {
+  const go = (...args: string[]): string[] =>
+    execFileSync('go', args, { cwd: binary.moduleDir, env: goEnvironment(binary), encoding: 'utf8' })
+      .split('\n')
+      .filter((line) => line !== '');
+  const format = '{{with .Module}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}';
+  const modules = [...new Set(go('list', '-mod=readonly', '-deps', '-f', format, binary.goPackage))].toSorted();
+  const [goRoot = ''] = go('env', 'GOROOT');
+  return [
+    `== Go\n\n${goLicense(goRoot)}`,
+    ...modules.map((line) => {
+      const [title = '', folder = ''] = line.split('\t');
+      const files = readdirSync(folder, { withFileTypes: true })
+        .filter((file) => file.isFile() && LICENSE_FILE.test(file.name))
+        .map(({ name }) => name);
+      if (files.length === 0) throw new Error(`the module ${title} has no licence in ${folder}`);
+      const texts = files.toSorted().map((file) => readFileSync(join(folder, file), 'utf8').trim());
+      return [`== ${title}`, ...texts].join('\n\n');
+    }),
+  ].join('\n\n\n');
+}
+
+function goLicense(goRoot: string): string {
+  const places = [join(goRoot, 'LICENSE'), join(DEBIAN_DOCS, 'golang-go', 'copyright')];
+  const file = places.find((place) => existsSync(place));
+  if (file === undefined) throw new Error(`the image needs the licence of Go, which is not in ${places.join(' or ')}`);
+  return readFileSync(file, 'utf8').trim();
+}
