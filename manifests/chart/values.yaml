@@ -6,7 +6,7 @@ fullnameOverride: ''
 
 image:
   repository: kubectl-chain
-  tag: '' # default: the chart's version
+  tag: '' # default: the chart's version; with engine.cometbft, VERSION-cometbft
   digest: '' # sha256:...; decides instead of the tag
   pullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -47,6 +47,14 @@ observe:
 # Addresses of this node for other organisations and members. Default: its Service, if all nodes run in this cluster.
 peerAddress: '' # chain.alpha.example:7000
 apiUrl: '' # https://chain.alpha.example:7001
+
+engine:
+  # The node can run CometBFT, on port 7006, as in docs/cometbft.md. It does so after the committee has voted for the move. An image that you name must have the program.
+  cometbft: false
+  # What the CometBFT of others dials. Default: the host of peerAddress, and port 7006.
+  address: ''
+  # Sentries that others dial instead, as ID@host:port.
+  sentries: []
 
 service:
   type: ClusterIP # use LoadBalancer if other nodes run outside this cluster

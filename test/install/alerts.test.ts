@@ -54,6 +54,7 @@ function mismatches(
 }
 
 const metrics: Readonly<Record<string, readonly [labels: string, good: string, bad: string]>> = {
+  cometbft_down: ['', '0x30', '1x30'],
   halted: ['', '0x30', '1x30'],
   admission_reviews_total: ['outcome="unavailable"', '7x30', '0+1x30'],
   findings_open: ['kind="unrecorded", state="OPEN"', '0x30', '1x30'],
@@ -87,7 +88,7 @@ test('every alert fires with the label namespace, by which an AlertmanagerConfig
   const { true: ofNoNode = [], false: ofNode = [] } = Object.groupBy(all, (alert) =>
     String(alert.includes('NotScraped')),
   );
-  expect([ofNoNode.length, ofNode.length]).toEqual([1, 11]);
+  expect([ofNoNode.length, ofNode.length]).toEqual([1, 12]);
   expect(mismatches(node(false), 'namespace', { '20m': ofNode })).toBe('');
   const elsewhere = { 'up{job="kubectl-chain", namespace="other", pod="alpha-0"}': '1x30' };
   expect(mismatches(elsewhere, 'namespace', { '10m': [], '20m': ofNoNode })).toBe('');

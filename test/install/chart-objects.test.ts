@@ -119,6 +119,27 @@ test('the image can be pinned by its digest, and the node can be given a proxy',
   });
 });
 
+test('engine.cometbft opens one more port, and gives the node a folder in memory', async () => {
+  const sentry = `${'a'.repeat(40)}@sentry.example:7006`;
+  const values = `--set=engine.cometbft=true,engine.sentries={${sentry}},engine.address=alpha.example:443`;
+  const opened = async (...args: string[]): Promise<boolean[]> => {
+    const specs = ['StatefulSet', 'Service', 'NetworkPolicy'].map((kind) => specOf(kind, chart, ...args));
+    return (await Promise.all(specs)).map((spec) => JSON.stringify(spec).includes('"cometbft"'));
+  };
+  expect(await opened(values)).toEqual([true, true, true]);
+  // `--reuse-values` of an earlier chart has no such key.
+  expect(await opened('--set=engine=null')).toEqual([false, false, false]);
+  expect((await podOf(values))['volumes']).toContainEqual({
+    name: 'engine',
+    emptyDir: { medium: 'Memory', sizeLimit: '8Mi' },
+  });
+  await helm('install', 'alpha', chart, '--namespace=engine', '--create-namespace', '--set=org=alpha', values);
+  const config = await kubectl('get', 'cm/alpha', '--namespace=engine', '--output=jsonpath={.data.node\\.yaml}');
+  expect(parse(config)).toMatchObject({
+    engine: { listen: '0.0.0.0:7006', runDir: '/run/engine', address: 'alpha.example:443', sentries: [sentry] },
+  });
+});
+
 test('the API server accepts a version as Flux writes it, and names that look like numbers or booleans', async () => {
   await kubectl('create', 'namespace', '7');
   const values =

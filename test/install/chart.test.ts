@@ -28,8 +28,8 @@ const kubectl = (...args: string[]): Promise<string> => must('kubectl', ...args)
 const file = (name: string, content: string): void => writeFileSync(join(folder, name), content);
 
 beforeAll(async () => {
-  const { bin, image } = await compiledPrograms(folder);
-  machine = await Machine.start(folder, [image], [bin]);
+  const { bin, image, imageWithCometbft } = await compiledPrograms(folder);
+  machine = await Machine.start(folder, [image, await imageWithCometbft()], [bin]);
   file('storage.json', localVolumes(folder, VOLUMES));
   await kubectl('apply', '--filename=storage.json');
   await kubectl('create', 'namespace', 'chain');
@@ -263,6 +263,21 @@ describe('the chart', () => {
     await kubectl('create', 'configmap', 'upgraded');
     await expectSoon(() => kubectl('chain', 'audit', 'configmap/upgraded')).toContain('ADMITTED');
     await expectSoon(rules).toBe('7 7 7 7');
+  });
+
+  test('gets CometBFT by a value without one refused change, and moves to it by vote; the later tests run on it', async () => {
+    const engine = (field: string) => () => kubectl('chain', 'engine', `--output=jsonpath={.${field}}`);
+    const { refused } = await underLoad('preparing', async () => {
+      for (const { org } of ORGS) await helm('upgrade', org, '--reuse-values', '--set=engine.cometbft=true', '--wait');
+      await expectSoon(engine('ready[*]')).toBe('alpha beta delta gamma');
+    });
+    expect(refused).toEqual([]);
+    await decided('engine', 'cometbft');
+    await expectSoon(() => kubectl('chain', 'status', '--output=jsonpath={.nodes[*].notReady[*]}')).toBe('');
+    await admitted('moved');
+    await expectSoon(() => kubectl('chain', 'audit', 'configmap/moved')).toContain('ADMITTED');
+    await expectSoon(engine('name')).toBe('cometbft');
+    await kubectl('chain', 'status', '--wait-for=healthy', '--timeout=120s');
   });
 
   test('provides the metrics that its alerts and its dashboard use', async () => {

@@ -27,8 +27,8 @@ beforeAll(async () => {
     execFileSync('npm', args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
   const prefix = join(folder, 'installed');
   npm('install', '--global', '--no-audit', '--no-fund', '--prefix', prefix, join(folder, npm('pack', root).trim()));
-  const { image } = await compiledPrograms(join(folder, 'image'));
-  machine = await Machine.start(folder, [image], [join(prefix, 'bin')]);
+  const { image, imageWithCometbft } = await compiledPrograms(join(folder, 'image'));
+  machine = await Machine.start(folder, [image, await imageWithCometbft()], [join(prefix, 'bin')]);
   writeFileSync(join(folder, 'storage.json'), localVolumes(folder, 6));
   writeFileSync(join(folder, 'passphrase'), 'correct horse\n');
   await machine.must('kubectl', 'apply', '--filename=storage.json');
@@ -145,6 +145,11 @@ test('several companies found a chain in pods, in five commands or fewer each', 
   expect(await machine.must('kubectl', 'get', 'secrets', '--namespace=chain', '--output=name')).toBe(
     'secret/kubectl-chain-hook-a\nsecret/kubectl-chain-hook-b\n',
   );
+
+  await people.must('beta', 'kubectl chain join production.invitation.json --cometbft --yes');
+  await people.soon('alpha', 'kubectl chain engine --output=wide').toMatch(/^beta .*@beta\.chain\.svc:7006\b/m);
+  const port = '--output=jsonpath={.spec.ports[?(@.name=="cometbft")].port}';
+  expect(await machine.must('kubectl', 'get', 'service/beta', '--namespace=chain', port)).toBe('7006');
 });
 
 test('several companies found a chain on hosts, no secret travels readable, and a fifth joins', async () => {

@@ -57,8 +57,14 @@ export const foundingCommands: readonly CommandDefinition[] = [
   {
     usage: 'join <invitation>',
     description: 'trust the chain of an invitation, and configure the node that you prepared',
-    examples: [['Check an invitation, and join its chain', 'join production.invitation.json']],
-    flags: (command) => imageFlag(command).option('-y, --yes', 'do not ask for confirmation'),
+    examples: [
+      ['Check an invitation, and join its chain', 'join production.invitation.json'],
+      ['Also prepare the node for CometBFT, now or later', 'join production.invitation.json --cometbft'],
+    ],
+    flags: (command) =>
+      imageFlag(command)
+        .option('--cometbft', "the node can run CometBFT, six ports above its first; a pod's image must have it")
+        .option('-y, --yes', 'do not ask for confirmation'),
     run: async (terminal, [file = ''], options) => (await import('./join.ts')).join(terminal, file, options),
   },
   {

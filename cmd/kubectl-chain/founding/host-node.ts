@@ -1,14 +1,22 @@
 /** A node on this host: one folder with its keys, its configuration and its data. */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { stringify } from 'yaml';
+import { parseDocument, stringify } from 'yaml';
 import { decodePrivateKeyPem } from '../../../src/crypto/index.ts';
 import { keygenOnce } from '../../../src/operate/keygen-once.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { readText } from '../terminal/files.ts';
 import { writePrivately } from '../terminal/home.ts';
 import { openSecrets, refuse, requestText, type Invitation, type NodeSecrets } from './exchange.ts';
-import { foundingFolder, hookHost, nodeConfig, portsFrom, type Duties, type HostSettings } from './layout.ts';
+import {
+  engineConfig,
+  foundingFolder,
+  hookHost,
+  nodeConfig,
+  portsFrom,
+  type Duties,
+  type HostSettings,
+} from './layout.ts';
 import { newSealingKey, publicSealingKey } from './sealed-box.ts';
 
 const sealingKeyFile = (dir: string): string => join(dir, 'keys', 'sealing.pem');
@@ -60,7 +68,7 @@ export function hostSecrets(
   );
 }
 
-/** Returns the path of `node.yaml`. An existing one stays, because its operator may have added to it. */
+/** Returns the path of `node.yaml`. An existing one only gains `engine`, because its operator may have added to it. */
 export async function configureHost(
   home: string,
   settings: HostSettings,
@@ -79,7 +87,17 @@ export async function configureHost(
   const access = { kubeconfig: 'observer.kubeconfig' };
   const paths = { keys: '', data: 'data', hookPath: 'hook-path', metricsHost: '127.0.0.1', access };
   if (!existsSync(file)) writePrivately(file, stringify(nodeConfig(settings, duties, paths)));
+  else if (settings.hasCometbft) addEngine(file, settings.port);
   return file;
+}
+
+function addEngine(file: string, port: number): void {
+  const document = parseDocument(readText(file));
+  const [error] = document.errors;
+  if (error !== undefined) refuse(`${file}: ${error.message}`, 'Correct it, and run this command again.');
+  if (document.has('engine')) return;
+  document.set('engine', engineConfig(port));
+  writePrivately(file, document.toString());
 }
 
 function kubeconfigOf({ server, caData, tlsServerName, token }: NodeSecrets): object {

@@ -17,12 +17,22 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { invitationText, isInsideCluster, readInvitation, refuse, type Invitation } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
-import { acceptedFile, foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
+import {
+  acceptedFile,
+  defaultImage,
+  defaultImageWithCometbft,
+  foundingFolder,
+  preparedNodes,
+  rememberNode,
+  type Duties,
+  type PreparedNode,
+} from './layout.ts';
 import { configurePod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
 
 export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
+  readonly cometbft?: boolean;
   readonly yes?: boolean;
 }
 
@@ -123,7 +133,10 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
   writePrivately(acceptedFile(home, hash), invitationText({ ...content, secrets: {} }));
   const steps = [];
   for (const { node, duties, secrets } of nodes) {
-    let { settings } = node;
+    let settings: PreparedNode['settings'] = {
+      ...node.settings,
+      ...(options.cometbft === true && { hasCometbft: true }),
+    };
     const then = duties.isJoining
       ? 'It becomes a validator when the committee has voted for it.'
       : 'No node signs before all have started. Then the founder runs `kubectl chain install`.';
@@ -131,7 +144,8 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
       const file = await configureHost(home, settings, duties, secrets);
       steps.push(`Next, start the node, or let systemd do it:\n  chain-node start --config ${file}\n${then}\n`);
     } else {
-      settings = { ...settings, image: options.image ?? settings.image };
+      const needsOther = settings.hasCometbft === true && settings.image === defaultImage;
+      settings = { ...settings, image: options.image ?? (needsOther ? defaultImageWithCometbft : settings.image) };
       const context = options.context ?? settings.context;
       await configurePod(new KubeApi(terminal, context === '' ? options : { ...options, context }), settings, duties);
       steps.push(`The pod of ${settings.org} starts. ${then} Next, watch it:\n  kubectl chain status\n`);

@@ -11,6 +11,7 @@ import { readIfExists, writePrivately } from '../terminal/home.ts';
 
 export const clusterName = 'main';
 export const defaultImage = `kubectl-chain:${version}`;
+export const defaultImageWithCometbft = `${defaultImage}-cometbft`;
 export const firstPort = 7000;
 
 export const portsFrom = (peer: number): Readonly<Record<'peer' | 'api' | 'metrics' | 'webhook', number>> => ({
@@ -19,6 +20,12 @@ export const portsFrom = (peer: number): Readonly<Record<'peer' | 'api' | 'metri
   metrics: peer + 2,
   webhook: peer + 3,
 });
+
+/** The two before it are those of the broker and the store. */
+export const cometbftPortFrom = (peer: number): number => peer + 6;
+
+/** `engine` in node.yaml. For Go, this address includes IPv6 where there is any. */
+export const engineConfig = (peer: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peer)}` });
 
 export const namespaceOf = ({ chainNamespace = 'chain' }: GlobalOptions): string =>
   checkedLabel('--chain-namespace', chainNamespace);
@@ -40,6 +47,8 @@ export interface NodeSettings {
   readonly votesRequired: number;
   /** Their descriptors. */
   readonly members: readonly string[];
+  /** From `join --cometbft`. */
+  readonly hasCometbft?: true;
 }
 
 export interface PodSettings extends NodeSettings {
@@ -109,7 +118,11 @@ interface NodePaths {
   readonly access: object;
 }
 
-export function nodeConfig({ org, port }: NodeSettings, duties: Duties | undefined, paths: NodePaths): object {
+export function nodeConfig(
+  { org, port, hasCometbft }: NodeSettings,
+  duties: Duties | undefined,
+  paths: NodePaths,
+): object {
   const ports = portsFrom(port);
   const server = (name: keyof typeof ports): object => ({
     listen: `[::]:${ports[name]}`,
@@ -132,6 +145,7 @@ export function nodeConfig({ org, port }: NodeSettings, duties: Duties | undefin
       webhook: { ...server('webhook'), pathSecretFile: paths.hookPath },
       cluster: { name: cluster.name, podsRewritten: cluster.podsRewritten, ...paths.access },
     }),
+    ...(hasCometbft && { engine: engineConfig(port) }),
   };
 }
 

@@ -7,7 +7,15 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse } from './exchange.ts';
-import { hookHost, hookName, nodeConfig, portsFrom, type Duties, type PodSettings } from './layout.ts';
+import {
+  cometbftPortFrom,
+  hookHost,
+  hookName,
+  nodeConfig,
+  portsFrom,
+  type Duties,
+  type PodSettings,
+} from './layout.ts';
 
 export const nodeLabel = { 'app.kubernetes.io/name': 'kubectl-chain' };
 export const hookLabel = 'kubectl-chain.dev/hook';
@@ -133,6 +141,11 @@ const revisionOf = (settings: PodSettings, duties: Duties | undefined): string =
     .update(JSON.stringify([settings, duties]))
     .digest('hex');
 
+const portsOf = ({ port, hasCometbft }: PodSettings) => ({
+  ...portsFrom(port),
+  ...(hasCometbft && { cometbft: cometbftPortFrom(port) }),
+});
+
 function nodeManifests(settings: PodSettings, duties: Duties | undefined): readonly object[] {
   const { org, namespace, members, storageClass } = settings;
   const hook = duties?.cluster?.hook;
@@ -150,7 +163,7 @@ function nodeManifests(settings: PodSettings, duties: Duties | undefined): reado
       ...Object.fromEntries(members.map((descriptor, i) => [`member-${i}.json`, descriptor])),
     },
   };
-  const { metrics: _private, ...published } = portsFrom(settings.port);
+  const { metrics: _private, ...published } = portsOf(settings);
   const service: Service = {
     apiVersion: 'v1',
     kind: 'Service',
@@ -238,13 +251,13 @@ function keysContainer(settings: PodSettings, hook: string | undefined): Contain
   };
 }
 
-function nodeContainer({ image, port }: PodSettings, hook: string | undefined): Container {
+function nodeContainer(settings: PodSettings, hook: string | undefined): Container {
   const live = { path: '/livez', port: 'metrics' };
   const ready = { path: '/readyz', port: hook === undefined ? 'api' : 'webhook', scheme: 'HTTPS' };
   return {
-    ...container('node', image),
+    ...container('node', settings.image),
     args: ['start', '--config=/config/node.yaml', '--wait-for-genesis'],
-    ports: Object.entries(portsFrom(port)).map(([name, containerPort]) => ({ name, containerPort })),
+    ports: Object.entries(portsOf(settings)).map(([name, containerPort]) => ({ name, containerPort })),
     // Allows time to wait for a genesis, and to open a large store.
     startupProbe: { httpGet: live, periodSeconds: 2, failureThreshold: 1800 },
     livenessProbe: { httpGet: live, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 },

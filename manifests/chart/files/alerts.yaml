@@ -15,6 +15,13 @@
   annotations:
     summary: '{{ or $labels.pod $labels.instance }} does not answer'
     description: 'The chain continues to work while fewer than a third of all nodes are down. For a node that was removed, this alert ends after a day.'
+- alert: KubectlChainCometBFTDown
+  expr: max by (namespace, pod) (kubectl_chain_cometbft_down) > 0
+  for: 5m
+  labels: { severity: warning }
+  annotations:
+    summary: '{{ $labels.pod }} does not vote, because its CometBFT does not run or is behind'
+    description: 'The node still answers, but counts as a failed validator. `kubectl chain status` has the reason; see docs/cometbft.md.'
 - alert: KubectlChainReviewsUnanswered
   expr: sum by (namespace) (rate(kubectl_chain_admission_reviews_total{outcome=~"unavailable|unknown|overloaded"}[5m])) > 0
   for: 2m

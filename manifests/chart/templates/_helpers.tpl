@@ -68,7 +68,7 @@ metadata:
 {{- end -}}
 
 {{- define "kubectl-chain.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default (print .Chart.AppVersion ((.Values.engine).cometbft | empty | ternary "" "-cometbft")) }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end -}}
 
 {{/* What the pods of node and broker have in common. */}}

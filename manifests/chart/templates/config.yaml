@@ -25,6 +25,18 @@ data:
     cluster: {name: {{ .name | quote }}, serviceAccount: {{ .observe }}, podsRewritten: {{ .podsRewritten }}{{ if .apply }}, apply: true{{ end }}}
     {{- end }}
     {{- end }}
+    {{- if (.Values.engine).cometbft }}
+    engine:
+      # For Go, this includes IPv6 where there is any.
+      listen: 0.0.0.0:7006
+      runDir: /run/engine
+      {{- with .Values.engine.address }}
+      address: {{ . | quote }}
+      {{- end }}
+      {{- with .Values.engine.sentries }}
+      sentries: {{ toJson . }}
+      {{- end }}
+    {{- end }}
     {{- with .Values.observe.clusters }}
     observe: {{ toJson . }}
     {{- end }}

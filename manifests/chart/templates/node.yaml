@@ -86,6 +86,9 @@ spec:
             {{- if .Values.cluster.hook }}
             - { name: webhook, containerPort: 7003 }
             {{- end }}
+            {{- if (.Values.engine).cometbft }}
+            - { name: cometbft, containerPort: 7006 }
+            {{- end }}
           # Allows time to wait for a genesis, and to open a large store.
           startupProbe: { httpGet: { path: /livez, port: metrics }, periodSeconds: 2, failureThreshold: 1800 }
           livenessProbe: { httpGet: { path: /livez, port: metrics }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
@@ -103,6 +106,9 @@ spec:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /config, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+            {{- if (.Values.engine).cometbft }}
+            - { name: engine, mountPath: /run/engine }
+            {{- end }}
             {{- if .Values.keysSecret }}
             - { name: keys, mountPath: /secret, readOnly: true }
             {{- end }}
@@ -118,6 +124,10 @@ spec:
       volumes:
         - { name: config, configMap: { name: {{ include "kubectl-chain.name" . | quote }} } }
         - { name: tmp, emptyDir: {} }
+        {{- if (.Values.engine).cometbft }}
+        # CometBFT reads the vote key from a file, which must not reach a disk.
+        - { name: engine, emptyDir: { medium: Memory, sizeLimit: 8Mi } }
+        {{- end }}
         {{- if .Values.keysSecret }}
         - { name: keys, secret: { secretName: {{ .Values.keysSecret | quote }}, defaultMode: 0440 } }
         {{- end }}

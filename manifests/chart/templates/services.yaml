@@ -17,3 +17,6 @@ spec:
   ports:
     - { name: peer, port: 7000, targetPort: peer }
     - { name: api, port: 7001, targetPort: api }
+    {{- if (.Values.engine).cometbft }}
+    - { name: cometbft, port: 7006, targetPort: cometbft }
+    {{- end }}

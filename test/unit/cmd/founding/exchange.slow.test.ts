@@ -29,8 +29,8 @@ async function host(org: string) {
     requestOf(await prepareNode(terminalOf(world), org, { me: 'ann', address, dir, votesRequired: '1' }));
   const text = await prepare(`${org}.example:7100`);
   const request = readRequest(file('request.json', text));
-  const accept = (content: Omit<InvitationFile, 'apiVersion' | 'kind'>) =>
-    world.run('join', file('invitation.json', invitationText(content)), '--yes');
+  const accept = (content: Omit<InvitationFile, 'apiVersion' | 'kind'>, ...flags: string[]) =>
+    world.run('join', file('invitation.json', invitationText(content)), '--yes', ...flags);
   return { org, world, dir, file, prepare, text, request, accept, descriptor: file('descriptor.json', request.line) };
 }
 
@@ -123,6 +123,9 @@ test('join writes a valid configuration and private secrets, and a repetition ke
   for (const name of ['hook-path', 'observer.kubeconfig']) expect(statSync(join(alpha.dir, name)).mode & 0o77).toBe(0);
   writeFileSync(config, 'log: {level: warn}\n', { flag: 'a' });
   expect(await alpha.accept(invitation)).toEqual(first);
+  expect(readNodeConfig(config).engine).toBeUndefined();
+  expect(await alpha.accept(invitation, '--cometbft')).toEqual(first);
+  expect(readNodeConfig(config).engine).toMatchObject({ listen: '0.0.0.0:7106' });
   expect(readFileSync(config, 'utf8')).toContain('level: warn');
   expect(await alpha.prepare('elsewhere.example')).toBe(alpha.text);
   const other = await alpha.accept(await invitationOf(alpha, impostor));
