@@ -4,6 +4,7 @@
  *   rest, all          the other part, or both
  *   TIER [ARGUMENTS]   a whole tier; the arguments are for vitest, such as a part of a file name
  *   store [ARGUMENTS]  cluster tests with the store in place of etcd
+ *   cometbft [ARGUMENTS]   cluster and plugin tests on CometBFT
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -13,7 +14,7 @@ import type { BinaryName } from '../tools/control-plane/binaries.ts';
 import { ensureBinaries } from '../tools/control-plane/build.ts';
 import { MACHINE_BINARIES } from './install/machine/machine.ts';
 import { faults } from './mutants/faults.ts';
-import { filesOf, PARTS, STORE_FILES, TIERS, type Batch, type Stage, type Tier } from './tiers.ts';
+import { COMETBFT_FILES, filesOf, PARTS, STORE_FILES, TIERS, type Batch, type Stage, type Tier } from './tiers.ts';
 
 const root = dirname(import.meta.dirname);
 /** Built before the first test of the tier, because a test that waits for a compiler would time out. */
@@ -21,10 +22,10 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
   cli: ['kube-apiserver', 'etcd', 'kubectl'],
   cluster: [
     ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
-    ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl'],
+    ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft'],
   ] as const,
   fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests'],
-  install: ['krew', ...MACHINE_BINARIES],
+  install: ['krew', 'cometbft-amd64', 'cometbft-arm64', ...MACHINE_BINARIES],
 };
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [
   ['types', 'tsc', ['-p', 'tsconfig.json']],
@@ -158,6 +159,10 @@ function stagesOf([name, ...options]: readonly string[]): readonly Stage[] {
   if (name === 'store') {
     process.env['PLAYGROUND_STORE'] = 'chain';
     return [[{ tiers: ['cluster'], options: options.length > 0 ? options : STORE_FILES }]];
+  }
+  if (name === 'cometbft') {
+    process.env['PLAYGROUND_ENGINE'] = 'cometbft';
+    return [[{ tiers: ['cluster', 'cli'], options: options.length > 0 ? options : COMETBFT_FILES }]];
   }
   if (name === undefined) return PARTS.quick;
   if (name === 'rest' && options.length === 0) return PARTS.rest;

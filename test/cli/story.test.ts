@@ -4,11 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startPlayground, type Playground } from '../../tools/playground/playground.ts';
+import { variant } from '../cluster/harness/with-playground.ts';
 import { onTerminal } from './on-terminal.ts';
 import { startPlatform } from './platform.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-cli-'));
 const startTimeoutMs = 240_000;
+/** Numbers of the story's proposals. On CometBFT, the move was before them. */
+const [policyId, changeId] = variant.engine === 'cometbft' ? (['2', '3'] as const) : (['1', '2'] as const);
 
 interface Ran {
   readonly code: number;
@@ -53,7 +56,7 @@ const contextOf = (org: string): string => `--context=${personOf(org)}`;
 const asAdmin = (): string => `--context=${playground.cluster.adminContext}`;
 
 beforeAll(async () => {
-  playground = await startPlayground({ dir: join(folder, 'playground'), steady: true });
+  playground = await startPlayground({ ...variant, dir: join(folder, 'playground'), steady: true });
 }, startTimeoutMs);
 
 afterAll(async () => {
@@ -106,16 +109,16 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     writeFileSync(join(folder, 'policy.yaml'), policy);
     expect(await chainAs('alpha', 'propose', 'policy', '-f=policy.yaml', '--yes')).toMatchObject({
       code: 0,
-      out: 'proposal/1 proposed\n',
+      out: `proposal/${policyId} proposed\n`,
     });
     for (const org of ['alpha', 'beta', 'gamma'])
-      expect(await again(org, 'vote', '1', '--approve', '--yes')).toMatchObject({
+      expect(await again(org, 'vote', policyId, '--approve', '--yes')).toMatchObject({
         code: 0,
-        out: 'proposal/1 voted\n',
+        out: `proposal/${policyId} voted\n`,
       });
-    expect(await kubectl('chain', 'wait', 'proposal/1', '--for=executed', '--timeout=30s')).toMatchObject({
+    expect(await kubectl('chain', 'wait', `proposal/${policyId}`, '--for=executed', '--timeout=30s')).toMatchObject({
       code: 0,
-      out: 'proposal/1 condition met\n',
+      out: `proposal/${policyId} condition met\n`,
     });
     expect((await kubectl('chain', 'policies', '-o', 'name')).out).toBe('policy/shop\n');
   });
@@ -125,12 +128,12 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
     writeFileSync(join(folder, 'one.yaml'), configMap('1'));
     const refused = await kubectl('apply', '-f', 'one.yaml', contextOf('alpha'));
     expect(refused.code).toBe(1);
-    expect(refused.err).toContain('proposal/2');
+    expect(refused.err).toContain(`proposal/${changeId}`);
     for (const org of ['beta', 'gamma']) {
-      const voted = await chainAs(org, 'vote', '2', '--approve', '--yes');
+      const voted = await chainAs(org, 'vote', changeId, '--approve', '--yes');
       expect(voted.err).toContain('CREATE configmaps shop/prices');
       expect(voted.err).toContain('+   apple: "1"\n');
-      expect(voted).toMatchObject({ code: 0, out: 'proposal/2 voted\n' });
+      expect(voted).toMatchObject({ code: 0, out: `proposal/${changeId} voted\n` });
     }
     writeFileSync(join(folder, 'other.yaml'), configMap('100'));
     expect((await kubectl('apply', '-f', 'other.yaml', contextOf('alpha'))).code).toBe(1);
@@ -138,7 +141,7 @@ describe('kubectl chain, as kubectl starts it, against a real API server with fo
       code: 0,
       out: 'configmap/prices created\n',
     });
-    expect((await again(null, 'wait', 'proposal/2', '--for=executed', '--timeout=30s')).code).toBe(0);
+    expect((await again(null, 'wait', `proposal/${changeId}`, '--for=executed', '--timeout=30s')).code).toBe(0);
   });
 
   test('proposes the requests of apply before a refusal', async () => {

@@ -25,6 +25,7 @@ import { Committee, proposalIn } from './harness/committee.ts';
 import { allFindings } from './harness/findings.ts';
 import { createConfigMap, createNamespace } from './harness/objects.ts';
 import { twoApprovals } from './harness/policies.ts';
+import { variant } from './harness/with-playground.ts';
 
 /** More than one page and one transaction. */
 const CONFIG_MAPS = 230;
@@ -74,7 +75,7 @@ async function objectsIn({ request }: Pick<HttpsClient, 'request'>): Promise<Rea
 }
 
 beforeAll(async () => {
-  playground = await startPlayground({ dir: join(dir, 'chain'), steady: true });
+  playground = await startPlayground({ ...variant, dir: join(dir, 'chain'), steady: true });
   committee = new Committee(playground);
   old = playground.cluster;
   etcd = new EtcdClient(old.etcd);

@@ -18,6 +18,12 @@ const bindAdmin = {
   replaces: null,
 } as const;
 
+/** What `npm run test:store` and `npm run test:cometbft` change for every playground. */
+export const variant: Pick<PlaygroundOptions, 'store' | 'engine'> = {
+  ...(isOnStore && { store: 'chain' }),
+  ...(process.env['PLAYGROUND_ENGINE'] === 'cometbft' && { engine: 'cometbft' }),
+};
+
 export interface World {
   readonly playground: Playground;
   readonly committee: Committee;
@@ -33,7 +39,7 @@ export function withPlayground(
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-cluster-'));
-    const playground = await startPlayground({ ...(isOnStore && { store: 'chain' }), ...options, dir });
+    const playground = await startPlayground({ ...variant, ...options, dir });
     world = { playground, committee: new Committee(playground) };
     if (isOnStore) await world.committee.decide([bindAdmin]);
     await prepare(world);
