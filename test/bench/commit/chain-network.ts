@@ -7,9 +7,14 @@ import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts
 import { signTransaction } from '../../../src/ledger/transaction.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../../src/types/brand.ts';
+import type { EngineName } from '../../../src/types/chain.ts';
 import type { ChangeAttestation } from '../../../src/types/change.ts';
+import { configureCometBft, moveTo, untilAllSign } from '../../fault/harness/cometbft.ts';
 import { Committee } from '../../fault/harness/committee.ts';
+import { Governing } from '../../fault/harness/governing.ts';
 import { configMapReview } from '../../fault/harness/review.ts';
+import { freePorts } from '../../../tools/control-plane/ports.ts';
+import { childrenOf } from '../../../tools/control-plane/process.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import { DelayProxies } from './delay-proxy.ts';
 import { NODES, TRANSACTION_BYTES, type Network, type Transaction } from './network.ts';
@@ -26,7 +31,7 @@ const LIFE_MS = 55_000;
  * the review of a new ConfigMap, signed with that node's key and submitted to it over its API.
  */
 export class ChainNetwork implements Network {
-  readonly name = 'kubectl-chain';
+  readonly name: string;
   readonly #committee: Committee;
   readonly #proxies: DelayProxies;
   readonly #template: ChangeAttestation;
@@ -36,19 +41,22 @@ export class ChainNetwork implements Network {
   #made = 0;
 
   /** `profileDir`: each node writes a CPU profile there when it is stopped. */
-  static async start(delayMs: number, profileDir?: string): Promise<ChainNetwork> {
+  static async start(engine: EngineName, delayMs: number, profileDir?: string): Promise<ChainNetwork> {
     if (profileDir !== undefined) process.env['NODE_OPTIONS'] = `--cpu-prof --cpu-prof-dir=${resolve(profileDir)}`;
-    const proxies = await DelayProxies.start(NODES, delayMs);
+    const proxies = await DelayProxies.start(2 * NODES, delayMs);
     const committee = await Committee.found(NODES, {
       profile: 'single',
-      ...(delayMs === 0 ? {} : { dialledPorts: proxies.ports }),
+      ...(delayMs === 0 ? {} : { dialledPorts: proxies.ports.slice(0, NODES) }),
     });
-    proxies.connect(committee.founded.members.map(({ ports }) => ports.peer));
+    const enginePorts = engine === 'cometbft' ? await addCometbft(committee, proxies.ports.slice(NODES)) : [];
+    proxies.connect([...committee.founded.members.map(({ ports }) => ports.peer), ...enginePorts]);
     await committee.start(Object.fromEntries(committee.nodes.map(({ org }) => [org, { faults }])));
-    return new ChainNetwork(committee, proxies);
+    if (engine === 'cometbft') await moveToCometbft(committee);
+    return new ChainNetwork(engine, committee, proxies);
   }
 
-  private constructor(committee: Committee, proxies: DelayProxies) {
+  private constructor(engine: EngineName, committee: Committee, proxies: DelayProxies) {
+    this.name = engine === 'cometbft' ? 'kubectl-chain on CometBFT' : 'kubectl-chain';
     this.#committee = committee;
     this.#proxies = proxies;
     const { members, layout, apiCa } = committee.founded;
@@ -68,7 +76,11 @@ export class ChainNetwork implements Network {
     }).attestation;
   }
 
-  pids = (): readonly number[] => this.#running.map((i) => this.#committee.nodes[i]?.run.pid ?? 0);
+  /** With the CometBFT of each node. */
+  pids = (): readonly number[] =>
+    this.#running
+      .map((i) => this.#committee.nodes[i]?.run.pid ?? 0)
+      .flatMap((pid) => [pid, ...childrenOf(pid).map((child) => child.pid)]);
 
   prepare(count: number): readonly Transaction[] {
     return Array.from({ length: count }, (_, i) => {
@@ -127,4 +139,21 @@ export class ChainNetwork implements Network {
     if (line.length < TRANSACTION_BYTES) throw new Error(`a transaction of only ${line.length} bytes`);
     return line;
   }
+}
+
+/** Returns the ports of CometBFT. If there are `dialledPorts`, the others dial those. */
+async function addCometbft({ nodes }: Committee, dialledPorts: readonly number[]): Promise<readonly number[]> {
+  const ports = await freePorts(nodes.length);
+  for (const [i, node] of nodes.entries())
+    await configureCometBft(node, {
+      listen: `127.0.0.1:${ports[i]}`,
+      address: `127.0.0.1:${dialledPorts[i] ?? ports[i]}`,
+    });
+  return ports;
+}
+
+async function moveToCometbft(committee: Committee): Promise<void> {
+  const governing = new Governing(committee);
+  await moveTo('cometbft', committee, governing).finally(() => governing.close());
+  await untilAllSign(committee, 'moved');
 }

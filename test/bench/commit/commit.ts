@@ -30,7 +30,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 /**
- * Acknowledged commits of four processes with fsync: ours beside CometBFT with its kvstore, default and tuned, one load generator in turns. With a latency, each
+ * Acknowledged commits of four processes with fsync: ours on both engines beside CometBFT with its kvstore, default and tuned, one load generator in turns. With a latency, each
  * message between two nodes takes that long one way, through the same proxy for all.
  */
 export async function benchCommit(args: readonly string[]): Promise<void> {
@@ -42,7 +42,7 @@ export async function benchCommit(args: readonly string[]): Promise<void> {
       scenario: { type: 'string', multiple: true, default: Object.keys(SCENARIOS) },
       clients: { type: 'string', multiple: true, default: CLIENTS.map(String) },
       plot: { type: 'string' },
-      /** Without the peer, for work on the engine; and CPU profiles of the nodes into this folder. */
+      /** Only the embedded engine, for work on the engine; and CPU profiles of the nodes into this folder. */
       alone: { type: 'boolean', default: false },
       'cpu-prof': { type: 'string' },
     },
@@ -80,8 +80,9 @@ async function startAll(
 ): Promise<readonly Network[]> {
   const started: Network[] = [];
   try {
-    started.push(await ChainNetwork.start(delayMs, profileDir));
+    started.push(await ChainNetwork.start('embedded', delayMs, profileDir));
     if (!alone) {
+      started.push(await ChainNetwork.start('cometbft', delayMs, profileDir));
       started.push(await CometbftNetwork.start('tuned', delayMs));
       started.push(await CometbftNetwork.start('default', delayMs));
     }
