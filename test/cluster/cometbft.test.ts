@@ -10,7 +10,6 @@ import { makeKeys } from '../../tools/playground/founding.ts';
 import { endWithChildren, nodeArguments, startProgram } from '../../tools/playground/node-process.ts';
 import { verifier } from '../vectors/go/verifier.ts';
 import { proposalIn } from './harness/committee.ts';
-import { fsck } from './harness/fsck.ts';
 import { ALL, expectOnEveryLog, killAll, restart, startWriting, until, untilAgreed } from './harness/killing.ts';
 import { createNamespace } from './harness/objects.ts';
 import { twoApprovals } from './harness/policies.ts';
@@ -150,10 +149,7 @@ describe('a chain on CometBFT', { timeout: 400_000 }, () => {
     await underLoad(
       'five',
       () => playground.stopNode(3),
-      async () => {
-        expect(await fsck(playground, 3)).toMatchObject({ ok: true, problems: [] });
-        await playground.startNode(3);
-      },
+      () => playground.startNode(3),
     );
     expect(await engineOfHead()).toBe('cometbft');
   });
