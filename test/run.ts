@@ -25,7 +25,7 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
     ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft'],
   ] as const,
   fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests'],
-  install: ['krew', 'cometbft-amd64', 'cometbft-arm64', ...MACHINE_BINARIES],
+  install: ['krew', 'cometbft-amd64', ...MACHINE_BINARIES],
 };
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [
   ['types', 'tsc', ['-p', 'tsconfig.json']],
@@ -182,6 +182,8 @@ for (const [i, stage] of stages.entries()) {
   built = stage === PARTS.rest[0] ? ensureBinaries(binariesFor(stages[i + 1] ?? [])) : undefined;
   // Awaited above: a failed build must not end the tests that need none.
   built?.catch(() => {});
+  // Only the test of the release needs it, and reports a failure. The tests before that one mostly wait.
+  if (binariesFor(stage).includes('cometbft-amd64')) ensureBinaries(['cometbft-arm64']).catch(() => {});
   await Promise.all(stage.map(runJob));
 }
 for (const what of failures) console.log(`failed: ${what}`);
