@@ -88,6 +88,8 @@ const engineSchema = z.strictObject({
     .array(z.string().regex(/^[0-9a-f]{40}@(\[[0-9a-fA-F:]+\]|[^:\s@]+):\d{1,5}$/, 'must be id@host:port'))
     .max(4)
     .default([]),
+  /** Only after all validators have lost CometBFT's folder: all set the height after the chain's last block, and CometBFT begins anew there. */
+  restartHeight: z.int().min(1).optional(),
   /** Where CometBFT listens for a remote signer, which has the vote key. */
   signer: listenSchema.optional(),
 });

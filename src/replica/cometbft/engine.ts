@@ -24,6 +24,8 @@ const smallCommittee = 4;
 
 export interface CometOptions extends Pick<CometSettings, 'program' | 'home' | 'runDir' | 'listen' | 'nodeKey'> {
   readonly period: EnginePeriod;
+  /** Of the first block that this CometBFT orders: that of the period, unless it had to begin anew. */
+  readonly firstHeight: number;
   readonly nodeId: string;
   readonly validatorKey: CometSettings['validatorKey'];
   /** If there are any, CometBFT talks only to them. */
@@ -195,14 +197,21 @@ export class CometEngine implements ExternalEngine {
 
   async #settings(): Promise<CometSettings> {
     const { app, chain } = this.#context;
-    const { program, home, runDir, listen, nodeKey, period, local } = this.#options;
-    const { fromHeight } = period;
-    this.#lostThrough = await prepareFolder(home, fromHeight, local, app.info());
+    const { program, home, runDir, listen, nodeKey, period, firstHeight, local } = this.#options;
+    const { height } = app.info();
+    if (height + 1 < firstHeight)
+      throw new Error(`engine.restartHeight is ${firstHeight}, and the last block is ${height}`);
+    this.#lostThrough = await prepareFolder(
+      { home, firstHeight, isRestart: firstHeight > period.fromHeight },
+      local,
+      app.info(),
+    );
     const genesis = {
       chain,
       period,
-      initialHeight: app.cometAt(fromHeight)?.height ?? fromHeight,
-      voteKeys: app.validatorsAt(fromHeight).map(({ voteKey }) => voteKey),
+      firstHeight,
+      initialHeight: app.cometAt(firstHeight)?.height ?? firstHeight,
+      voteKeys: app.validatorsAt(firstHeight).map(({ voteKey }) => voteKey),
     };
     const { params, validators } = app.info();
     return {

@@ -67,8 +67,9 @@ export function createHome(home: string): void {
  * CometBFT ends if its application is ahead of it, and replays the blocks that the application lacks. So this note lies beside its blocks, is lost
  * with them, and may lag.
  */
-export function readCommitted(home: string, { period, initialHeight }: CometGenesis): Committed {
-  const atStart = { height: initialHeight - 1, chainHeight: period.fromHeight - 1 };
+export function readCommitted(home: string, genesis: CometGenesis): Committed {
+  const { period, initialHeight, firstHeight = period.fromHeight } = genesis;
+  const atStart = { height: initialHeight - 1, chainHeight: firstHeight - 1 };
   try {
     const { height, chainHeight } = JSON.parse(readFileSync(committedFile(home), 'utf8')) as Committed;
     return Number.isSafeInteger(height) && Number.isSafeInteger(chainHeight) ? { height, chainHeight } : atStart;

@@ -8,7 +8,9 @@ import type { Hash, PublicKeyHex } from '../../types/brand.ts';
 export interface CometGenesis {
   readonly chain: Hash;
   readonly period: Pick<EnginePeriod, 'fromHeight' | 'timeMs'>;
-  /** CometBFT's height of the period's first block. */
+  /** The chain's height of CometBFT's first block, if that is not the first of the period. */
+  readonly firstHeight?: number;
+  /** CometBFT's height of its first block. */
   readonly initialHeight: number;
   /** Of the validators of that block. */
   readonly voteKeys: readonly PublicKeyHex[];

@@ -5,9 +5,16 @@ import type { Store } from '../../store/index.ts';
 import { cometFolderKey } from '../signing/signing-fence.ts';
 import { createHome, hasSigningState } from './files.ts';
 
+interface Folder {
+  readonly home: string;
+  readonly firstHeight: number;
+  /** It replaces another CometBFT of the same period, which may have decided some of its heights. */
+  readonly isRestart: boolean;
+}
+
 interface StoredFolder {
-  /** First height of the period that has a folder. */
-  readonly fromHeight: number;
+  /** Of the folder that was created last. */
+  readonly firstHeight: number;
   readonly fencedThrough: number;
 }
 
@@ -18,20 +25,19 @@ interface StoredFolder {
  * the store. Where a quorum is everybody, the chain cannot pass a fenced node, and no second quorum can form: see `SigningFence`.
  */
 export async function prepareFolder(
-  home: string,
-  fromHeight: number,
+  { home, firstHeight, isRestart }: Folder,
   local: Store['local'],
   { height, validators: { length } }: Pick<ApplicationInfo, 'height' | 'validators'>,
 ): Promise<number> {
   const bytes = local.get(cometFolderKey);
   const stored = bytes === undefined ? undefined : (JSON.parse(utf8Decode(bytes)) as StoredFolder);
   const save = async (fencedThrough: number): Promise<number> => {
-    await local.put(cometFolderKey, utf8Encode(JSON.stringify({ fromHeight, fencedThrough })));
+    await local.put(cometFolderKey, utf8Encode(JSON.stringify({ firstHeight, fencedThrough })));
     return fencedThrough;
   };
-  if (stored?.fromHeight !== fromHeight) {
+  if (stored?.firstHeight !== firstHeight) {
     createHome(home);
-    return save(0);
+    return save(isRestart ? height : 0);
   }
   if (hasSigningState(home)) return stored.fencedThrough;
   // The fence is durable before the new folder hides the loss.

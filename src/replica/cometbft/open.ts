@@ -38,10 +38,12 @@ export async function openCometBft({
   const ownKey = voteSeed === null ? null : { seed: voteSeed };
   const validatorKey = signer === undefined ? ownKey : { signerListen: signer };
   log.info({ program, engineId: nodeId }, 'the node can run CometBFT');
-  return (context, period) =>
-    new CometEngine(context, {
-      ...{ program, runDir, listen, sentries, nodeKey, nodeId, validatorKey, period },
-      home: join(dir, String(period.fromHeight)),
+  return (context, period) => {
+    const firstHeight = Math.max(period.fromHeight, settings.restartHeight ?? 0);
+    return new CometEngine(context, {
+      ...{ program, runDir, listen, sentries, nodeKey, nodeId, validatorKey, period, firstHeight },
+      home: join(dir, String(firstHeight)),
       local: store.local,
     });
+  };
 }

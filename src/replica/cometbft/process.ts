@@ -35,9 +35,12 @@ export class CometProcess {
     createInterface(child.stdout).on('line', (text) => {
       const line = parsed(text);
       if (line === null) return onText(text);
-      // It logs each failed dial and each lost connection as an error.
+      // It logs each failed dial, slow peer and lost connection as an error.
       const { _msg: message, module, err } = line;
-      log[module === 'p2p' ? 'debug' : 'warn']({ module, reason: err }, `CometBFT: ${message}`);
+      log[module === 'p2p' || module === 'blocksync' ? 'debug' : 'warn'](
+        { module, reason: err },
+        `CometBFT: ${message}`,
+      );
       onLine(line);
     });
     const kill = (): void => this.kill();

@@ -9,6 +9,9 @@ const moduleLine = /\n(?:mod|dep)\tgithub\.com\/cometbft\/cometbft\t([!-~]{1,80}
 const moduleLineBytesMax = 256;
 const chunkBytes = 1024 * 1024;
 
+/** The file that passed last, as it was then. Reading it again would delay every start of CometBFT. */
+let accepted = '';
+
 /** The path of CometBFT, by default from the PATH. Throws NODE_COMETBFT_PROGRAM unless it is a version that this node may run. */
 export async function findProgram(configured: string | undefined): Promise<string> {
   const refuse = (reason: string): ChainError =>
@@ -17,9 +20,13 @@ export async function findProgram(configured: string | undefined): Promise<strin
   const program = (configured === undefined ? onPath : [configured]).find(isExecutable);
   if (program === undefined)
     throw refuse(configured === undefined ? 'it is not on the PATH' : 'there is no executable file');
+  const { ino, size, ctimeMs } = statSync(program);
+  const file = `${program} ${ino} ${size} ${ctimeMs}`;
+  if (file === accepted) return program;
   const version = await builtVersionOf(program);
   if (version === null) throw refuse('it is no Go program that names a version of github.com/cometbft/cometbft');
   if (Number(/^v0\.38\.(\d+)$/.exec(version)?.[1] ?? 0) < patchMin) throw refuse(`it was built from ${version}`);
+  accepted = file;
   return program;
 }
 

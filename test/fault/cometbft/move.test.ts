@@ -1,6 +1,8 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openStoreForReading } from '../../../src/store/index.ts';
+import type { Hash } from '../../../src/types/brand.ts';
 import { expectDeltaSigns, expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
 import {
   cometBftPid,
@@ -19,7 +21,7 @@ import { waitFor } from '../harness/wait-for.ts';
 
 const TIMEOUT_MS = 300_000;
 const WAIT_MS = 90_000;
-const BEHIND_BLOCKS = 10;
+const BEHIND_BLOCKS = 20;
 
 let committee: Committee;
 let governing: Governing;
@@ -31,7 +33,6 @@ beforeAll(async () => {
   committee = await foundForCometBft();
   joiner = await prepareJoiner(committee);
   await configureCometBft(joiner);
-  // It comes to a chain whose first block on CometBFT it has never executed.
   appendFileSync(joiner.files.config, `catchUp:\n  snapshotFromBlocks: ${BEHIND_BLOCKS}\n`);
   delta = committee.node('delta');
   governing = new Governing(committee);
@@ -74,6 +75,13 @@ async function ended(pid: number | undefined): Promise<void> {
 
 const cometDir = ({ files }: FaultNode): string => join(files.dataDir, 'cometbft');
 
+async function storedHeight({ files }: FaultNode): Promise<number> {
+  const store = await openStoreForReading(files.dataDir, { chain: committee.founded.genesisHash as Hash });
+  const height = store.lastHeight();
+  await store.close();
+  return height;
+}
+
 /** Heights above `from` at which delta signed, by the certificates of alpha. */
 async function signedByDelta(from: number): Promise<number[]> {
   const index = (await governing.reader.validatorSets()).at(-1)?.validators.findIndex(({ org }) => org === 'delta');
@@ -104,18 +112,18 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
   });
 
   it('admits a validator that starts from a snapshot, needs its vote, and removes it again', async () => {
-    await underLoad('sets', async (load) => {
-      await governing.join(joiner, 1);
-      expect(joiner.run.logText).toContain('switched to the fetched state');
-      await signing([joiner]);
-      // Five validators tolerate one fault. The node of delta ends, and takes its CometBFT with it.
-      const pid = cometBftPid(delta);
-      await delta.kill();
-      await ended(pid);
-      await load.progress(3, WAIT_MS);
-      await restart(delta);
-      await governing.remove(joiner.org, 2);
-    });
+    while ((await committee.agreed()).height <= BEHIND_BLOCKS)
+      changes.push(await committee.mustChange(`more-${changes.length}`));
+    // It never executes the block with the move, so its genesis for CometBFT comes from the state alone.
+    await governing.join(joiner, 1, { faults: ['misses-first-block'] });
+    expect(joiner.run.logText).toContain('switched to the fetched state');
+    changes.push(...(await untilAllSign(committee, 'five', joiner)));
+    // Five validators tolerate one fault. The node of delta ends, and takes its CometBFT with it.
+    const pid = cometBftPid(delta);
+    await delta.kill();
+    await ended(pid);
+    await underLoad('without-delta', () => restart(delta));
+    await governing.remove(joiner.org, 2);
     const { header, certificate } = (await governing.reader.head()) ?? {};
     expect(certificate?.comet?.height, 'one empty block for each change').toBe((header?.height ?? 0) + 2);
     expect((await joiner.stop()).code).toBe(0);
@@ -132,6 +140,20 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
     changes.push(...(await untilAllSign(committee, 'past-the-fence')));
     changes.push(await expectDeltaSigns(committee, 'after-the-loss'));
     expect(Math.min(...(await signedByDelta(height)))).toBeGreaterThan(height + 2);
+  });
+
+  it('begins anew at an agreed height after all machines were killed and have lost that folder', async () => {
+    const pids = committee.nodes.map(cometBftPid);
+    await Promise.all(committee.nodes.map((node) => node.kill()));
+    await Promise.all(pids.map(ended));
+    const restartHeight = Math.max(...(await Promise.all(committee.nodes.map(storedHeight)))) + 1;
+    for (const node of committee.nodes) {
+      rmSync(cometDir(node), { recursive: true });
+      await configureCometBft(node, { restartHeight });
+    }
+    await restart(...committee.nodes);
+    await signing(committee.nodes);
+    await underLoad('anew', async () => undefined);
   });
 
   it('moves back under load while a node is down, which then ends its CometBFT and signs', async () => {

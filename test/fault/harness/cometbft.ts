@@ -75,8 +75,12 @@ export async function signing(nodes: readonly FaultNode[]): Promise<void> {
 }
 
 /** Makes changes until no running node is fenced, and returns them when all sign. */
-export async function untilAllSign(committee: Committee, prefix: string): Promise<readonly Change[]> {
-  const running = committee.nodes.filter(({ isRunning }) => isRunning);
+export async function untilAllSign(
+  committee: Committee,
+  prefix: string,
+  ...joiners: readonly FaultNode[]
+): Promise<readonly Change[]> {
+  const running = [...committee.nodes, ...joiners].filter(({ isRunning }) => isRunning);
   const changes: Change[] = [];
   const arePast = async (): Promise<true | undefined> => {
     changes.push(await committee.change(`${prefix}-${changes.length}`));

@@ -21,6 +21,7 @@ import { organisations } from '../../../tools/playground/organisations.ts';
 import { PortReservation } from '../../../tools/playground/ports.ts';
 import { FaultNode, type Committee } from './committee.ts';
 import { founderOf, nodeConfig, PORTS_PER_NODE, type Member } from './founding.ts';
+import type { Unusual } from './node-run.ts';
 import { waitFor } from './wait-for.ts';
 
 const HANDED_OVER_TIMEOUT_MS = 60_000;
@@ -114,10 +115,10 @@ export class Governing {
   }
 
   /** Returns when the joiner is a validator and both quorums have signed; `n` is the number of the new set. */
-  async join(joiner: FaultNode, n: number): Promise<void> {
+  async join(joiner: FaultNode, n: number, unusual: Unusual = {}): Promise<void> {
     const descriptor = readFileSync(joiner.files.descriptor, 'utf8').trimEnd();
     await this.decide([{ type: 'validator-join', descriptor, replaces: null }]);
-    await joiner.start();
+    await joiner.start(unusual);
     await joiner.answering();
     await this.#handedOver(n);
   }
