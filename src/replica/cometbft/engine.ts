@@ -161,8 +161,7 @@ export class CometEngine implements ExternalEngine {
     if (failure !== '') return `it signs nothing, because CometBFT does not run: ${failure}`;
     // The fence of the whole node gives its own reason.
     if (isFencedAt((height + 1) as Height)) return '';
-    if (height < this.#lostThrough)
-      return `it signs nothing up to height ${this.#lostThrough}: the folder of CometBFT was lost`;
+    if (height < this.#lostThrough) return this.#lostReason;
     if (child?.isUp !== true) return 'it signs nothing yet: CometBFT is starting';
     const { chainHeight } = child.committed;
     const isBehind = !this.isRunning || this.#isFencedAt(chainHeight + 1);
@@ -177,6 +176,10 @@ export class CometEngine implements ExternalEngine {
     const { app, sha256 } = this.#context;
     const address = this.#supervisor.child?.roundState.proposer;
     return app.info().validators.find(({ voteKey }) => cometAddressOf(voteKey, sha256) === address)?.id ?? null;
+  }
+
+  get #lostReason(): string {
+    return `it signs nothing up to height ${this.#lostThrough}: the folder of CometBFT was lost`;
   }
 
   #lags({ chainHeight }: Committed): boolean {
@@ -206,6 +209,7 @@ export class CometEngine implements ExternalEngine {
       local,
       app.info(),
     );
+    if (height < this.#lostThrough) this.#context.log.warn(this.#lostReason);
     const genesis = {
       chain,
       period,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openStoreForReading } from '../../../src/store/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
-import { expectDeltaSigns, expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
+import { expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
 import {
   cometBftPid,
   configureCometBft,
@@ -64,6 +64,17 @@ async function restart(...nodes: readonly FaultNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.ready()));
 }
 
+/** Without beta, no change is allowed unless delta signs. Its CometBFT may still have to find the other two. */
+async function expectDeltaVotes(name: string): Promise<void> {
+  const beta = committee.node('beta');
+  const isAllowed = async (): Promise<true | undefined> => {
+    changes.push(await committee.change(`${name}-${changes.length}`, ['alpha', 'gamma']));
+    return changes.at(-1)?.isAllowed || undefined;
+  };
+  beta.pause();
+  await waitFor('a change is allowed without beta', isAllowed, WAIT_MS).finally(() => beta.resume());
+}
+
 /** A process that has ended stays a zombie until somebody collects it. */
 async function ended(pid: number | undefined): Promise<void> {
   expect(pid).toBeDefined();
@@ -94,10 +105,11 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
     await reported(governing, committee.nodes);
     await delta.kill();
     await underLoad('there', () => moveTo('cometbft', committee, governing));
+    await committee.agreed();
     expect((await governing.reader.head())?.certificate.comet).toBeDefined();
     await restart(delta);
     await signing(committee.nodes);
-    changes.push(await expectDeltaSigns(committee, 'after-the-move'));
+    await expectDeltaVotes('after-the-move');
   });
 
   it('makes a block only for a change, at the time of that change', async () => {
@@ -135,10 +147,11 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
     await delta.stop();
     rmSync(cometDir(delta), { recursive: true });
     await restart(delta);
-    const { notReady } = await delta.reader.status();
-    expect(notReady.join()).toMatch(/signs nothing up to height \d+: the folder of CometBFT was lost/);
+    const hasNoticed = async (): Promise<true | undefined> =>
+      delta.run.logText.includes('the folder of CometBFT was lost') || undefined;
+    await waitFor('delta reports the loss', hasNoticed, WAIT_MS);
     changes.push(...(await untilAllSign(committee, 'past-the-fence')));
-    changes.push(await expectDeltaSigns(committee, 'after-the-loss'));
+    await expectDeltaVotes('after-the-loss');
     expect(Math.min(...(await signedByDelta(height)))).toBeGreaterThan(height + 2);
   });
 
@@ -159,10 +172,11 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
   it('moves back under load while a node is down, which then ends its CometBFT and signs', async () => {
     await delta.kill();
     await underLoad('back', () => moveTo('embedded', committee, governing));
+    await committee.agreed();
     expect((await governing.reader.head())?.certificate.comet).toBeUndefined();
     await restart(delta);
     await signing(committee.nodes);
-    changes.push(await expectDeltaSigns(committee, 'after-the-way-back'));
+    await expectDeltaVotes('after-the-way-back');
     for (const node of committee.nodes) {
       const isGone = async (): Promise<true | undefined> =>
         (cometBftPid(node) === undefined && existsSync(cometDir(node)) && readdirSync(cometDir(node)).length === 0) ||
