@@ -19,7 +19,7 @@ import { Governing, prepareJoiner, readerFromGenesis } from '../harness/governin
 import { Load } from '../harness/load.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = 600_000;
 const WAIT_MS = 90_000;
 const BEHIND_BLOCKS = 20;
 

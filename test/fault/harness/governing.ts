@@ -24,7 +24,8 @@ import { founderOf, nodeConfig, PORTS_PER_NODE, type Member } from './founding.t
 import type { Unusual } from './node-run.ts';
 import { waitFor } from './wait-for.ts';
 
-const HANDED_OVER_TIMEOUT_MS = 60_000;
+/** Generous: a joiner may fetch a state and restart first. */
+const HANDED_OVER_TIMEOUT_MS = 180_000;
 
 type Unsigned = Payload extends infer P
   ? P extends Payload
