@@ -59,6 +59,7 @@ export class CometChild {
   proposedHeight = 0;
   /** Whether it has caught up with its peers, and takes part in rounds. */
   isInConsensus = false;
+  hasPeers = false;
   /** As of the last second. `proposer` is a validator's address. */
   roundState = { round: 0, proposer: '' };
   readonly #deps: ChildDeps;
@@ -69,6 +70,7 @@ export class CometChild {
   #hasRpc = false;
   #acceptsPeers = false;
   #requestedHeight = 0;
+  #generation = 0;
   /** Null: on purpose. */
   #endReason: string | null | undefined;
 
@@ -143,9 +145,10 @@ export class CometChild {
     if (initChain) return { initChain: {} };
     if (query) return { query: { code: this.#mayConnect(query.path) ? 0 : 1 } };
     if (checkTx) {
-      // A request that outlasted its height would cause an empty block.
-      const height = Number(Buffer.from(checkTx.tx).toString());
-      return { checkTx: { code: height === this.height + 1 && height > this.proposedHeight ? 0 : 1 } };
+      // A request of a peer, or one that outlasted its height, would cause an empty block.
+      const height = this.height + 1;
+      const isOwn = height === this.#requestedHeight && Buffer.from(checkTx.tx).toString() === String(height);
+      return { checkTx: { code: isOwn && height > this.proposedHeight ? 0 : 1 } };
     }
     if (prepareProposal) {
       const prepared = app?.prepareProposal(Number(prepareProposal.height)) ?? Promise.resolve([]);
@@ -213,9 +216,9 @@ export class CometChild {
     this.#hasRpc = true;
     await app?.applyStored(this);
     this.#acceptsPeers = true;
-    const { generation } = peers();
+    this.#generation = peers().generation;
     for (let tick = 0; isRunning(); tick += 1) {
-      await this.#connect(tick, generation);
+      await this.#connect(tick);
       await this.#readState();
       if (tick % ticksPerNote === 0) this.#note();
       if (isRunning()) app?.onProgress();
@@ -224,11 +227,13 @@ export class CometChild {
   }
 
   /** CometBFT's own redialling backs off to hours, resolves a name only once, and knows no new validator. */
-  async #connect(tick: number, generationAtStart: number): Promise<void> {
+  async #connect(tick: number): Promise<void> {
     const answer = await this.rpc.call<{ peers: { node_info: { id: string } }[] | null }>('net_info');
     const connected = (answer.peers ?? []).map(({ node_info: { id } }) => id);
     const { addresses, ids, generation } = this.#deps.peers();
-    if (generation > generationAtStart && connected.some((id) => !ids.has(id))) return this.end();
+    this.hasPeers = connected.length > 0;
+    if (generation > this.#generation && connected.some((id) => !ids.has(id))) return this.end();
+    this.#generation = generation;
     const dials = tick === 0 ? firstDials : 1;
     for (const address of nextDials(addresses, connected, tick)) {
       // One call for each, so that a wrong address of one validator keeps no other from being dialled.

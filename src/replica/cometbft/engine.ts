@@ -7,10 +7,11 @@ import type { Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, ChainParams } from '../../types/chain.ts';
 import type { ExternalEngine, SwitchContext } from '../ordering/engine-switch.ts';
 import type { Halt } from '../ordering/ordering.ts';
+import type { CometChild } from './child.ts';
 import { DecidedBlocks } from './decided-blocks.ts';
 import { readCommitted, type CometSettings, type CometTimeouts, type Committed } from './files.ts';
 import { prepareFolder } from './lost-folder.ts';
-import { IdLimit, listedPeers, reportedPeers, type CometPeers } from './peers.ts';
+import { Departures, IdLimit, listedPeers, partnerOf, reportedPeers, type CometPeers } from './peers.ts';
 import { Proposals } from './proposals.ts';
 import { Supervisor } from './supervisor.ts';
 
@@ -21,6 +22,10 @@ const lagBlocksMax = 10;
 
 /** Beyond this size, a committee that has doubled is worth a restart, with which CometBFT polls each peer less often. */
 const smallCommittee = 4;
+
+/** CometBFT leaves its block sync within seconds, unless a peer claims blocks that it never sends. */
+const blockSyncMaxMs = 30_000;
+const pairedMs = 10_000;
 
 export interface CometOptions extends Pick<CometSettings, 'program' | 'home' | 'runDir' | 'listen' | 'nodeKey'> {
   readonly period: EnginePeriod;
@@ -41,6 +46,11 @@ export class CometEngine implements ExternalEngine {
   readonly #decided: DecidedBlocks;
   readonly #supervisor: Supervisor;
   readonly #idLimit = new IdLimit();
+  readonly #departures = new Departures();
+  /** Since when CometBFT has peers and all blocks, and still waits for more. */
+  #waitingSinceMs: number | null = null;
+  /** CometBFT gets only one validator as its peer, until it has caught up. */
+  #isPaired = false;
   readonly #createdMs = performance.now();
   #halted: Halt | null = null;
   /** See `prepareFolder`. */
@@ -105,7 +115,7 @@ export class CometEngine implements ExternalEngine {
       validatorKey === this.#keyAfter(child.committed) &&
       JSON.stringify(timeouts) === JSON.stringify(timeoutsOf(info.params)) &&
       info.validators.length < 2 * Math.max(validators, smallCommittee);
-    if (isCurrent) this.transactionsAvailable();
+    if (isCurrent && !this.#isHeldBack(child)) this.transactionsAvailable();
     else child.end();
   }
 
@@ -186,6 +196,18 @@ export class CometEngine implements ExternalEngine {
     return chainHeight + lagBlocksMax < this.#context.app.info().height;
   }
 
+  /** Nothing tells which peer lies. So the next runs try one validator at a time: an honest one ends the block sync. */
+  #isHeldBack({ isInConsensus, hasPeers, committed }: CometChild): boolean {
+    if (isInConsensus) this.#isPaired = false;
+    const isWaiting = !isInConsensus && hasPeers && !this.#lags(committed);
+    this.#waitingSinceMs = isWaiting ? (this.#waitingSinceMs ?? performance.now()) : null;
+    if (this.#waitingSinceMs === null || performance.now() < this.#waitingSinceMs + blockSyncMaxMs) return false;
+    this.#context.log.warn('a peer keeps CometBFT in its block sync; the node restarts it with one peer at a time');
+    this.#waitingSinceMs = null;
+    this.#isPaired = true;
+    return true;
+  }
+
   #isFencedAt(height: number): boolean {
     return height <= this.#lostThrough || this.#context.isFencedAt(height as Height);
   }
@@ -230,8 +252,13 @@ export class CometEngine implements ExternalEngine {
     const { app, self } = this.#context;
     const { sentries, nodeId } = this.#options;
     if (sentries.length > 0) return listedPeers(sentries);
-    const others = [...app.cometNodes()].flatMap(([id, node]) => (id === self ? [] : [this.#idLimit.apply(id, node)]));
-    return reportedPeers(others, nodeId, app.validatorSet().n);
+    const reports = app.cometNodes();
+    // By the clock, because nodes that are all held back must choose each other.
+    const partner = partnerOf([...reports.keys()], self, Math.floor(this.#context.now() / pairedMs));
+    const isPeer = (id: ValidatorId): boolean => id !== self && (!this.#isPaired || id === partner);
+    const others = [...reports].flatMap(([id, node]) => (isPeer(id) ? [this.#idLimit.apply(id, node)] : []));
+    const admitted = [...app.info().validators, ...app.joiners().map(({ validator }) => validator)];
+    return reportedPeers(others, nodeId, this.#departures.count(admitted.map(({ voteKey }) => voteKey)));
   }
 
   #halt(reason: Halt): void {

@@ -167,7 +167,7 @@ function configOf({ listen, validatorKey, timeouts, validators }: CometSettings,
       recv_rate: bytesPerSecond,
     },
     // It holds only the request for the next block.
-    mempool: { broadcast: false, cache_size: 0 },
+    mempool: { broadcast: false, cache_size: 0, max_tx_bytes: 32, size: 16 },
     consensus: {
       create_empty_blocks: false,
       timeout_propose: `${timeouts.timeoutProposeMs}ms`,

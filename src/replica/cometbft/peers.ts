@@ -20,10 +20,10 @@ export function listedPeers(addresses: readonly string[]): CometPeers {
 }
 
 /** What validators and joiners have reported. Nobody has proven an id, so one may repeat, or be that of this node. */
-export function reportedPeers(reports: Iterable<CometNode>, ownId: string, setNumber: number): CometPeers {
+export function reportedPeers(reports: Iterable<CometNode>, ownId: string, generation: number): CometPeers {
   const nodes = [...reports];
   const addresses = [...new Set(nodes.flatMap((node) => node.addresses))].filter((each) => idOf(each) !== ownId);
-  return { addresses, ids: new Set(addresses.map(idOf)), generation: setNumber };
+  return { addresses, ids: new Set(addresses.map(idOf)), generation };
 }
 
 /**
@@ -46,4 +46,23 @@ export class IdLimit {
     for (const address of node.addresses) if (seen.size < idsPerValidatorMax) seen.add(idOf(address));
     return { ...node, addresses: node.addresses.filter((address) => seen.has(idOf(address))) };
   }
+}
+
+/** Counts those who were admitted and are not any more. That takes a vote, unlike a new set of validators, which one new key causes. */
+export class Departures {
+  readonly #seen = new Set<string>();
+  #count = 0;
+
+  /** `voteKeys`: of those who are admitted now. */
+  count(voteKeys: readonly string[]): number {
+    for (const key of this.#seen) if (!voteKeys.includes(key)) this.#count += 1;
+    this.#seen.clear();
+    for (const key of voteKeys) this.#seen.add(key);
+    return this.#count;
+  }
+}
+
+/** Pairs the members of a list, differently in each turn: if B is the partner of A, A is that of B. One turn in each cycle gives a member itself. */
+export function partnerOf<T>(members: readonly T[], self: T, turn: number): T | undefined {
+  return members[(turn + members.length - members.indexOf(self)) % members.length];
 }

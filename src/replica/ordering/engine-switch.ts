@@ -8,7 +8,7 @@ import type { Halt, Ordering, OrderingContext } from './ordering.ts';
 
 export interface SwitchContext extends OrderingContext {
   readonly app: OrderingContext['app'] &
-    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'validatorSet'>;
+    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'joiners' | 'validatorSet'>;
 }
 
 type Shared = 'start' | 'transactionsAvailable' | 'blockApplied' | 'showsFork';
@@ -201,14 +201,18 @@ export class EngineSwitch implements Ordering {
     if (this.#phase !== 'started' || this.halted !== null || this.#storedHeight < period.fromHeight - 1) return;
     this.#enteredHeight = period.fromHeight;
     log.info({ engine: period.engine, fromHeight: period.fromHeight }, 'this engine orders the blocks');
-    const [before, left] = [this.#external, this.#leaving];
+    // An earlier process may have ended before it removed the files of the last period.
+    const last = app.enginePeriods().at(-2);
+    const before =
+      this.#external ?? (last?.engine === 'cometbft' ? this.#createExternal?.(this.#context, last) : undefined);
+    const left = this.#leaving;
     const next = period.engine === 'embedded' ? undefined : this.#createExternal?.(this.#context, period);
     this.#external = next;
     this.#leaving = Promise.all([left, before?.stop()])
       .then(() => before?.removeFiles())
       .then(() => next?.start())
       .catch(fatal);
-    const last = applier.lastCertificate;
-    if (last?.comet !== undefined) this.#embedded.syncedBlock(last);
+    const { lastCertificate } = applier;
+    if (lastCertificate?.comet !== undefined) this.#embedded.syncedBlock(lastCertificate);
   }
 }

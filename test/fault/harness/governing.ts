@@ -6,6 +6,7 @@ import { ChainReader } from '../../../src/client/reader.ts';
 import { httpsTransport } from '../../../src/client/transport.ts';
 import { parseJson } from '../../../src/codec/index.ts';
 import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import { KEY } from '../../../src/machine/state-keys.ts';
 import { proposalKey } from '../../../src/modules/proposals/state-keys.ts';
@@ -83,7 +84,17 @@ export class Governing {
     const signer = decodePrivateKeyPem(readFileSync(founded.layout.org(org).memberKey(person), 'utf8'), null);
     const head = { v: 1, alg: 'ed25519', chain: founded.genesisHash, notAfterMs: Date.now() + 60_000 };
     const payload = { ...head, org, member: person, ...content } as unknown as Payload;
-    return (await this.reader.submit(signTransaction(payload, signer, nativeBackend.sha256))).result;
+    const tx = signTransaction(payload, signer, nativeBackend.sha256);
+    // While an engine starts, the block may take longer than one request. A node answers the same bytes with their one result.
+    const result = async (): Promise<TxResult | undefined> => {
+      try {
+        return (await this.reader.submit(tx)).result;
+      } catch (error) {
+        if (isChainError(error, 'CLIENT_OUTCOME_UNKNOWN')) return undefined;
+        throw error;
+      }
+    };
+    return waitFor('the transaction is in a block', result, 50_000);
   }
 
   propose(config: readonly ConfigChange[]): Promise<TxResult> {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CometNode } from '../../../../src/modules/engine/types.ts';
-import { IdLimit, nextDials, reportedPeers } from '../../../../src/replica/cometbft/peers.ts';
+import { Departures, IdLimit, nextDials, partnerOf, reportedPeers } from '../../../../src/replica/cometbft/peers.ts';
 
 const report = (...addresses: string[]): CometNode => ({ nodeId: '', addresses, voteKeyIn: 'node' });
 
@@ -17,6 +17,21 @@ describe('the peers of CometBFT, as validators report them', () => {
       ['a@liar:2', 'b@b:1'],
       ['a@a:1', 'b@b:1'],
     ]);
+  });
+
+  it('are worth a restart only when somebody has left', () => {
+    const departures = new Departures();
+    const admitted = ['ab', 'abc', 'abc', 'ac', 'ac', 'acb'];
+    expect(admitted.map((keys) => departures.count(keys.split('')))).toEqual([0, 0, 0, 1, 1, 1]);
+  });
+
+  it('can be tried one at a time: partners choose each other, and each meets all', () => {
+    const members = ['a', 'b', 'c', 'd'];
+    for (const self of members) {
+      const partners = [7, 8, 9, 10].map((turn) => partnerOf(members, self, turn) ?? '');
+      expect(partners.toSorted()).toEqual(members);
+      expect(partners.map((partner, i) => partnerOf(members, partner, 7 + i))).toEqual(members.map(() => self));
+    }
   });
 
   it('get only some ids for each validator, which takes none from another one', () => {
