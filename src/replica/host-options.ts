@@ -20,7 +20,9 @@ export interface HostOptions {
   readonly config: NodeConfig;
   readonly genesis: LoadedGenesis;
   readonly self: Validator;
-  readonly identity: Pick<NodeIdentity, 'vote' | 'voteSeed' | 'peer'>;
+  readonly identity: Pick<NodeIdentity, 'vote' | 'voteSeed' | 'peer'> & {
+    readonly checkpoint: Pick<NodeIdentity['checkpoint'], 'of'>;
+  };
   readonly metrics: NodeMetrics;
   readonly log: Logger;
   /** Reads now see the state after a block. */

@@ -273,7 +273,8 @@ export class Parts {
     return new Receipts({
       chain: genesis.hash,
       self: self.id,
-      vote: identity.vote,
+      signer: (key) =>
+        key === identity.vote.publicKey && identity.voteSeed !== null ? identity.vote : identity.checkpoint.of(key),
       verify: verifyEd25519,
       app,
       mempool,

@@ -54,10 +54,10 @@ export function engineJson(docs: ReadDocuments): EngineJson {
   };
 }
 
-/** On the embedded engine, only a chain that has left CometBFT can have something to say here. */
+/** Only on a chain that has moved: `status` reports a stopped node anyway. */
 export function engineWarnings({ name, periods, validators }: EngineJson): readonly string[] {
   if (periods.length === 1) return [];
   return validators.flatMap(({ org, obstacles }) =>
-    obstacles[name] === null ? [] : [`${org} does not vote on the engine ${name}: it ${obstacles[name]}`],
+    obstacles[name] === null ? [] : [`${org} is not ready for the engine ${name}: it ${obstacles[name]}`],
   );
 }

@@ -1,6 +1,7 @@
 import { configTitle } from '../../../src/client/config-title.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { isChainError, type ChainError } from '../../../src/errors/chain-error.ts';
+import { faultyMax } from '../../../src/math/quorum.ts';
 import { checkMove } from '../../../src/modules/engine/move.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../../src/schema/limits.ts';
 import type { EngineName } from '../../../src/types/chain.ts';
@@ -14,7 +15,7 @@ export const EFFECTS_OF_MOVE: Readonly<Record<EngineName, Required<Pick<PartialR
   cometbft: {
     weakenings: ['a faulty proposer can give its block any time since the last block'],
     notes: [
-      'plugins that do not know CometBFT cannot verify the chain any more: upgrade all of them first',
+      'upgrade all plugins and brokers first: older ones cannot verify a block of CometBFT',
       'each node runs a second program, which needs a port and stores every block again',
       'a single change takes longer, and each turn of a stopped validator costs a timeout',
       'only a running chain can vote to move back',
@@ -61,7 +62,10 @@ async function presentWarnings(
   if (period !== periods.length) return ['it will fail: the chain has moved since it was proposed'];
   const refusal = await refusalOfMove(reader, engine);
   if (refusal !== undefined) return [`it would fail now: ${refusal.message}`];
-  return validators.flatMap(({ org, obstacles }) =>
+  const missing = validators.flatMap(({ org, obstacles }) =>
     when(obstacles[engine] !== null, `${org} ${obstacles[engine]}: after the move it counts as a failed node`),
   );
+  const margin =
+    'only a quorum is ready: one more node that fails, or whose report is false, stops the chain until it is repaired';
+  return [...missing, ...when(missing.length === faultyMax(validators.length), margin)];
 }

@@ -12,7 +12,7 @@ const allowedMax = 20_000;
 interface Deps {
   readonly chain: Hash;
   readonly self: ValidatorId;
-  readonly app: Pick<LedgerReader, 'epoch' | 'validators'>;
+  readonly app: Pick<LedgerReader, 'epoch' | 'validators' | 'receiptKey'>;
   readonly submitter: Pick<Submitter, 'awaitsReceipts' | 'receipted'>;
   readonly verify: VerifyEd25519;
   /** A block did not admit a change that a quorum had receipted: this must never happen. */
@@ -33,16 +33,17 @@ export class ReceiptCounter {
     return this.#counts.size + this.#allowed.size;
   }
 
-  /** False if its signature is invalid. */
+  /** False if its signature proves that the sender is faulty. */
   onReceipt(from: ValidatorId, { epoch, txs, signature }: Receipt): boolean {
     const { chain, self, app, submitter, verify } = this.#deps;
     const present = app.epoch();
     const wanted = txs.filter((tx) => submitter.awaitsReceipts(tx));
     // Receipts count only in the epoch of this node's own state, with the validators of that epoch. Otherwise a block decides.
     if (wanted.length === 0 || present?.from !== epoch || !present.validators.includes(from)) return true;
-    const key = app.validators().find(({ id }) => id === from)?.voteKey;
+    const key = app.receiptKey(from);
     const isSigned = from === self || (key !== undefined && verify(key, receiptBytes(chain, epoch, txs), signature));
-    if (!isSigned) return false;
+    // A checkpoint key can be replaced within an epoch, so an honest peer may have signed with the last or the next one.
+    if (!isSigned) return app.validators().some(({ checkpointKey }) => checkpointKey === key);
     for (const tx of wanted) {
       const known = this.#counts.get(tx);
       const by = known?.epoch === epoch ? known.by : new Set<ValidatorId>();

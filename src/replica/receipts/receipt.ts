@@ -11,7 +11,7 @@ export interface Receipt {
   readonly signature: Uint8Array;
 }
 
-/** The bytes that a validator signs with its vote key. No vote begins like this. */
+/** The bytes that a validator signs with its vote key, or on CometBFT with its checkpoint key. No vote and no cosignature begins like this. */
 export function receiptBytes(chain: Hash, epoch: number, txs: readonly Hash[]): Uint8Array {
   const writer = new ByteWriter().bytes(DOMAIN).bytes(fromHex(chain)).u64(epoch).u16(txs.length);
   for (const hash of txs) writer.bytes(fromHex(hash));

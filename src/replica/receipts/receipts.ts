@@ -5,7 +5,7 @@ import type { Application, ExecutedBlock } from '../../ports/application.ts';
 import type { Signer, VerifyEd25519 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
-import type { Hash, ValidatorId } from '../../types/brand.ts';
+import type { Hash, PublicKeyHex, ValidatorId } from '../../types/brand.ts';
 import type { EpochPayload } from '../../modules/receipts/types.ts';
 import type { Mempool } from '../pool/mempool.ts';
 import type { Submitter } from '../pool/submitter.ts';
@@ -26,7 +26,8 @@ const renewAgainMs = 60_000;
 interface Deps {
   readonly chain: Hash;
   readonly self: ValidatorId;
-  readonly vote: Signer;
+  /** Undefined if this node does not have the private key. */
+  readonly signer: (key: PublicKeyHex) => Signer | undefined;
   readonly verify: VerifyEd25519;
   readonly app: Application & LedgerReader;
   readonly mempool: Mempool;
@@ -252,8 +253,12 @@ export class Receipts {
 
   #send(epoch: number, txs: readonly Hash[], to: ReadonlySet<ValidatorId>): void {
     if (this.#isStopped) return;
-    const { chain, vote, network, self } = this.#deps;
-    const receipt = { epoch, txs, signature: vote.sign(receiptBytes(chain, epoch, txs)) };
+    const { chain, app, network, self } = this.#deps;
+    const key = app.receiptKey(self);
+    const signer = key && this.#deps.signer(key);
+    // After a move to another engine, the key of the present epoch is not that of an earlier one.
+    if (signer === undefined || app.epoch()?.from !== epoch) return;
+    const receipt = { epoch, txs, signature: signer.sign(receiptBytes(chain, epoch, txs)) };
     const frame = new ByteWriter().u8(kindReceipt).bytes(encodeReceipt(receipt)).finish();
     for (const node of to) if (node !== self) network.send(node, 'control', frame);
     if (to.has(self)) this.#counter.onReceipt(self, receipt);

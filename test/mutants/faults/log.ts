@@ -110,4 +110,18 @@ export const logFaults: readonly Fault[] = [
     replace: '',
     test: 'test/unit/modules/committee/committee-size.test.ts',
   },
+  {
+    fault: 'A certificate of CometBFT counts for any block, whatever its header holds.',
+    file: 'src/ledger/cometbft/commit.ts',
+    find: 'verifyInclusion(sha256, DATA_HASH_FIELD, HEADER_FIELDS, leaf, path.map(fromHex), fromHex(block.hash));',
+    replace: '',
+    test: 'test/unit/ledger/cometbft/certificate.test.ts',
+  },
+  {
+    fault: 'A block may carry a certificate of another engine, or of an earlier period on CometBFT.',
+    file: 'src/app/application.ts',
+    find: 'chain, crypto, lastComet);',
+    replace: 'chain, crypto, block.lastCertificate.comet);',
+    test: 'test/unit/modules/engine/engine.test.ts',
+  },
 ];

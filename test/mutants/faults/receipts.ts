@@ -64,7 +64,7 @@ export const receiptFaults: readonly Fault[] = [
   {
     fault: 'A forged receipt counts.',
     file: 'src/replica/receipts/receipt-counter.ts',
-    find: 'if (!isSigned) return false;',
+    find: 'if (!isSigned) return app.validators().some(({ checkpointKey }) => checkpointKey === key);',
     replace: '',
     test: receipts,
   },

@@ -394,7 +394,12 @@ export class SimNode implements Endpoint {
       } as HostOptions['config'],
       genesis,
       self: validatorOf(keys, orgOf(this.validator), this.voteKeyName),
-      identity: { vote: this.#voteSigner(life), voteSeed: new Uint8Array(32), peer: files },
+      identity: {
+        vote: this.#voteSigner(life),
+        voteSeed: new Uint8Array(32),
+        checkpoint: { of: () => undefined },
+        peer: files,
+      },
       metrics: quietMetrics,
       log: quietLogger,
       onApplied: () => {

@@ -199,6 +199,7 @@ test('no other command has --dry-run', () => {
     ...commands,
     'propose receipts',
     'propose store',
+    'propose engine',
     'propose tariff',
     'propose correction',
     'dispute',

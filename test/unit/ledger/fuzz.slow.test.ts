@@ -9,7 +9,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '../../../src/codec/index.ts';
-import { isChainError } from '../../../src/errors/chain-error.ts';
+import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import {
   blockLeafBytes,
   certificateFromJson,
@@ -41,8 +41,12 @@ import {
   stateProofFromJson,
   stateProofToJson,
 } from '../../../src/ledger/index.ts';
+import { certificateOfCommit } from '../../../src/ledger/cometbft/rpc-json.ts';
+import { decodeCometTransactions } from '../../../src/ledger/cometbft/transactions.ts';
+import { cometVoteBytes, readCometVote } from '../../../src/ledger/cometbft/vote.ts';
 import type { Certificate } from '../../../src/types/chain.ts';
 import type { Height, Round } from '../../../src/types/brand.ts';
+import * as recorded from './cometbft/recorded.ts';
 import { genesisOf, hashOf, header, keyIdOf, payloads, sha256, signerOf } from './fixtures.ts';
 
 /** The inputs of a decoder, and how an accepted value is encoded again. */
@@ -269,12 +273,12 @@ const decoders: readonly Decoder[] = [
   { name: 'header', valid: [headerBytes(header)], again: (bytes) => headerBytes(decodeHeader(bytes)) },
   {
     name: 'certificate',
-    valid: [encodeCertificate(certificate)],
+    valid: [certificate, recorded.certificate].map(encodeCertificate),
     again: (bytes) => encodeCertificate(decodeCertificate(bytes)),
   },
   {
     name: 'certificate in JSON',
-    valid: [canonicalJson(certificateToJson(certificate))],
+    valid: [certificate, recorded.certificate].map((one) => canonicalJson(certificateToJson(one))),
     again: (bytes) => canonicalJson(certificateToJson(certificateFromJson(parseJson(bytes)))),
     expected: canonical,
   },
@@ -285,6 +289,34 @@ const decoders: readonly Decoder[] = [
       encodeBlock({ header, lastCertificate: certificate, txs: lines.slice(0, 2) }),
     ],
     again: (bytes) => encodeBlock(decodeBlock(bytes)),
+  },
+  {
+    name: 'block in CometBFT',
+    valid: [concatBytes(...recorded.txs)],
+    again: (bytes) => {
+      const [reference, body] = [bytes.subarray(0, 40), bytes.subarray(40)];
+      const { block, updates } = decodeCometTransactions([reference, body], sha256);
+      return concatBytes(reference, body.subarray(0, 2 + 33 * updates.length), encodeBlock(block));
+    },
+  },
+  {
+    name: 'vote of CometBFT',
+    valid: [null, { hash: hashOf('block'), partsTotal: 300, partsHash: hashOf('parts') }].map((block) =>
+      cometVoteBytes({ type: 2, height: 7, round: 1, block, time: { seconds: -5, nanos: 9 }, chainId: 'kc-a-2' }),
+    ),
+    again: (bytes) => {
+      if (readCometVote(bytes) !== undefined) return bytes;
+      throw new ChainError('LEDGER_EVIDENCE', { validator: 'alpha', reason: 'no vote' });
+    },
+  },
+  {
+    name: "commit from CometBFT's RPC",
+    valid: [canonicalJson(recorded.signedHeader)],
+    again: (bytes) => {
+      const made = certificateOfCommit(parseJson(bytes), recorded.txs, recorded.validators, sha256);
+      expect(decodeCertificate(encodeCertificate(made))).toEqual(made);
+      return bytes;
+    },
   },
   {
     name: 'genesis',

@@ -43,7 +43,12 @@ export async function hosted(dir = temporaryFolder(), request = nobody) {
     } as HostOptions['config'],
     genesis,
     self: validatorOf('alpha'),
-    identity: { vote: signerOf('alpha vote'), voteSeed: new Uint8Array(32), peer: { key: '', cert: '' } },
+    identity: {
+      vote: signerOf('alpha vote'),
+      voteSeed: new Uint8Array(32),
+      checkpoint: { of: () => undefined },
+      peer: { key: '', cert: '' },
+    },
     metrics: quietMetrics,
     log: quietLogger,
     onCommitted: () => undefined,

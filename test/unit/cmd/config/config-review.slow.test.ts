@@ -73,7 +73,12 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
   'tariff-put': ['approval of each of alpha, beta, gamma', 'each observer up to 36 EUR in 30 days', 'cpu: "0.04"'],
   'correction-put': ['beta owes alpha 12.5 EUR less', 'needs the approval of alpha', '+ reason: outage'],
   'store-put': ['keep cluster prod in the store', 'can read all Secrets', `importSha256: ${hashOf('import')}`],
-  'engine-set': ['move to CometBFT', 'upgrade all of them first', 'delta has not reported', '+ engine: cometbft'],
+  'engine-set': [
+    'move to CometBFT',
+    'upgrade all plugins and brokers first',
+    'any time since the last block',
+    '+ engine: cometbft',
+  ],
   'tickets-put': ['until 2026-01-01T00:00:00.000Z, alpha/ann may make 2 changes of deployments.apps/web in prod-web'],
 };
 
@@ -104,6 +109,7 @@ function otherValues(value: unknown): unknown[] {
     'USD',
     'usage',
     '2027-07',
+    'embedded',
   ];
   return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
 }

@@ -206,7 +206,7 @@ const SAMPLES: Samples = {
     return { cluster: CLUSTER, importSha256: hashOf('import') };
   },
   'engine-set': ({ chain }) => {
-    report(chain, ['alpha', 'beta', 'gamma']);
+    report(chain);
     return { engine: 'cometbft', period: 1 };
   },
   'tickets-put': () => ({ ...ann, cluster: CLUSTER, match: [scope], untilMs: Date.UTC(2026, 0, 1), count: 2 }),

@@ -262,13 +262,17 @@ describe('P2: a hook counts receipts', () => {
     txs,
     signature: signerOf(`${org} vote`).sign(receiptBytes(chain, epoch, txs)),
   });
-  const counting = () => {
+  const counting = (key: 'voteKey' | 'checkpointKey' = 'voteKey') => {
     const answered: Hash[] = [];
     const lost: Hash[] = [];
     const count = new ReceiptCounter({
       chain,
       self: 'epsilon' as ValidatorId,
-      app: { epoch: () => EPOCH, validators: () => ORGS.map((org): Validator => validatorOf(org)) },
+      app: {
+        epoch: () => EPOCH,
+        validators: () => ORGS.map((org): Validator => validatorOf(org)),
+        receiptKey: (id) => validatorOf(id)[key],
+      },
       submitter: {
         awaitsReceipts: (hash) => hash === tx && answered.length === 0,
         receipted: (hash) => void answered.push(hash),
@@ -286,6 +290,15 @@ describe('P2: a hook counts receipts', () => {
     for (const org of ['alpha', 'beta', 'beta', 'alpha']) expect(from(org)).toBe(true);
     expect(answered).toEqual([]);
     from('gamma');
+    expect(answered).toEqual([tx]);
+  });
+
+  test('on CometBFT by their checkpoint keys, without blaming a peer that may have just replaced its own', () => {
+    const { from, answered } = counting('checkpointKey');
+    for (const org of ORGS) expect(from(org)).toBe(true);
+    expect(answered).toEqual([]);
+    for (const org of ORGS)
+      from(org, { ...signed(org), signature: signerOf(`${org} checkpoint`).sign(receiptBytes(chain, 3, [tx])) });
     expect(answered).toEqual([tx]);
   });
 

@@ -80,12 +80,13 @@ async function started({ epoch, uncommitted = [], isParticipating = true, isList
   const receipts = new Receipts({
     chain: CHAIN,
     self: 'alpha',
-    vote: signerOf('alpha vote'),
+    signer: () => signerOf('alpha vote'),
     verify: nativeBackend.verifyEd25519,
     app: {
       epoch: () => state.epoch,
       info: () => ({ height: state.height }),
       validators: () => ORGS.map(validatorOf),
+      receiptKey: (id: string) => validatorOf(id).voteKey,
       checkTx: (tx: Uint8Array) => (refusal === undefined ? checkTx(tx) : { ok: false, code: refusal }),
       receiptable: () => state.terms,
     },
