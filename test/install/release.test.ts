@@ -145,12 +145,13 @@ test.each([
     ensurePackages({ [file]: 'qemu-user-static' });
     copyFileSync(file, join(image, 'emulator'));
   }
-  const inside = async (...command: string[]) =>
+  const inRoot = async (...command: string[]) =>
     (
-      await run('unshare', ['--user', '--map-root-user', 'chroot', image, ...emulator, ...command], {
+      await run('unshare', ['--user', '--map-root-user', 'chroot', image, ...command], {
         env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' },
       })
     ).stdout;
+  const inside = (...command: string[]) => inRoot(...emulator, ...command);
   expect(await inside('/bin/kubectl-chain', 'version', '--client')).toBe(`Client Version: ${version}\n`);
   const addresses = ['--peer-address', '127.0.0.1:7000', '--api-url', 'https://127.0.0.1:7001'];
   const keygen = await inside('/bin/chain-node', 'keygen', '--org', 'alpha', '--dir', '/tmp/node', ...addresses);
@@ -175,8 +176,7 @@ test.each([
   expect(built).toContain(`GOARCH=${architecture}\n`);
   const modules = [...built.matchAll(/^\t(?:mod|dep)\t(\S+)\t(\S+)/gm)].map(([, path, of]) => `== ${path} ${of}`);
   expect(text('app/LICENSES.cometbft').match(/^== .*/gm)).toEqual(['== Go', ...modules.toSorted()]);
-  const asked = [...emulator.slice(0, 1), '/bin/cometbft', 'version'];
-  const { stdout: said } = await run('unshare', ['--user', '--map-root-user', 'chroot', image, ...asked]);
+  const said = await inRoot(...emulator.slice(0, 1), '/bin/cometbft', 'version');
   expect(said).toContain(`+v${describeBinary('cometbft').version}\n`);
 });
 
