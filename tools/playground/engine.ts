@@ -3,28 +3,41 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineJson } from '../../cmd/kubectl-chain/engine/engine-state.ts';
 import type { NodeStatus } from '../../src/ports/api-backend.ts';
 import type { EngineName } from '../../src/types/chain.ts';
+import type { PlaygroundLayout } from './layout.ts';
 import { getApi, waitForProgram } from './node-process.ts';
 import { faultsTolerated } from './organisations.ts';
-import type { Playground } from './playground.ts';
-import { succeeded } from './run-command.ts';
+import { succeeded, type CommandResult } from './run-command.ts';
+import type { PlaygroundState } from './state.ts';
 
 const WAIT_MS = 120_000;
 const POLL_INTERVAL_MS = 300;
 
+/** What a vote needs of a playground. */
+interface Voters {
+  readonly layout: PlaygroundLayout;
+  readonly state: PlaygroundState;
+  readonly chain: (
+    member: string | null,
+    args: readonly string[],
+    options: { timeoutMs: number },
+  ) => Promise<CommandResult>;
+  readonly isRunning: (index: number) => boolean;
+}
+
 /** `engine` in node.yaml. */
 export const engineSection = (program: string, port: number): object => ({ program, listen: `127.0.0.1:${port}` });
 
-async function plugin({ chain }: Playground, member: string | null, ...args: string[]): Promise<string> {
+async function plugin({ chain }: Voters, member: string | null, ...args: string[]): Promise<string> {
   return succeeded(['kubectl-chain', ...args], await chain(member, args, { timeoutMs: WAIT_MS })).stdout;
 }
 
 /** What `kubectl chain engine` shows. */
-export async function readEngine(playground: Playground): Promise<EngineJson> {
+export async function readEngine(playground: Voters): Promise<EngineJson> {
   return JSON.parse(await plugin(playground, null, 'engine', '--output=json')) as EngineJson;
 }
 
 /** The first person runs `kubectl chain propose` with these arguments, and a majority approves. Returns when it is executed. */
-export async function decide(playground: Playground, ...what: string[]): Promise<void> {
+export async function decide(playground: Voters, ...what: string[]): Promise<void> {
   const people = playground.state.nodes.map(({ person }) => person);
   const [proposal = ''] = (await plugin(playground, people[0] ?? '', 'propose', ...what, '--yes')).split(' ');
   for (const person of people.slice(0, Math.floor(people.length / 2) + 1))
@@ -33,7 +46,7 @@ export async function decide(playground: Playground, ...what: string[]): Promise
 }
 
 /** Holds the vote as soon as the chain would accept it. Returns when every running node takes part on that engine. */
-export async function moveTo(playground: Playground, engine: EngineName): Promise<void> {
+export async function moveTo(playground: Voters, engine: EngineName): Promise<void> {
   const { nodes } = playground.state;
   const deadline = performance.now() + WAIT_MS;
   for (;;) {
@@ -62,7 +75,7 @@ export async function moveTo(playground: Playground, engine: EngineName): Promis
 }
 
 /** The height of the block that executed the move. The plugin may read from a node that is a block behind. */
-async function lastHeightBefore(playground: Playground, engine: EngineName): Promise<number> {
+async function lastHeightBefore(playground: Voters, engine: EngineName): Promise<number> {
   for (;;) {
     const { name, fromHeight } = await readEngine(playground);
     if (name === engine) return fromHeight - 1;
