@@ -73,6 +73,8 @@ export interface Plan {
   readonly appVersion?: number | undefined;
   /** The parameter of version 7. Default: not set. */
   readonly receipts?: boolean | undefined;
+  /** Parameters that differ from the defaults. */
+  readonly params?: Readonly<Record<string, number>>;
   /** The chain takes the place of etcd, and may begin with an import. Default: it does not. */
   readonly store?: { readonly importSha256?: string } | undefined;
   readonly hooks: readonly HookGroup[];
@@ -100,6 +102,7 @@ export function writePlan(
     policies = [],
     namespaces,
     receipts,
+    params,
     store,
   }: Plan,
 ): void {
@@ -120,7 +123,7 @@ export function writePlan(
     bindings: orgs.map(({ name, person }) => ({ cluster: CLUSTER_NAME, user: person, org: name, member: person })),
     policies,
     configPolicy: { rule: 'majority', delay: '0s', voting: '24h' },
-    ...(receipts === undefined ? {} : { params: { receipts } }),
+    ...((receipts ?? params) === undefined ? {} : { params: { ...params, receipts } }),
     ...(store && { store: { cluster: CLUSTER_NAME, ...store } }),
   };
   writeFileSync(layout.planFile, stringify(plan));

@@ -40,7 +40,7 @@ export interface FoundingOptions {
   readonly dialledPorts?: readonly number[];
   /** There is a LinkProxy before each node (Committee.links). */
   readonly isLinked?: boolean;
-  readonly plan?: Pick<Plan, 'appVersion' | 'receipts' | 'created' | 'policies' | 'store'>;
+  readonly plan?: Pick<Plan, 'appVersion' | 'receipts' | 'params' | 'created' | 'policies' | 'store'>;
 }
 
 /** Creates keys, genesis and configuration of n nodes below `dir`, in this process: only the nodes themselves must be real. */

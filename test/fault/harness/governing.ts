@@ -35,20 +35,19 @@ type Unsigned = Payload extends infer P
   : never;
 
 /** A reader that knows only the genesis and asks all nodes. */
-export function readerFromGenesis({ founded, nodes }: Committee): ChainReader {
+export function readerFromGenesis({ founded, nodes }: Committee, timeoutMs = 5_000): ChainReader {
   return new ChainReader({
     genesisHash: founded.genesisHash as Hash,
     endpoints: nodes.map(({ member }) => `https://127.0.0.1:${member.ports.api}`),
-    transport: httpsTransport({ caBundle: nodes.map(({ org }) => founded.apiCa(org)).join('\n'), timeoutMs: 5_000 }),
+    transport: httpsTransport({ caBundle: nodes.map(({ org }) => founded.apiCa(org)).join('\n'), timeoutMs }),
     lastSeen: memoryLastSeen(),
     nowMs: () => Date.now(),
     maxAgeMs: 60_000,
   });
 }
 
-/** Creates keys for an additional organisation. It is not in the genesis and answers no hook; its node may join. */
-export async function prepareJoiner(committee: Committee): Promise<FaultNode> {
-  const count = committee.nodes.length + 1;
+/** Creates keys for an additional organisation. It is not in the genesis and answers no hook; its node may join, as number `count`. */
+export async function prepareJoiner(committee: Committee, count = committee.nodes.length + 1): Promise<FaultNode> {
   const { name, person } = organisations(count).at(-1) ?? { name: '', person: '' };
   const ports = new PortReservation();
   const [peer = 0, api = 0, webhook = 0] = await ports.take(PORTS_PER_NODE);
@@ -68,9 +67,10 @@ export class Governing {
   readonly #committee: Committee;
   readonly reader: ChainReader;
 
-  constructor(committee: Committee) {
+  /** `timeoutMs`: of each request. */
+  constructor(committee: Committee, timeoutMs?: number) {
     this.#committee = committee;
-    this.reader = readerFromGenesis(committee);
+    this.reader = readerFromGenesis(committee, timeoutMs);
   }
 
   close(): void {
@@ -112,15 +112,11 @@ export class Governing {
     const { proposal, decision, code } = await this.propose(config);
     if (proposal === null) throw new Error(`${decision} ${code}`);
     const { termsHash } = await this.document<Proposal>(proposalKey(proposal));
-    for (const { org } of this.#committee.nodes.slice(0, 3))
-      await this.act(org, {
-        kind: 'ballot',
-        proposal,
-        sequence: 1,
-        choice: 'approve',
-        reason: '',
-        termsHash,
-      } as Unsigned);
+    const ballot = { kind: 'ballot', proposal, sequence: 1, choice: 'approve', reason: '', termsHash } as Unsigned;
+    const { nodes } = this.#committee;
+    // The further ballots of a large committee share their blocks. Their answers may overtake each other, which a reader refuses: the state decides.
+    await Promise.allSettled(nodes.slice(3, (nodes.length >> 1) + 1).map(({ org }) => this.act(org, ballot)));
+    for (const { org } of nodes.slice(0, 3)) await this.act(org, ballot);
     await waitFor('the decision is executed', async () =>
       (await this.document<Proposal>(proposalKey(proposal))).state === 'EXECUTED' ? true : undefined,
     );
