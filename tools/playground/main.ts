@@ -60,6 +60,10 @@ async function up(dir: string, values: Values): Promise<void> {
   const engine = oneOf('engine', values.engine, ENGINES);
   if (engine === 'cometbft' && Number(values.rules) < SINCE_VERSION.engines)
     throw new UsageError(`--engine cometbft needs --rules ${SINCE_VERSION.engines} or later`);
+  if (Number(values.orgs) > EMBEDDED_VALIDATORS_MAX)
+    throw new UsageError(
+      `--orgs: a chain is founded with at most ${EMBEDDED_VALIDATORS_MAX}, and the playground lets no more join; npm run soak -- committee does`,
+    );
   const startedMs = performance.now();
   const onProgress = (line: string) => {
     process.stderr.write(`${((performance.now() - startedMs) / 1000).toFixed(1).padStart(6)} s  ${line}\n`);
