@@ -165,6 +165,27 @@ program
   });
 
 program
+  .command('sentry')
+  .description('run a sentry: a CometBFT without keys of the chain, which stands in front of a validator')
+  .requiredOption('--config <file>', 'SentryConfig file')
+  .option('--print-id', 'print the id that its validator names in engine.sentries, and exit')
+  .action(async (options: { config: string; printId?: true }) => {
+    const { runSentry, sentryId } = await import('../src/sentry/run.ts');
+    if (options.printId) console.log(sentryId(options.config));
+    else await runSentry(options.config);
+  });
+
+program
+  .command('export-vote-key')
+  .description('write the vote key in the form that a remote signer for CometBFT, such as tmkms, imports')
+  .requiredOption('--config <file>', 'NodeConfig file')
+  .requiredOption('--out <folder>', 'folder to write to; existing keys are never overwritten')
+  .action(async (options: { config: string; out: string }) => {
+    const { exportVoteKey } = await import('../src/operate/export-vote-key.ts');
+    console.log(exportVoteKey(options.config, options.out));
+  });
+
+program
   .command('rotate-key')
   .description('replace the transaction or checkpoint key; the running node registers the new key on the chain')
   .requiredOption('--config <file>', 'NodeConfig file')

@@ -24,7 +24,7 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
     ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
     ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft'],
   ] as const,
-  fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests'],
+  fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests', 'cometbft', 'cometbft-test-peer'],
   install: ['krew', 'cometbft-amd64', ...MACHINE_BINARIES],
 };
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [

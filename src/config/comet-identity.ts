@@ -37,6 +37,8 @@ export function cometPublicKey(key: PublicKeyHex): object {
 export function cometKeyJson(seed: Uint8Array): string {
   const { publicKey } = signerFromSeed(seed);
   return JSON.stringify({
+    // CometBFT does not need it, but remote signers do.
+    address: cometIdOf(seed).toUpperCase(),
     pub_key: cometPublicKey(publicKey),
     priv_key: { type: 'tendermint/PrivKeyEd25519', value: toBase64(concatBytes(seed, fromHex(publicKey))) },
   });

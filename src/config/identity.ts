@@ -34,6 +34,8 @@ export function loadIdentity(config: NodeConfig): NodeIdentity {
   const passphrase = passphraseOf(config);
   const { vote, voteSeed } = readVoteKey(config);
   if (voteSeed === null && config.store !== undefined) throw absentVoteKey(config, 'the store');
+  if (voteSeed === null && config.engine?.signer === undefined)
+    throw absentVoteKey(config, 'a node without a remote signer');
   const held = (purpose: 'tx' | 'checkpoint'): RotatingKey =>
     new RotatingKey(config.keys[purpose], (file) => readSigningKey(purpose, file, passphrase));
   const [tx, checkpoint] = [held('tx'), held('checkpoint')];
@@ -104,6 +106,11 @@ export function serverFiles(config: NodeConfig): Pick<NodeIdentity, 'api' | 'web
 
 export function readSigningKey(purpose: string, file: string, passphrase: string | null): Signer {
   return readKey(purpose, file, (pem) => decodePrivateKeyPem(pem, passphrase));
+}
+
+/** A key without a passphrase, for another program to sign with. */
+export function readSeed(purpose: string, file: string): Uint8Array {
+  return readKey(purpose, file, (pem) => decodeSeedPem(pem, null));
 }
 
 /** Three keys share one passphrase, so the error must name the file. */

@@ -19,6 +19,7 @@ import type { BackgroundTask, NodeCore } from './core.ts';
 import { registerFreeSpace } from './free-space.ts';
 import { HookService } from './hook-service.ts';
 import type { ConsensusHost } from '../replica/host.ts';
+import type { DoubleSigning } from '../replica/ordering/engine-switch.ts';
 import { checkIdentity, loadIdentity, type NodeIdentity } from '../config/identity.ts';
 import { unregisteredValidator } from '../replica/signing/joining.ts';
 import { listening } from '../config/listen.ts';
@@ -96,6 +97,7 @@ export class ChainNode {
       onApplied: () => opened.node?.onApplied(),
       onCommitted: (executed) => opened.node?.onCommitted(executed),
       onEvidence: (equivocation) => opened.node?.onEvidence(equivocation),
+      onDoubleSigning: (found) => opened.node?.onDoubleSigning(found),
       onEpoch: async (content) => opened.node?.onEpoch(content),
       onDuplicateSigner: (height) => host.stopSigning(height),
       serve: async (from, method, request) => {
@@ -315,13 +317,16 @@ export class ChainNode {
   }
 
   onEvidence(equivocation: Equivocation): void {
-    const { first } = equivocation;
-    const { log, genesis } = this.#options;
-    const validator = this.#host.app.validatorsAt(first.height)[first.validator]?.id;
-    this.#metrics.evidence.inc();
-    log.error({ validator, height: first.height, round: first.round }, 'a validator signed two conflicting messages');
+    const { height, round, validator: index } = equivocation.first;
+    const validator = this.#host.app.validatorsAt(height)[index]?.id;
     if (validator === undefined) return;
-    void this.#own.submit(evidenceOf(genesis.hash, validator, equivocation));
+    this.onDoubleSigning({ ...evidenceOf(this.#options.genesis.hash, validator, equivocation), height, round });
+  }
+
+  onDoubleSigning({ validator, height, round, first, second }: DoubleSigning): void {
+    this.#metrics.evidence.inc();
+    this.#options.log.error({ validator, height, round }, 'a validator signed two conflicting messages');
+    void this.#own.submit({ kind: 'evidence', validator, first, second });
   }
 
   /** It is repeated if it is still needed, for example after a change of this node's key. */

@@ -14,6 +14,7 @@ import type { Validator } from '../types/chain.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';
 import type { Equivocation } from '../vote-formats.ts';
 import type { NodeMetrics } from './metrics.ts';
+import type { DoubleSigning } from './ordering/engine-switch.ts';
 import { openReceiptSpool } from './receipts/open-spool.ts';
 
 export interface HostOptions {
@@ -32,6 +33,8 @@ export interface HostOptions {
   /** A second process signs with this node's vote key: see `stopSigning`. */
   readonly onDuplicateSigner?: (height: number) => void;
   readonly onEvidence: (equivocation: Equivocation) => void;
+  /** The same on CometBFT. */
+  readonly onDoubleSigning?: (found: DoubleSigning) => void;
   /** Submits a report of this node about an epoch, and resolves when it is in a block, or will not be. */
   readonly onEpoch: (content: Pick<EpochPayload, 'kind' | 'epoch' | 'act'>) => Promise<unknown>;
   /** Answers requests of peers that are not about blocks. */

@@ -186,6 +186,8 @@ export class ConsensusHost {
 
   /** Why this node signs nothing, in readable form; empty if it may sign. */
   get fenceReason(): string {
+    if (this.#options.identity.voteSeed === null && this.app.info().comet === undefined)
+      return 'it does not vote: the chain runs on the embedded engine, and only its remote signer has the vote key';
     return this.#parts.engine.fenceReason || this.lostHistoryReason;
   }
 

@@ -206,12 +206,15 @@ export class Parts {
         refusedMessage: () => metrics.consensusRefused.inc(),
       },
       onEvidence,
+      onDoubleSigning: (found) => this.#options.onDoubleSigning?.(found),
       onDuplicateSigner: (height) => onDuplicateSigner?.(height),
       onSyncWanted: (target, from) => this.catchingUp.want(target, from),
       onHalt: (reason) => haltState.halted(reason),
       fatal,
     };
-    return new EngineSwitch(context, createOrdering(context), createCometBft);
+    // A remote signer signs only for CometBFT.
+    const embedded = createOrdering(identity.voteSeed === null ? { ...context, isFencedAt: () => true } : context);
+    return new EngineSwitch(context, embedded, createCometBft);
   }
 
   #createCatchingUp(): CatchingUp {

@@ -1,3 +1,4 @@
+import { killsAtAbciCall } from './abci.ts';
 import * as admission from './admission.ts';
 import * as catchUp from './catch-up.ts';
 import * as consensus from './consensus.ts';
@@ -26,6 +27,7 @@ export const FAULTS = {
   'forgets-signatures': consensus.forgetsSignatures,
   'store-is-slow': consensus.storeIsSlow,
   'store-hangs': consensus.storeHangs,
+  'kills-at-abci-call': killsAtAbciCall,
   'serves-wrong-blocks': catchUp.servesWrongBlocks,
   'serves-wrong-buckets': catchUp.servesWrongBuckets,
   'misses-first-block': catchUp.missesFirstBlock,

@@ -5,7 +5,7 @@ import { readNodeConfig } from '../../src/config/config.ts';
 import { realPorts } from '../../src/node/ports.ts';
 import { runNode } from '../../src/node/run.ts';
 import { FAULTS, type FaultName } from './faults.ts';
-import { actedLine, hasTrigger } from './signals.ts';
+import { actedLine, hasTrigger, setTrigger } from './signals.ts';
 
 const { config = '', fault = [] } = parseArgs({
   options: { config: { type: 'string' }, fault: { type: 'string', multiple: true } },
@@ -21,6 +21,7 @@ for (const name of fault as FaultName[]) {
       hasActed = true;
     },
     isTriggered: (trigger) => hasTrigger(config, trigger),
+    resetTrigger: () => setTrigger(config, 'none'),
   });
 }
 await runNode(readNodeConfig(config), false, ports);

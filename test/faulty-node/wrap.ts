@@ -4,15 +4,19 @@ import type { PeerHandlers } from '../../src/ports/network.ts';
 import { realWorld, type HostOptions, type HostWorld } from '../../src/replica/host-options.ts';
 import type { ConsensusHost } from '../../src/replica/host.ts';
 import type { WebhookOptions } from '../../webhook/index.ts';
+import type { KillPoint } from './abci.ts';
 
 export interface FaultContext {
   /** Notes in the node's log that the fault had an effect. */
   readonly acted: () => void;
   /** Whether the test has set this trigger while the node runs. */
   readonly isTriggered: (trigger: Trigger) => boolean;
+  /** Sets it to `none`, also for the next process. */
+  readonly resetTrigger: () => void;
 }
 
-export type Trigger = 'none' | 'disk-hangs' | 'withholds' | 'before-submit' | 'after-submit' | 'after-decision';
+export type Trigger =
+  'none' | 'disk-hangs' | 'withholds' | 'before-submit' | 'after-submit' | 'after-decision' | KillPoint;
 
 /** Turns the ports of a node into those of a faulty one. */
 export type Fault = (ports: NodePorts, context: FaultContext) => NodePorts;

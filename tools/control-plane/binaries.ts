@@ -23,6 +23,7 @@ export const BINARY_NAMES = [
   'cometbft',
   'cometbft-amd64',
   'cometbft-arm64',
+  'cometbft-test-peer',
   'krew',
 ] as const;
 
@@ -186,6 +187,14 @@ export function describeBinary(name: BinaryName): Binary {
       return { ...describeBinary('cometbft'), architecture: 'amd64' };
     case 'cometbft-arm64':
       return { ...describeBinary('cometbft'), architecture: 'arm64' };
+    case 'cometbft-test-peer':
+      return {
+        // The last number grows with each change of its files.
+        version: `${COMETBFT_VERSION}-1`,
+        moduleDir: join(REPOSITORY_DIR, 'tools', 'cometbft', 'test-peer'),
+        goPackage: '.',
+        ldflags: STRIPPED,
+      };
     case 'krew':
       return {
         version: KREW_VERSION,

@@ -2,9 +2,10 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Request, RequestFinalizeBlock } from 'cosmjs-types/tendermint/abci/types';
 import type { Logger } from 'pino';
-import { fromHex, utf8Encode } from '../../codec/index.ts';
+import { fromBase64, fromHex, toHex, utf8Encode } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { decodeCometTransactions } from '../../ledger/cometbft/transactions.ts';
+import { cometChainId } from '../../ledger/cometbft/vote.ts';
 import { AbciServer, type AbciAnswer } from './abci-server.ts';
 import { readCommitted, RunFolder, writeCommitted, writeFiles, type CometSettings, type Committed } from './files.ts';
 import { nextDials, type CometPeers } from './peers.ts';
@@ -18,6 +19,8 @@ const tickMs = 1_000;
 const ticksPerNote = 10;
 /** CometBFT waits up to 3 s at random before each dial; the first of several is early. */
 const firstDials = 8;
+/** In one run. Anybody can make up ids. */
+const refusalsLoggedMax = 100;
 const [accept, reject] = [1, 2];
 
 /** A block that CometBFT has stored. */
@@ -65,6 +68,7 @@ export class CometChild {
   readonly #deps: ChildDeps;
   #process: CometProcess | undefined;
   readonly #run: RunFolder;
+  readonly #refusedIds = new Set<string>();
   #chainHeight: number;
   #notedHeight: number;
   #hasRpc = false;
@@ -112,6 +116,7 @@ export class CometChild {
         this.#process?.kill();
       });
       const exit = await this.#process.exited;
+      if (exit.includes("can't get pubkey")) this.end(this.#signerFailure('has not connected, or knows another chain'));
       this.end(watchError === undefined ? exit : `${exit} (${(watchError as Error).message})`);
       this.#note();
       return this.#endReason ?? null;
@@ -176,7 +181,13 @@ export class CometChild {
 
   #mayConnect(path: string): boolean {
     const [, filter, value = ''] = /^\/p2p\/filter\/(addr|id)\/(.*)$/.exec(path) ?? [];
-    return this.#acceptsPeers && (filter === 'addr' || this.#deps.peers().ids.has(value));
+    if (!this.#acceptsPeers) return false;
+    if (filter === 'addr' || this.#deps.peers().ids.has(value)) return true;
+    if (this.#refusedIds.size < refusalsLoggedMax && !this.#refusedIds.has(value)) {
+      this.#refusedIds.add(value);
+      this.#deps.log.warn({ id: value }, 'CometBFT refused a peer whose id is not listed');
+    }
+    return false;
   }
 
   /** The app hash stays empty: CometBFT makes a block whenever it changes, and the votes cover the state through the chain's own header. */
@@ -204,7 +215,26 @@ export class CometChild {
   #onLine({ _msg: message = '', err = '' }: LogLine): void {
     // After this panic the process continues to run, and does nothing.
     if (message.startsWith('CONSENSUS FAILURE')) this.end(`its consensus failed: ${err}`);
+    // Without its signer it would wait minutes for each signature, and answer no RPC meanwhile. After a start it asks for the missing ones.
+    if (message.startsWith('SignerListener: Ping timeout')) this.end(this.#signerFailure('does not answer'));
     if (message.startsWith('found conflicting vote from ourselves')) this.#deps.app?.onDuplicateSigner();
+  }
+
+  /** Tells the operator all that the signer's configuration needs. */
+  #signerFailure(problem: string): string {
+    const { validatorKey, genesis } = this.settings;
+    const address = validatorKey !== null && 'signerListen' in validatorKey ? validatorKey.signerListen : '';
+    const chainId = cometChainId(genesis.chain, genesis.period.fromHeight);
+    return `its remote signer ${problem}; it must dial ${address} with the vote key and the chain id ${chainId}`;
+  }
+
+  /** With another key, CometBFT would follow the chain without a word. */
+  async #checkSigner(): Promise<void> {
+    const { validatorKey } = this.settings;
+    if (validatorKey === null || !('signerListen' in validatorKey)) return;
+    const status = await this.rpc.call<{ validator_info: { pub_key: { value: string } } }>('status');
+    const key = toHex(fromBase64(status.validator_info.pub_key.value));
+    if (key !== validatorKey.voteKey) this.end(this.#signerFailure(`has another key, ${key}`));
   }
 
   async #watch(): Promise<void> {
@@ -212,6 +242,7 @@ export class CometChild {
     const isRunning = (): boolean => this.#endReason === undefined;
     const answers = (): Promise<boolean> => this.rpc.call('health').then(Boolean, () => false);
     while (isRunning() && !(await answers())) await sleep(startPollMs);
+    if (isRunning()) await this.#checkSigner();
     if (!isRunning()) return;
     this.#hasRpc = true;
     await app?.applyStored(this);

@@ -9,6 +9,7 @@ import type { ExternalEngine, SwitchContext } from '../ordering/engine-switch.ts
 import type { Halt } from '../ordering/ordering.ts';
 import type { CometChild } from './child.ts';
 import { DecidedBlocks } from './decided-blocks.ts';
+import { EvidenceReader } from './evidence.ts';
 import { readCommitted, type CometSettings, type CometTimeouts, type Committed } from './files.ts';
 import { prepareFolder } from './lost-folder.ts';
 import { Departures, IdLimit, listedPeers, partnerOf, reportedPeers, type CometPeers } from './peers.ts';
@@ -64,6 +65,7 @@ export class CometEngine implements ExternalEngine {
     this.#options = options;
     this.#proposals = new Proposals(context, fromHeight);
     this.#decided = new DecidedBlocks(context, fromHeight, (reason) => this.#halt(reason));
+    const evidence = new EvidenceReader(context);
     // An error of the ledger is no reason to restart CometBFT.
     const failed = (error: unknown): never => {
       fatal(error);
@@ -82,7 +84,10 @@ export class CometEngine implements ExternalEngine {
             return failed(error);
           }
         },
-        applyStored: (child) => this.#decided.apply(child),
+        applyStored: (child) => {
+          evidence.check(child);
+          return this.#decided.apply(child);
+        },
         onProgress: () => this.review(),
         onDuplicateSigner: () => context.onDuplicateSigner(app.info().height + 1),
       },

@@ -7,6 +7,7 @@ import { generateSeed } from '../../crypto/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { replaceDurableFile } from '../../files/durable-file.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
+import type { PublicKeyHex } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { genesisJson, type CometGenesis } from './genesis.ts';
 
@@ -18,6 +19,13 @@ export type CometTimeouts = Pick<
   ChainParams,
   'timeoutProposeMs' | 'timeoutProposeDeltaMs' | 'timeoutVoteMs' | 'timeoutVoteDeltaMs'
 >;
+
+export interface RemoteSigner {
+  /** host:port that it dials. */
+  readonly signerListen: string;
+  /** The key that it must have. */
+  readonly voteKey: PublicKeyHex;
+}
 
 /** Everything that one run of CometBFT depends on. */
 export interface CometSettings {
@@ -33,7 +41,7 @@ export interface CometSettings {
   /** Seed of the key by which its peers know it. */
   readonly nodeKey: Uint8Array;
   /** Null: it gets a random key, and so follows the chain without signing. */
-  readonly validatorKey: { readonly seed: Uint8Array } | { readonly signerListen: string } | null;
+  readonly validatorKey: { readonly seed: Uint8Array } | RemoteSigner | null;
   readonly timeouts: CometTimeouts;
   /** Size of the committee now. */
   readonly validators: number;

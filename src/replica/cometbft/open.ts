@@ -12,7 +12,7 @@ import { findProgram } from './program.ts';
 interface Options {
   readonly settings: EngineSettings;
   readonly dataDir: string;
-  readonly identity: Pick<NodeIdentity, 'voteSeed' | 'peer'>;
+  readonly identity: Pick<NodeIdentity, 'vote' | 'voteSeed' | 'peer'>;
   readonly store: Pick<Store, 'local'>;
   readonly log: Logger;
 }
@@ -36,7 +36,7 @@ export async function openCometBft({
   const nodeId = cometIdOf(nodeKey);
   const { voteSeed } = identity;
   const ownKey = voteSeed === null ? null : { seed: voteSeed };
-  const validatorKey = signer === undefined ? ownKey : { signerListen: signer };
+  const validatorKey = signer === undefined ? ownKey : { signerListen: signer, voteKey: identity.vote.publicKey };
   log.info({ program, engineId: nodeId }, 'the node can run CometBFT');
   return (context, period) => {
     const firstHeight = Math.max(period.fromHeight, settings.restartHeight ?? 0);

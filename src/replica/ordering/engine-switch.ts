@@ -1,3 +1,4 @@
+import type { EvidencePayload } from '../../modules/committee/types.ts';
 import type { EnginePeriod } from '../../modules/engine/types.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
@@ -6,9 +7,16 @@ import type { Block, Certificate } from '../../types/chain.ts';
 import { HeightAnnouncer, heightKind } from './height-announcer.ts';
 import type { Halt, Ordering, OrderingContext } from './ordering.ts';
 
+/** Two conflicting votes in another engine. `height` is the chain's own. */
+export interface DoubleSigning extends Pick<EvidencePayload, 'validator' | 'first' | 'second'> {
+  readonly height: number;
+  readonly round: number;
+}
+
 export interface SwitchContext extends OrderingContext {
   readonly app: OrderingContext['app'] &
-    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'joiners' | 'validatorSet'>;
+    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'joiners' | 'validatorSet' | 'validatorSetNumber'>;
+  readonly onDoubleSigning: (found: DoubleSigning) => void;
 }
 
 type Shared = 'start' | 'transactionsAvailable' | 'blockApplied' | 'showsFork';

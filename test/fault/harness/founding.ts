@@ -40,6 +40,8 @@ export interface FoundingOptions {
   readonly dialledPorts?: readonly number[];
   /** There is a LinkProxy before each node (Committee.links). */
   readonly isLinked?: boolean;
+  /** No cluster names this organisation, so one vote can remove it. */
+  readonly outsider?: string;
   readonly plan?: Pick<Plan, 'appVersion' | 'receipts' | 'params' | 'created' | 'policies' | 'store'>;
 }
 
@@ -48,11 +50,12 @@ export async function found(
   dir: string,
   n: number,
   ports: readonly number[],
-  { profile = 'witnessed', dialledPorts, isLinked = false, plan = {} }: FoundingOptions = {},
+  { profile = 'witnessed', dialledPorts, isLinked = false, outsider, plan = {} }: FoundingOptions = {},
 ): Promise<Founded> {
   const layout = playgroundLayout(dir);
   const orgs = organisations(n);
-  const hooks = hookGroups(orgs, profile);
+  const inCluster = orgs.filter(({ name }) => name !== outsider);
+  const hooks = hookGroups(inCluster, profile);
   const members = orgs.map(({ name }, i): Member => {
     const [peer = 0, api = 0, webhook = 0, link = 0] = ports.slice(i * PORTS_PER_NODE, (i + 1) * PORTS_PER_NODE);
     const hook = hooks.find((group) => group.orgs.includes(name))?.name ?? '';
@@ -60,7 +63,7 @@ export async function found(
     return { org: name, hook, ports: { peer, dialled, api, webhook } };
   });
   await Promise.all(orgs.map(({ person }, i) => makeKeys(layout, founderOf(members[i] as Member, person))));
-  writePlan(layout, { chainName: 'fault', hooks, orgs, ...plan });
+  writePlan(layout, { chainName: 'fault', hooks, orgs: inCluster, ...plan });
   const genesisHash = await makeGenesis(layout, orgs);
   const authority = await createAuthority('API server');
   const client = await issue(authority, { commonName: 'apiserver-webhook-client' });
@@ -102,5 +105,6 @@ export function nodeConfig(layout: PlaygroundLayout, { org, ports }: Member, cli
 }
 
 function writeConfig(layout: PlaygroundLayout, member: Member, clientCa: string): void {
-  writeFileSync(layout.org(member.org).config, stringify(nodeConfig(layout, member, clientCa)));
+  const { webhook, cluster, ...config } = nodeConfig(layout, member, clientCa);
+  writeFileSync(layout.org(member.org).config, stringify({ ...config, ...(member.hook && { webhook, cluster }) }));
 }

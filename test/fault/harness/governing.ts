@@ -113,10 +113,13 @@ export class Governing {
     if (proposal === null) throw new Error(`${decision} ${code}`);
     const { termsHash } = await this.document<Proposal>(proposalKey(proposal));
     const ballot = { kind: 'ballot', proposal, sequence: 1, choice: 'approve', reason: '', termsHash } as Unsigned;
-    const { nodes } = this.#committee;
+    // Nobody votes on their own removal, and two of three are a majority.
+    const leaving = config.flatMap((change) => (change.type === 'validator-remove' ? [change.org as string] : []));
+    const orgs = await this.document<readonly string[]>(KEY.orgs);
+    const nodes = this.#committee.nodes.filter(({ org }) => orgs.includes(org) && !leaving.includes(org));
     // The further ballots of a large committee share their blocks. Their answers may overtake each other, which a reader refuses: the state decides.
     await Promise.allSettled(nodes.slice(3, (nodes.length >> 1) + 1).map(({ org }) => this.act(org, ballot)));
-    for (const { org } of nodes.slice(0, 3)) await this.act(org, ballot);
+    for (const { org } of nodes.slice(0, nodes.length === 3 ? 2 : 3)) await this.act(org, ballot);
     await waitFor('the decision is executed', async () =>
       (await this.document<Proposal>(proposalKey(proposal))).state === 'EXECUTED' ? true : undefined,
     );

@@ -50,12 +50,12 @@ export async function runChainNode(
 
 /** Differences from a normal node. */
 export interface Unusual {
-  readonly command?: 'start' | 'broker';
+  readonly command?: 'start' | 'broker' | 'sentry';
   readonly faults?: readonly FaultName[];
   readonly disk?: SmallDisk | undefined;
 }
 
-/** One process of `chain-node start` or `chain-node broker`. It is killed when the test's process ends, for any reason. */
+/** One process of `chain-node start`, `broker` or `sentry`. It is killed when the test's process ends, for any reason. */
 export class NodeRun {
   readonly #child: ChildProcess;
   readonly #logFile: string;

@@ -1,5 +1,5 @@
-import { createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,12 +7,14 @@ import { stringify } from 'yaml';
 import { readNodeConfig } from '../../../src/config/config.ts';
 import { loadIdentity } from '../../../src/config/identity.ts';
 import { signerFromSeed } from '../../../src/crypto/index.ts';
+import { exportVoteKey } from '../../../src/operate/export-vote-key.ts';
 import { keygen } from '../../../src/operate/keygen.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-vote-key-'));
 const pair = (name: string) => ({ key: `tls/${name}.key`, certificate: `tls/${name}.crt` });
 const spki = { type: 'spki', format: 'pem' } as const;
+const engine = { listen: '127.0.0.1:5', signer: '127.0.0.1:6' };
 let registered: string;
 
 function configFile(vote: string, more: object = {}): string {
@@ -48,14 +50,33 @@ describe('the vote key of a node', () => {
   });
 
   it('may be only the public key, which signs nothing', () => {
-    const { vote, voteSeed } = identityWith('public.pem');
+    const { vote, voteSeed } = identityWith('public.pem', { engine });
     expect([vote.publicKey, voteSeed]).toEqual([registered, null]);
     expect(() => vote.sign(new Uint8Array(1))).toThrow(coded('NODE_VOTE_KEY_ABSENT', 'public.pem'));
   });
 
+  it('must be the private key without a remote signer', () => {
+    expect(() => identityWith('public.pem')).toThrow(coded('NODE_VOTE_KEY_ABSENT', 'without a remote signer'));
+  });
+
+  it('is exported once, in the form of CometBFT and only for its owner, with a public half that the node accepts', () => {
+    const out = join(dir, 'export');
+    exportVoteKey(configFile('keys/vote.pem'), out);
+    const file = join(out, 'priv_validator_key.json');
+    const json = JSON.parse(readFileSync(file, 'utf8')) as { address: string; priv_key: { value: string } };
+    const [secret, publicKey] = [Buffer.from(json.priv_key.value, 'base64'), Buffer.from(registered, 'hex')];
+    expect(signerFromSeed(secret.subarray(0, 32)).publicKey).toBe(registered);
+    expect(secret.subarray(32)).toEqual(publicKey);
+    expect(json.address).toBe(hash('sha256', publicKey).slice(0, 40).toUpperCase());
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(identityWith('export/vote.pub.pem', { engine }).vote.publicKey).toBe(registered);
+    expect(() => exportVoteKey(configFile('keys/vote.pem'), out)).toThrow(coded('NODE_FILE_EXISTS', file));
+    expect(() => exportVoteKey(configFile('public.pem'), out)).toThrow(coded('NODE_VOTE_KEY_ABSENT', 'the export'));
+  });
+
   it('must be the private key on a node with a store', () => {
     const store = { api: { listen: '127.0.0.1:3', ...pair('api'), clientCa: 'ca' }, peer: { listen: '127.0.0.1:4' } };
-    expect(() => identityWith('public.pem', { store, cluster: { name: 'prod' } })).toThrow(
+    expect(() => identityWith('public.pem', { engine, store, cluster: { name: 'prod' } })).toThrow(
       coded('NODE_VOTE_KEY_ABSENT', 'the store needs'),
     );
   });

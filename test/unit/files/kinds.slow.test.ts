@@ -17,6 +17,7 @@ import { makeAuthority } from '../../../src/pki/certificates.ts';
 import { readNodeConfig } from '../../../src/config/config.ts';
 import { descriptorLine, readSecret, readText } from '../../../src/config/files.ts';
 import { makeGenesis, readGenesis } from '../../../src/operate/genesis-command.ts';
+import { readSentryConfig } from '../../../src/sentry/config.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../cmd/fake-terminal.ts';
@@ -133,6 +134,19 @@ const kinds: Readonly<Record<string, Kind>> = {
       api: { listen: '127.0.0.1:2', ...pair },
     }),
     read: (file) => ({ ...readNodeConfig(file), file: '' }),
+    isDocument: true,
+  },
+  SentryConfig: {
+    flags: ['--config'],
+    sample: document('SentryConfig', {
+      org: 'alpha',
+      genesisFile: 'généalogie.json',
+      dataDir: 'data',
+      key: 'k.pem',
+      nodes: { endpoints: ['https://a.example'] },
+      engine: { listen: '127.0.0.1:1' },
+    }),
+    read: readSentryConfig,
     isDocument: true,
   },
   BrokerConfig: {

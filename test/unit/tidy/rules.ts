@@ -58,6 +58,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'webhook/ledger': [...plain, 'webhook', 'change', 'files', 'store', 'replica', 'replica/pool'],
   observer: [...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
   broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
+  sentry: [...plain, 'client', 'files', 'store', 'config', 'replica/cometbft'],
   'etcd/ports.ts': [...pure, 'config', 'replica', 'replica/signing'],
   'etcd/state': [...plain, 'app', 'etcd/ports.ts'],
   'etcd/replica': [
@@ -96,7 +97,7 @@ const pluginFolders = [
 /** The one exception: this table names the `review-*.ts` of every subject. */
 const pluginViews = 'cmd/kubectl-chain/config/change-views.ts';
 /** Folders that the plugin never loads, because it holds keys and trusts no node. */
-const notForPlugin = ['app', 'store', 'net', 'replica', 'observer', 'operate', 'broker', 'node'];
+const notForPlugin = ['app', 'store', 'net', 'replica', 'observer', 'operate', 'broker', 'sentry', 'node'];
 /** Except for `founding` and `trial`, which create the keys of nodes and a genesis. */
 const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 

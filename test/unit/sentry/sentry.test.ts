@@ -1,0 +1,90 @@
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { memoryLastSeen } from '../../../src/client/last-seen.ts';
+import { ChainReader } from '../../../src/client/reader.ts';
+import { readNetwork } from '../../../src/sentry/network.ts';
+import { sentryId } from '../../../src/sentry/run.ts';
+import { TestChain } from '../app/test-chain.ts';
+import { FakeNode, FakeTransport } from '../client/fake-node.ts';
+import { admit, join as joinSet, settled } from '../modules/committee/set-changes.ts';
+import { cometNode, move, onCometBft, report, reportOf } from '../modules/engine/moves.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-sentry-'));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+const idOf = (name: string): string => cometNode(name).nodeId;
+
+function networkOf(chain: TestChain, org: string) {
+  const reader = new ChainReader({
+    genesisHash: chain.app.genesisHash,
+    endpoints: ['https://node'],
+    transport: new FakeTransport().add('https://node', new FakeNode(chain)),
+    lastSeen: memoryLastSeen(),
+    nowMs: () => chain.nowMs,
+    maxAgeMs: 0,
+  });
+  return readNetwork(reader, org, idOf(`sentry.${org}`));
+}
+
+describe('what a sentry reads from the chain', () => {
+  it('admits its own validator and the published addresses, but no validator behind another sentry', async () => {
+    const chain = onCometBft(new TestChain({ appVersion: 7 }, false));
+    for (const org of ['gamma', 'delta']) {
+      const { addresses } = cometNode(`sentry.${org}`);
+      chain.block(chain.sign(reportOf(chain, org, cometNode(org, { addresses }))));
+    }
+    const peers = (await networkOf(chain, 'delta'))?.peers;
+    const dialled = ['alpha', 'beta', 'sentry.gamma'];
+    expect(peers?.addresses.toSorted()).toEqual(dialled.flatMap((name) => cometNode(name).addresses).toSorted());
+    expect(peers?.ids).toEqual(new Set([...dialled, 'delta'].map(idOf)));
+  });
+
+  it('follows a join and the moves there and back, with the genesis that the nodes derive', async () => {
+    const chain = onCometBft(new TestChain({ appVersion: 7 }, false));
+    const first = await networkOf(chain, 'delta');
+    expect(admit(chain)).toBe('EXECUTED');
+    report(chain, ['epsilon']);
+    expect((await networkOf(chain, 'delta'))?.peers.ids).toContain(idOf('epsilon'));
+    expect(joinSet(chain)).toBe('DONE OK');
+    settled(chain);
+    expect(await networkOf(chain, 'delta')).toMatchObject({ genesis: first?.genesis, peers: { generation: 1 } });
+
+    expect(move(chain, 'embedded')).toBe('EXECUTED');
+    expect(await networkOf(chain, 'delta')).toBeNull();
+    expect(move(chain, 'cometbft')).toBe('EXECUTED');
+    const { comet, validators } = chain.app.info();
+    expect((await networkOf(chain, 'delta'))?.genesis).toEqual({
+      chain: chain.app.genesisHash,
+      period: chain.app.enginePeriods().at(-1),
+      initialHeight: comet?.height,
+      voteKeys: validators.map(({ voteKey }) => voteKey),
+    });
+  });
+});
+
+describe('the configuration of a sentry', () => {
+  const idWith = (more: object = {}): string => {
+    const config = {
+      ...{ apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'SentryConfig', org: 'delta', genesisFile: 'genesis.json' },
+      ...{ dataDir: 'data', key: 'keys/sentry.pem', nodes: { endpoints: ['https://node'] }, engine: { listen: 'a:1' } },
+    };
+    writeFileSync(join(dir, 'sentry.yaml'), stringify({ ...config, ...more }));
+    return sentryId(join(dir, 'sentry.yaml'));
+  };
+
+  it('gives it one id, from a key that only its owner can read', () => {
+    expect(idWith()).toMatch(/^[0-9a-f]{40}$/);
+    expect(idWith()).toBe(idWith());
+    expect(statSync(join(dir, 'keys/sentry.pem')).mode & 0o777).toBe(0o600);
+  });
+
+  it.each([
+    [{ nodes: { endpoints: ['http://node'] } }, 'nodes.endpoints.0: must be https://'],
+    [{ nodes: { endpoints: ['node'] } }, 'nodes.endpoints.0: must be https://'],
+    [{ engine: { listen: 'a:1', signer: 'a:2' } }, 'engine.signer: unknown field'],
+    [{ key: 'sentry.yaml' }, 'cannot use the sentry key'],
+  ])('is refused with %j', (more, message) => expect(() => idWith(more)).toThrow(message));
+});
