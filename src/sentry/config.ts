@@ -28,7 +28,12 @@ function schemaIn(folder: string) {
       caFile: file.optional(),
     }),
     /** As in a NodeConfig. */
-    engine: z.strictObject({ listen: listenSchema, program: file.optional(), runDir: file.optional() }),
+    engine: z.strictObject({
+      listen: listenSchema,
+      program: file.optional(),
+      runDir: file.optional(),
+      restartHeight: z.int().min(1).optional(),
+    }),
     log: z.strictObject({ level: z.enum(['debug', 'info', 'warn', 'error']) }).default({ level: 'info' }),
   });
 }

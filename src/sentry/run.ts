@@ -15,12 +15,11 @@ import { createDurableFile } from '../files/durable-file.ts';
 import { openText } from '../files/text.ts';
 import { loadGenesis } from '../ledger/index.ts';
 import { RunFolder } from '../replica/cometbft/files.ts';
-import { IdLimit } from '../replica/cometbft/peers.ts';
 import { findProgram } from '../replica/cometbft/program.ts';
 import { Supervisor } from '../replica/cometbft/supervisor.ts';
 import { ProcessLock } from '../store/lmdb/process-lock.ts';
 import { readSentryConfig, type SentryConfig } from './config.ts';
-import { readNetwork, type CometNetwork } from './network.ts';
+import { readNetwork, sentryView, type CometNetwork } from './network.ts';
 
 const readEveryMs = 1_000;
 const readTimeoutMs = 10_000;
@@ -50,10 +49,10 @@ export async function runSentry(configFile: string): Promise<never> {
       void relay.stop().finally(() => process.exit(0));
     });
   log.info({ id, listen: engine.listen }, 'the sentry runs CometBFT whenever the chain does');
-  const idLimit = new IdLimit();
+  const view = sentryView(org, id, engine.restartHeight);
   for (let failure = ''; ; await sleep(readEveryMs)) {
     try {
-      await relay.follow(await readNetwork(reader, org, id, idLimit));
+      await relay.follow(await readNetwork(reader, view));
       failure = '';
     } catch (error) {
       if (!isChainError(error)) throw error;
@@ -78,7 +77,7 @@ class Relay {
   }
 
   async follow(network: CometNetwork | null): Promise<void> {
-    if (network !== null && this.#running?.network.genesis.period.fromHeight === network.genesis.period.fromHeight) {
+    if (network !== null && this.#running?.network.genesis.firstHeight === network.genesis.firstHeight) {
       this.#running.network = network;
       return;
     }
@@ -94,10 +93,10 @@ class Relay {
   #start(network: CometNetwork): void {
     const { dataDir, engine } = this.#config;
     const { genesis } = network;
-    const { fromHeight } = genesis.period;
+    const { firstHeight } = genesis;
     const dir = join(dataDir, 'cometbft');
     // Only earlier periods: after a restart, a node that lags may show an old one.
-    for (const name of readdirSync(dir)) if (Number(name) < fromHeight) rmSync(join(dir, name), { recursive: true });
+    for (const name of readdirSync(dir)) if (Number(name) < firstHeight) rmSync(join(dir, name), { recursive: true });
     const supervisor: Supervisor = new Supervisor({
       log: this.#log,
       peers: () => running.network.peers,
@@ -105,7 +104,7 @@ class Relay {
         program: engine.program,
         runDir: engine.runDir,
         listen: engine.listen,
-        home: join(dir, String(fromHeight)),
+        home: join(dir, String(firstHeight)),
         genesis,
         nodeKey: this.#nodeKey,
         validatorKey: null,

@@ -11,7 +11,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { KEY } from '../../../src/machine/state-keys.ts';
 import { Supervisor } from '../../../src/replica/cometbft/supervisor.ts';
-import { readNetwork, type CometNetwork } from '../../../src/sentry/network.ts';
+import { readNetwork, sentryView, type CometNetwork } from '../../../src/sentry/network.ts';
 import { exportVoteKey } from '../../../src/operate/export-vote-key.ts';
 import type { ChainParams } from '../../../src/types/chain.ts';
 import { PortReservation } from '../../../tools/playground/ports.ts';
@@ -93,7 +93,7 @@ async function withVisitor(
   addresses: readonly string[],
   body: (blocks: () => number) => Promise<void>,
 ): Promise<void> {
-  const { genesis, params } = (await readNetwork(governing.reader, '', '')) as CometNetwork;
+  const { genesis, params } = (await readNetwork(governing.reader, sentryView('', ''))) as CometNetwork;
   const settings = {
     ...{ program: await cometBftProgram(), home: path(cometIdOf(nodeKey), 'home'), runDir: undefined },
     ...{ genesis, listen: listen.stranger, nodeKey, validatorKey: null, timeouts: params, validators: 4 },

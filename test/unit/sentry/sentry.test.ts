@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
-import { readNetwork } from '../../../src/sentry/network.ts';
+import { readNetwork, sentryView } from '../../../src/sentry/network.ts';
 import { sentryId } from '../../../src/sentry/run.ts';
 import { TestChain } from '../app/test-chain.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
@@ -17,7 +17,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 const idOf = (name: string): string => cometNode(name).nodeId;
 
-function networkOf(chain: TestChain, org: string) {
+function networkOf(chain: TestChain, org: string, restartHeight?: number) {
   const reader = new ChainReader({
     genesisHash: chain.app.genesisHash,
     endpoints: ['https://node'],
@@ -26,7 +26,7 @@ function networkOf(chain: TestChain, org: string) {
     nowMs: () => chain.nowMs,
     maxAgeMs: 0,
   });
-  return readNetwork(reader, org, idOf(`sentry.${org}`));
+  return readNetwork(reader, sentryView(org, idOf(`sentry.${org}`), restartHeight));
 }
 
 describe('what a sentry reads from the chain', () => {
@@ -50,7 +50,10 @@ describe('what a sentry reads from the chain', () => {
     expect((await networkOf(chain, 'delta'))?.peers.ids).toContain(idOf('epsilon'));
     expect(joinSet(chain)).toBe('DONE OK');
     settled(chain);
-    expect(await networkOf(chain, 'delta')).toMatchObject({ genesis: first?.genesis, peers: { generation: 1 } });
+    expect(await networkOf(chain, 'delta')).toMatchObject({ genesis: first?.genesis, validators: 5 });
+    const next = chain.app.info();
+    const restarted = (await networkOf(chain, 'delta', next.height + 1))?.genesis;
+    expect([restarted?.initialHeight, restarted?.voteKeys.length]).toEqual([next.comet?.height, 5]);
 
     expect(move(chain, 'embedded')).toBe('EXECUTED');
     expect(await networkOf(chain, 'delta')).toBeNull();
@@ -59,6 +62,7 @@ describe('what a sentry reads from the chain', () => {
     expect((await networkOf(chain, 'delta'))?.genesis).toEqual({
       chain: chain.app.genesisHash,
       period: chain.app.enginePeriods().at(-1),
+      firstHeight: comet?.fromHeight,
       initialHeight: comet?.height,
       voteKeys: validators.map(({ voteKey }) => voteKey),
     });
