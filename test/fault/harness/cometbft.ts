@@ -65,7 +65,8 @@ export async function signing(nodes: readonly FaultNode[]): Promise<void> {
   for (const node of nodes) {
     let reasons: readonly string[] = [];
     const signs = async (): Promise<true | undefined> => {
-      reasons = (await node.reader.status()).notReady;
+      // A node that started from a snapshot signs without its history.
+      reasons = (await node.reader.status()).notReady.filter((reason) => !reason.endsWith('are still missing'));
       return reasons.length === 0 || undefined;
     };
     await waitFor(`${node.org} signs`, signs, TIMEOUT_MS).catch((cause: unknown) => {
