@@ -11,7 +11,8 @@ import { current, decide, descriptorOf, handover, ids, largest, rotation } from 
 
 const namesOf = (n: number): string[] => ['alpha', ...Array.from({ length: n - 1 }, (_, i) => `org-${i}`)];
 /** A test chain does not check its genesis, so it can also begin with more than 23. */
-const chainOf = (n: number, appVersion = 7): TestChain => alone({ orgs: namesOf(n), appVersion, policies: [] });
+const chainOf = (n: number, appVersion = 7): TestChain =>
+  alone({ orgs: namesOf(n), appVersion, policies: [], hooks: 8 });
 const passed = (chain: TestChain, change: ConfigChange): string => decide(chain, [change], ids(chain));
 const joining = (name: string): ConfigChange => ({
   type: 'validator-join',

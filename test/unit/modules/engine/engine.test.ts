@@ -158,10 +158,10 @@ describe('a move', () => {
 
   test('and the store exclude each other if too many vote keys are in remote signers', () => {
     const store = { type: 'store-put', cluster: CLUSTER } as const;
-    const moved = inSigner(onCometBft(founded()), 'gamma', 'delta');
+    const moved = inSigner(onCometBft(founded({ hooks: 2 })), 'gamma', 'delta');
     expect(decide(moved, [store])).toBe('REFUSED GOVERNANCE_CONFIG_INVALID');
     expect(decide(report(moved, ['gamma']), [store])).toBe('EXECUTED');
-    const stored = report(founded());
+    const stored = report(founded({ hooks: 2 }));
     expect(decide(stored, [store])).toBe('EXECUTED');
     expect(refusal(inSigner(stored, 'gamma', 'delta'), 'cometbft')).toMatch(
       /gamma .* cannot sign for the store; delta/,
