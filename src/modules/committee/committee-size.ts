@@ -2,16 +2,17 @@ import { invalidConfig } from '../../machine/config-refusal.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import type { Execution } from '../../machine/execution.ts';
 import { listOf } from '../../machine/lists.ts';
+import { KEY } from '../../machine/state-keys.ts';
 import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
+import type { Validator } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { nextEngine } from '../engine/periods.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
 import { JOINERS_KEY } from './state-keys.ts';
-import { newestSet } from './validator-sets.ts';
 
 /** An admitted organisation counts: it becomes a validator without another vote. */
 function committeeSize(docs: ReadDocuments): number {
-  return newestSet(docs).validators.length + listOf(docs, JOINERS_KEY).length;
+  return (docs.get<readonly Validator[]>(KEY.validators) ?? []).length + listOf(docs, JOINERS_KEY).length;
 }
 
 /** Before another organisation is admitted. Throws GOVERNANCE_CONFIG_INVALID. */

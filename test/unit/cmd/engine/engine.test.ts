@@ -55,6 +55,7 @@ test('a move is reviewed with its cost, and the plugin verifies the chain from i
   expect((await world.run('proposals')).out).toMatch(/EXECUTED .* move to CometBFT/);
   expect((await world.run('report', '-A')).out).toContain('move to CometBFT');
 
+  expect(await propose('embedded', '--dry-run')).toMatchObject({ code: 0 });
   expect(move(chain, 'embedded')).toBe('EXECUTED');
   chain.block();
   expect((await world.run('engine')).out).toMatch(/embedded +\d+ +2\n/);
