@@ -128,7 +128,8 @@ test(
 test('invalid options are reported, and nothing starts', { timeout: TIMEOUT_MS }, async () => {
   const elsewhere = join(root, 'never');
   const wrong: readonly (readonly [readonly string[], RegExp])[] = [
-    [['up', '--dir', elsewhere, '--orgs', '9'], /--orgs must be a whole number up to 8/],
+    [['up', '--dir', elsewhere, '--orgs', '24'], /--orgs: a chain is founded with at most 23/],
+    [['up', '--dir', elsewhere, '--orgs', 'many'], /--orgs must be a whole number up to 23/],
     [['up', '--dir', elsewhere, '--profile', 'strict'], /--profile must be one of witnessed, single/],
     [['up', '--dir', elsewhere, '--control-plane', 'all'], /--control-plane must be one of api, full/],
     [['up', '--dir', elsewhere, '--engine', 'raft'], /--engine must be one of embedded, cometbft/],
