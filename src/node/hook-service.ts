@@ -177,7 +177,11 @@ export class HookService {
   #admissionLedger(cluster: ClusterId, tickets: TicketService): AdmissionLedger {
     const { chain, self, host, own, bodies, commandLines, clusterKeys, metrics, log } = this.#deps;
     const { app, mempool, submitter } = host;
-    const near = new NearApprovals({ reader: app, stored: (hash) => host.store.getBody(hash) });
+    const near = new NearApprovals({
+      reader: app,
+      details: (proposal) => bodies.localDetails(proposal),
+      stored: (hash) => host.store.getBody(hash),
+    });
     const now = (): number => Date.now();
     const warn = (message: string, details: object): void => log.warn(details, message);
     const putBody: PutBody = (hash, bytes, command) => {

@@ -16,7 +16,8 @@ const REPLICAS = '/spec/replicas';
 
 interface Deps {
   readonly reader: Pick<LedgerReader, 'liveProposals' | 'use'>;
-  /** Only from the own store. */
+  /** These two ask no peer. */
+  readonly details: (proposal: Proposal) => Uint8Array | undefined;
   readonly stored: (hash: Hash) => Uint8Array | undefined;
 }
 
@@ -34,7 +35,7 @@ export class NearApprovals {
     const ready = reader
       .liveProposals()
       .filter((one) => one.cluster === refused.attributes.cluster && one.unused === 'READY' && unusedCount(one) > 0);
-    this.#changes = new Map(ready.map(({ details }) => [details, this.#changesOf(details)]));
+    this.#changes = new Map(ready.map((proposal) => [proposal.details, this.#changesOf(proposal)]));
     for (const { id, details } of ready.toReversed()) {
       const change = this.#changes
         .get(details)
@@ -47,9 +48,9 @@ export class NearApprovals {
     return undefined;
   }
 
-  #changesOf(details: Proposal['details']): readonly DetailedChange[] {
-    const known = this.#changes.get(details) ?? [];
-    const bytes = known.length > 0 || details === '' ? undefined : this.#deps.stored(details);
+  #changesOf(proposal: Proposal): readonly DetailedChange[] {
+    const known = this.#changes.get(proposal.details) ?? [];
+    const bytes = known.length > 0 ? undefined : this.#deps.details(proposal);
     return bytes === undefined ? known : decodeDetails(bytes).changes;
   }
 }

@@ -187,6 +187,12 @@ export class Bodies {
     return this.#deps.store.bodyInfo(hash)?.orgs.includes(ANYBODY) === true ? this.find(hash) : undefined;
   }
 
+  /** The body of a proposal, without asking a peer. A node that was slower than the vote has never stored it. */
+  localDetails(proposal: Proposal): Uint8Array | undefined {
+    if (proposal.details === '') return undefined;
+    return this.#deps.store.getBody(proposal.details) ?? this.#derivedDetails(proposal);
+  }
+
   #isWanted(proposal: Proposal | undefined): proposal is Proposal {
     return (
       proposal !== undefined &&
@@ -277,17 +283,22 @@ export class Bodies {
     }
   }
 
-  /** For a refused change the details follow from the record. For a proposal by a person, the node of the proposer has them first. */
+  /** For a proposal by a person, the node of the proposer has them first. */
   async #detailsOf(proposal: Proposal): Promise<Uint8Array | undefined> {
+    return this.#derivedDetails(proposal) ?? (proposal.details === '' ? undefined : this.find(proposal.details));
+  }
+
+  /** For a refused change the details follow from the record. */
+  #derivedDetails(proposal: Proposal): Uint8Array | undefined {
     const gathered = this.#deps.gathered(proposal.id);
     if (gathered !== undefined) return encodeDetails(gathered);
     const refused = proposal.origin === 'refusal' ? this.#deps.refusedAt(proposal.openedLeaf) : undefined;
-    if (refused === undefined) return proposal.details === '' ? undefined : this.find(proposal.details);
+    if (refused === undefined) return undefined;
     for (const binding of ['diff', 'strict', 'result'] as const) {
       const details = detailsOf([{ ...refused, binding }]);
       const bytes = details === undefined ? undefined : encodeDetails(details);
       if (bytes !== undefined && toHex(this.#deps.sha256(bytes)) === proposal.details) return bytes;
     }
-    return this.find(proposal.details as Hash);
+    return undefined;
   }
 }

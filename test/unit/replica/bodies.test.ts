@@ -199,3 +199,10 @@ test('a node that comes back later takes the body of a gathered proposal from a 
   await vi.waitFor(() => expect(published).toEqual([1]), { timeout: 3_000 });
   bodies.stop();
 });
+
+test('a node that was slower than the vote still knows the body of a proposal that a refusal opened', () => {
+  const approved = { ...open, state: 'APPROVED', origin: 'refusal' } as Proposal;
+  const { bodies } = node({ refusedAt: () => ({ ...change, admissionUid: 'x' }) as never });
+  expect(bodies.localDetails(approved)).toEqual(details);
+  expect(bodies.localDetails({ ...approved, origin: 'propose' })).toBeUndefined();
+});

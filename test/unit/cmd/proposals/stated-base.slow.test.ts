@@ -206,7 +206,11 @@ describe('propose change', () => {
 test('a refusal near an approval knows the paths that differ, without those that neither change touches', () => {
   const { chain, node, release, propose, approve, written } = shop(7);
   release(null, web('v1'));
-  const near = new NearApprovals({ reader: chain.app, stored: (hash: Hash) => node.bodies.get(hash) });
+  const near = new NearApprovals({
+    reader: chain.app,
+    details: ({ details }) => node.bodies.get(details as Hash),
+    stored: (hash) => node.bodies.get(hash),
+  });
   const { change, body } = written(web('v1', { by: 'operator' }), web('v2', { by: 'operator', at: 'noon' }));
   const id = propose(web('v1'), web('v2'));
   expect(near.of({ ...change, admissionUid: 'review' }, body)).toBeUndefined();
