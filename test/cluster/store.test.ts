@@ -72,8 +72,8 @@ test('the signers know every resource that this version of Kubernetes stores', a
   const { stdout } = await world.playground.kubectl('admin', ['api-resources', '--verbs=watch', '--output=json']);
   type Served = { name: string; group?: string; kind: string; namespaced: boolean };
   const served = (JSON.parse(stdout) as { resources: Served[] }).resources
-    // They are stored as the events of the core group.
-    .filter(({ group }) => group !== 'events.k8s.io');
+    // The first are stored as the events of the core group. The mirrors are custom resources.
+    .filter(({ group }) => group !== 'events.k8s.io' && group !== 'kubectl-chain.dev');
   expect(served.length).toBeGreaterThan(50);
   for (const { name: resource, group = '', kind, namespaced } of served)
     expect([...BUILT_IN.values()]).toContainEqual({ group, resource, kind, namespaced });
