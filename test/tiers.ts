@@ -46,8 +46,8 @@ const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 /** `npm run test:store` sets it. */
 export const isOnStore = process.env['PLAYGROUND_STORE'] === 'chain';
 
-/** What `npm run test:store` runs without etcd. The other files need an etcd, a cluster that works without a quorum, or earlier rules. */
-export const STORE_FILES = ['approvals', 'mutations', 'peers', 'taken-names', 'workflow'].map(
+/** What `npm run test:store` runs without etcd. The other files need an etcd, a cluster that works without a quorum, nodes in further clusters, or earlier rules. */
+export const STORE_FILES = ['approvals', 'mutations', 'peers', 'taken-names'].map(
   (name) => `test/cluster/${name}.test.ts`,
 );
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { isOnStore } from '../tiers.ts';
 import { allFindings, openFindings } from './harness/findings.ts';
 import { call, createNamespace, type ApiResult } from './harness/objects.ts';
 import { withPlayground } from './harness/with-playground.ts';
@@ -239,7 +240,10 @@ test('P4 if no record hook prevents it, a deletion by an impersonated controller
   const { webhooks } = (await call(playground, 'admin', HOOKS)).object as unknown as { webhooks: readonly { name: string }[] };
   const body = { webhooks: webhooks.filter(({ name }) => !name.startsWith('record.')) };
   expect(body.webhooks.length).toBe(webhooks.length - 1);
-  await made(call(playground, 'admin', HOOKS, { method: 'PATCH', contentType: MERGE_PATCH, body }));
+  const removal = call(playground, 'admin', HOOKS, { method: 'PATCH', contentType: MERGE_PATCH, body });
+  // The store lets nobody remove an entry of the gate.
+  if (isOnStore) return expect((await removal).message).toBe('etcdserver: permission denied');
+  await made(removal);
   const adopted = () => as('replicaset-controller', 'PATCH', `${core}/pods/alone`, handedTo('apps/v1', 'ReplicaSet'));
   await expect.poll(async () => (await adopted()).status, found).toBe(200);
   await made(as('generic-garbage-collector', 'DELETE', `${core}/configmaps/owned`));

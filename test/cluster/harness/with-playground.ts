@@ -12,11 +12,12 @@ const START_TIMEOUT_MS = 300_000;
 const STOP_TIMEOUT_MS = 90_000;
 
 /** Many policies of the tests exclude this user. The store honours that only at the API server of the user's organisation. */
-const bindAdmin = {
-  type: 'binding-put',
-  binding: { cluster: CLUSTER_NAME as ClusterId, user: 'admin', org: 'alpha' as OrgId, member: null },
-  replaces: null,
-} as const;
+const bindAdmin = ({ state }: Playground) =>
+  ({
+    type: 'binding-put',
+    binding: { cluster: CLUSTER_NAME as ClusterId, user: 'admin', org: state.nodes[0]?.org as OrgId, member: null },
+    replaces: null,
+  }) as const;
 
 /** What `npm run test:store` and `npm run test:cometbft` change for every playground. */
 export const variant: Pick<PlaygroundOptions, 'store' | 'engine'> = {
@@ -41,7 +42,7 @@ export function withPlayground(
     dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-cluster-'));
     const playground = await startPlayground({ ...variant, ...options, dir });
     world = { playground, committee: new Committee(playground) };
-    if (isOnStore) await world.committee.decide([bindAdmin]);
+    if (isOnStore) await world.committee.decide([bindAdmin(playground)]);
     await prepare(world);
   }, START_TIMEOUT_MS);
 
