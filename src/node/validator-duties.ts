@@ -6,6 +6,7 @@ import { EngineReport } from '../replica/signing/engine-report.ts';
 import { Handovers } from '../replica/signing/handovers.ts';
 import { Joining } from '../replica/signing/joining.ts';
 import { KeyRotations } from '../replica/signing/key-rotation.ts';
+import { Poller } from '../replica/signing/poller.ts';
 import type { Hash } from '../types/brand.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 import { Ticker } from './ticker.ts';
@@ -89,5 +90,5 @@ export function validatorDuties(core: NodeCore): ValidatorDuties {
     ({ dueMs, id }) => void own.submit({ kind: 'tick', dueMs, id, height: app.info().height }),
     now,
   );
-  return { checkpoints, handovers, all: [ticker, handovers, rotations, joining, engineReport] };
+  return { checkpoints, handovers, all: [ticker, handovers, new Poller([rotations, joining, engineReport])] };
 }

@@ -9,8 +9,8 @@ import type { Validator } from '../../types/chain.ts';
 import type { Json } from '../../types/json.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { SubmitOutcome } from '../pool/submitter.ts';
+import type { PolledDuty } from './poller.ts';
 
-const everyMs = 500;
 const retryMs = 5_000;
 
 interface Deps {
@@ -26,25 +26,16 @@ interface Deps {
 }
 
 /** Keeps the chain's record of whether and where this node can run CometBFT equal to its configuration. */
-export class EngineReport {
+export class EngineReport implements PolledDuty {
   readonly #deps: Deps;
   #nodeId: string | undefined;
-  #timer: NodeJS.Timeout | undefined;
   #notBeforeMs = 0;
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
-  start(): void {
-    this.#timer = setInterval(() => void this.#check(), everyMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
-  async #check(): Promise<void> {
+  async check(): Promise<void> {
     const { app, identity, registered, isCatchingUp, publish, now, warn } = this.#deps;
     const { height, appVersion } = app.info();
     if (appVersion < SINCE_VERSION.engines || now() < this.#notBeforeMs || isCatchingUp()) return;
@@ -53,7 +44,6 @@ export class EngineReport {
     const cometbft = this.#configured(self);
     const reported = app.cometNodes().get(self.id) ?? null;
     if (canonicalText(cometbft as Json) === canonicalText(reported as Json)) return;
-    this.#notBeforeMs = Infinity;
     const outcome = await publish({ height, voteKey: self.voteKey, cometbft });
     this.#notBeforeMs = now() + retryMs;
     if (outcome.kind === 'rejected') warn('could not report its engine yet', { reason: outcome.message });

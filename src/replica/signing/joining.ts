@@ -5,8 +5,8 @@ import type { Validator } from '../../types/chain.ts';
 import type { ValidatorJoinPayload } from '../../modules/committee/types.ts';
 import type { NodeConfig } from '../../config/config.ts';
 import type { NodeIdentity } from '../../config/identity.ts';
+import type { PolledDuty } from './poller.ts';
 
-const everyMs = 500;
 /** How many blocks a joining node may lack. If the others work without a pause and its store takes longer than a height, it always lacks some. */
 const lackedMax = 16;
 
@@ -19,33 +19,21 @@ interface Deps {
 }
 
 /** Once this node's organisation is admitted and the node has the same blocks as the others, it reports its results until it is a validator. */
-export class Joining {
+export class Joining implements PolledDuty {
   readonly #deps: Deps;
-  #timer: NodeJS.Timeout | undefined;
-  #isWorking = false;
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
-  start(): void {
-    this.#timer = setInterval(() => void this.#check(), everyMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
-  async #check(): Promise<void> {
+  async check(): Promise<void> {
     const { self, app, catchingUpTo, publish } = this.#deps;
     const isJoining = app.joiners().some(({ validator }) => validator.id === self);
     const { height } = app.info();
     const appHash = app.headerOf(height)?.appHash;
-    if (!isJoining || this.#isWorking || appHash === undefined) return;
+    if (!isJoining || appHash === undefined) return;
     if ((catchingUpTo() ?? 0) > height + lackedMax) return;
-    this.#isWorking = true;
     await publish({ height, appHash });
-    this.#isWorking = false;
   }
 }
 

@@ -7,8 +7,8 @@ import type { Validator } from '../../types/chain.ts';
 import type { KeyRotationPayload, NodeKeyPurpose } from '../../modules/committee/types.ts';
 import type { RotatingKey } from '../../config/rotating-key.ts';
 import type { SubmitOutcome } from '../pool/submitter.ts';
+import type { PolledDuty } from './poller.ts';
 
-const everyMs = 500;
 /** As long as an admission may take: after this time, everything signed with the old key is in a block, or never will be. */
 const drainMs = 9_000;
 /** After the chain has refused a rotation as one too many. Each attempt holds back admissions for a moment. */
@@ -34,35 +34,21 @@ interface Deps {
  * from the next height on. While the transaction key changes, the node signs nothing that could only be in a block after the change, so no admission
  * fails because of it.
  */
-export class KeyRotations {
+export class KeyRotations implements PolledDuty {
   readonly #deps: Deps;
-  #timer: NodeJS.Timeout | undefined;
-  #isWorking = false;
   #retryMs = 0;
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
-  start(): void {
-    this.#timer = setInterval(() => void this.check(), everyMs);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-  }
-
   async check(): Promise<void> {
-    if (this.#isWorking) return;
-    this.#isWorking = true;
     try {
       await this.#one('tx', 'txKey');
       await this.#one('checkpoint', 'checkpointKey');
     } catch (error) {
       if (!isChainError(error)) throw error;
       this.#deps.warn('could not rotate a key yet', { reason: error.message });
-    } finally {
-      this.#isWorking = false;
     }
   }
 

@@ -6,6 +6,7 @@ import { Checkpoints } from '../../../src/replica/signing/checkpoints.ts';
 import { Handovers } from '../../../src/replica/signing/handovers.ts';
 import type { ConsensusHost } from '../../../src/replica/host.ts';
 import { Joining } from '../../../src/replica/signing/joining.ts';
+import { Poller } from '../../../src/replica/signing/poller.ts';
 import { decodeSetsRequest, encodeSets } from '../../../src/replica/blocks/validator-sets.ts';
 import type { Hash, ValidatorId } from '../../../src/types/brand.ts';
 import type { SimKeys } from './keys.ts';
@@ -30,7 +31,7 @@ interface Deps {
 export class SetDuties {
   readonly #checkpoints: Checkpoints;
   readonly #handovers: Handovers;
-  readonly #joining: Joining;
+  readonly #joining: Poller;
   readonly #isRead: () => boolean;
   readonly #served: Pick<NodeApiBackend, 'handovers'>;
 
@@ -71,12 +72,13 @@ export class SetDuties {
       publish: (handover) => publish({ kind: 'handover', ...handover }),
       warn,
     });
-    this.#joining = new Joining({
+    const joining = new Joining({
       self: id,
       app,
       catchingUpTo: () => host.catchingUpTo,
       publish: (join) => publish({ kind: 'validator-join', ...join }),
     });
+    this.#joining = new Poller([joining]);
   }
 
   start(): void {

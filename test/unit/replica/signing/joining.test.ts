@@ -1,10 +1,7 @@
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Joining } from '../../../../src/replica/signing/joining.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { validatorOf } from '../../app/test-chain.ts';
-
-beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.useRealTimers());
 
 /** The heights for which a joiner reports its result, while its peers are always `ahead` heights above it. */
 async function saidWhile(ahead: number): Promise<readonly number[]> {
@@ -21,9 +18,7 @@ async function saidWhile(ahead: number): Promise<readonly number[]> {
     catchingUpTo: () => height + ahead,
     publish: async (join) => said.push(join.height),
   });
-  onTestFinished(() => joining.stop());
-  joining.start();
-  for (; height < 104; height += 1) await vi.advanceTimersByTimeAsync(500);
+  for (; height < 104; height += 1) await joining.check();
   return said;
 }
 
