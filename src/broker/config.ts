@@ -1,6 +1,6 @@
-import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
-import { listenSchema, readConfigFile } from '../config/config.ts';
+import { listenSchema } from '../config/config.ts';
+import { readServiceConfig, type FileSchema } from '../config/service-config.ts';
 import { millisecondsSchema } from '../files/duration.ts';
 import { name, orgId } from '../schema/scalars.ts';
 
@@ -12,54 +12,42 @@ const httpsUrl = z
   )
   .transform((text) => new URL(text).origin);
 
-function schemaIn(folder: string) {
-  const file = z
-    .string()
-    .min(1)
-    .transform((path) => resolve(folder, path));
-  return z.strictObject({
-    apiVersion: z.literal('kubectl-chain.dev/v1alpha1'),
-    kind: z.literal('BrokerConfig'),
-    /** Where applications reach the broker. */
-    url: httpsUrl,
-    listen: listenSchema,
-    /** Without it, the broker is its own certificate authority. `ca` is handed to applications. */
-    tls: z.strictObject({ key: file, certificate: file, ca: file.optional() }).optional(),
-    dataDir: file,
-    genesisFile: file,
-    /** Who signs the records. */
-    member: z.strictObject({ org: orgId, name, key: file, passphraseFile: file.optional() }),
-    /** Who may create instances and bindings. */
-    platform: z.strictObject({
-      username: z
-        .string()
-        .regex(/^[^:]+$/, 'must be a name without a colon')
-        .default('platform'),
-      passwordFile: file,
-      /** How long a request waits for the block of its grant. Platforms wait a minute. */
-      waitMs: millisecondsSchema(z.number().int().min(0).max(55_000)).default(5_000),
-    }),
-    nodes: z
-      .strictObject({
-        /** Default: those of the genesis. */
-        endpoints: z.array(httpsUrl).min(1).optional(),
-        /** PEM, or the descriptors of the nodes. Default: the authorities of the system. */
-        caFile: file.optional(),
-        /** For this long a node can hide the newest records. The clocks of broker and nodes must differ by less. */
-        maxAgeMs: millisecondsSchema(z.number().int().min(3_000).max(600_000)).default(10_000),
-        /** How long a request of an application waits for the chain. */
-        waitMs: millisecondsSchema(z.number().int().min(1_000).max(55_000)).default(10_000),
-      })
-      .prefault({}),
-    metrics: z.strictObject({ listen: listenSchema }).optional(),
-    log: z.strictObject({ level: z.enum(['debug', 'info', 'warn', 'error']) }).default({ level: 'info' }),
-  });
-}
+const fieldsOf = (file: FileSchema) => ({
+  /** Where applications reach the broker. */
+  url: httpsUrl,
+  listen: listenSchema,
+  /** Without it, the broker is its own certificate authority. `ca` is handed to applications. */
+  tls: z.strictObject({ key: file, certificate: file, ca: file.optional() }).optional(),
+  dataDir: file,
+  genesisFile: file,
+  /** Who signs the records. */
+  member: z.strictObject({ org: orgId, name, key: file, passphraseFile: file.optional() }),
+  /** Who may create instances and bindings. */
+  platform: z.strictObject({
+    username: z
+      .string()
+      .regex(/^[^:]+$/, 'must be a name without a colon')
+      .default('platform'),
+    passwordFile: file,
+    /** How long a request waits for the block of its grant. Platforms wait a minute. */
+    waitMs: millisecondsSchema(z.number().int().min(0).max(55_000)).default(5_000),
+  }),
+  nodes: z
+    .strictObject({
+      /** Default: those of the genesis. */
+      endpoints: z.array(httpsUrl).min(1).optional(),
+      /** PEM, or the descriptors of the nodes. Default: the authorities of the system. */
+      caFile: file.optional(),
+      /** For this long a node can hide the newest records. The clocks of broker and nodes must differ by less. */
+      maxAgeMs: millisecondsSchema(z.number().int().min(3_000).max(600_000)).default(10_000),
+      /** How long a request of an application waits for the chain. */
+      waitMs: millisecondsSchema(z.number().int().min(1_000).max(55_000)).default(10_000),
+    })
+    .prefault({}),
+  metrics: z.strictObject({ listen: listenSchema }).optional(),
+});
 
-export type BrokerConfig = z.infer<ReturnType<typeof schemaIn>>;
+export type BrokerConfig = ReturnType<typeof readBrokerConfig>;
 
 /** Paths in the file are relative to it. Throws CONFIG_UNREADABLE, CONFIG_INVALID. */
-export function readBrokerConfig(path: string): BrokerConfig {
-  const file = resolve(path);
-  return readConfigFile('BrokerConfig', file, schemaIn(dirname(file))).config;
-}
+export const readBrokerConfig = (path: string) => readServiceConfig('BrokerConfig', path, fieldsOf);

@@ -11,6 +11,10 @@ export const listenSchema = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^:\s]+):\d{1,5}$/, 'must be host:port')
   .refine((text) => hostAndPort(text).port <= 65_535, 'must have a port up to 65535');
+export const apiVersionSchema = z.literal('kubectl-chain.dev/v1alpha1');
+export const logSchema = z
+  .strictObject({ level: z.enum(['debug', 'info', 'warn', 'error']) })
+  .default({ level: 'info' });
 const file = z.string().min(1);
 
 /** How a node sees a cluster. */
@@ -96,7 +100,7 @@ const engineSchema = z.strictObject({
 
 /** Configuration of one organisation's node. Paths are relative to the configuration file. */
 const schema = z.strictObject({
-  apiVersion: z.literal('kubectl-chain.dev/v1alpha1'),
+  apiVersion: apiVersionSchema,
   kind: z.literal('NodeConfig'),
   org: z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a lowercase RFC 1123 label'),
   genesisFile: file,
@@ -153,7 +157,7 @@ const schema = z.strictObject({
   catchUp: z
     .strictObject({ snapshotFromBlocks: z.int().min(10).max(1_000_000_000) })
     .default({ snapshotFromBlocks: 5_000 }),
-  log: z.strictObject({ level: z.enum(['debug', 'info', 'warn', 'error']) }).default({ level: 'info' }),
+  log: logSchema,
 });
 
 export type NodeConfig = z.infer<typeof schema> & { readonly file: string };
