@@ -35,7 +35,7 @@ import { digestsOfProposal, liveProposalIds, readProposal, useOf } from '../modu
 import { waitingWitnesses } from '../modules/admission/pairing.ts';
 import { ticketProblem, ticketsFor } from '../modules/emergency/tickets.ts';
 import { newestSet, setNumber, validatorsAt } from '../modules/committee/validator-sets.ts';
-import { cometAt } from '../modules/engine/heights.ts';
+import { cometAt, setAtComet } from '../modules/engine/heights.ts';
 import { enginePeriods, nextEngine } from '../modules/engine/periods.ts';
 import { cometNodes } from '../modules/engine/report.ts';
 import { permissionOf, type Permission } from '../modules/admission/permission.ts';
@@ -144,6 +144,7 @@ export function createReader(
     joiners: () => listOf(docs(), JOINERS_KEY).map((org) => docs().get<Joiner>(joinerKey(org)) as Joiner),
     enginePeriods: () => enginePeriods(docs()),
     cometAt: (height) => cometAt(docs(), height),
+    setAtComet: (position) => setAtComet(docs(), position),
     cometNodes: () => cometNodes(docs()),
     receiptKey: (validator) => {
       const keys = newestSet(docs()).validators.find(({ id }) => id === validator);

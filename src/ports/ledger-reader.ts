@@ -106,6 +106,8 @@ export interface LedgerReader {
   enginePeriods(): readonly EnginePeriod[];
   /** For any height up to the next one; undefined if the embedded engine decides it. */
   cometAt(height: number): CometPosition | undefined;
+  /** The set that votes at a height of CometBFT; undefined if that period does not exist, or began later. */
+  setAtComet(position: CometPosition): ValidatorSet | undefined;
   /** What validators and joiners have reported. Their ids are not proven, and may repeat. */
   cometNodes(): ReadonlyMap<ValidatorId, CometNode>;
   /** The key whose receipts count now. On CometBFT it is the checkpoint key, because a remote signer signs only votes. A move ends the epoch. */

@@ -65,7 +65,7 @@ export class CometEngine implements ExternalEngine {
     this.#options = options;
     this.#proposals = new Proposals(context, fromHeight);
     this.#decided = new DecidedBlocks(context, fromHeight, (reason) => this.#halt(reason));
-    const evidence = new EvidenceReader(context);
+    const evidence = new EvidenceReader(context, fromHeight);
     // An error of the ledger is no reason to restart CometBFT.
     const failed = (error: unknown): never => {
       fatal(error);

@@ -19,7 +19,7 @@ interface DuplicateVoteJson {
 }
 
 interface Deps {
-  readonly app: Pick<LedgerReader, 'validatorSet' | 'validatorSetNumber'>;
+  readonly app: Pick<LedgerReader, 'validatorSet' | 'setAtComet'>;
   readonly self: ValidatorId;
   readonly sha256: Sha256;
   readonly log: Logger;
@@ -30,10 +30,12 @@ interface Deps {
 /** CometBFT finds conflicting votes, and puts them into a later block. ABCI tells only that there are some, so the votes are read from that block. */
 export class EvidenceReader {
   readonly #deps: Deps;
+  readonly #fromHeight: number;
   #readHeight = 0;
 
-  constructor(deps: Deps) {
+  constructor(deps: Deps, fromHeight: number) {
     this.#deps = deps;
+    this.#fromHeight = fromHeight;
   }
 
   /** Looks at CometBFT's newest block. Nothing waits for it: every other validator reads the same block. */
@@ -54,7 +56,7 @@ export class EvidenceReader {
 
   /** `isFresh`: not a block that CometBFT catches up with, whose twin the operator may have stopped long ago. */
   #report({ header, evidence }: BlockJson, isFresh: boolean): void {
-    const { app, self, onDoubleSigning, onDuplicateSigner } = this.#deps;
+    const { app, self, sha256, onDoubleSigning, onDuplicateSigner } = this.#deps;
     for (const { type, value } of evidence.evidence) {
       // The other type comes only from light clients, which cannot reach the RPC.
       if (type !== 'tendermint/DuplicateVoteEvidence') continue;
@@ -63,24 +65,14 @@ export class EvidenceReader {
         return { address, message: { bytes: toBase64(bytes), signature: toBase64(signature) } };
       };
       const [first, second] = [signed(value.vote_a), signed(value.vote_b)];
-      const signer = this.#signerOf(first.address, Number(value.vote_a.height));
-      if (signer === undefined) continue;
-      const { validator, height } = signer;
+      const cometHeight = Number(value.vote_a.height);
+      const set = app.setAtComet({ fromHeight: this.#fromHeight, height: cometHeight });
+      const validator = set?.validators.find(({ voteKey }) => cometAddressOf(voteKey, sha256) === first.address)?.id;
+      if (set === undefined || validator === undefined) continue;
+      const height = cometHeight - set.n;
       onDoubleSigning({ validator, height, round: value.vote_a.round, first: first.message, second: second.message });
       // In an earlier set it may have had another key.
-      if (isFresh && validator === self && signer.n === app.validatorSet().n) onDuplicateSigner(height);
+      if (isFresh && validator === self && set.n === app.validatorSet().n) onDuplicateSigner(height);
     }
-  }
-
-  /** Who had this address at a height of CometBFT, with the chain's own height and the number of its set. */
-  #signerOf(address: string, cometHeight: number): { validator: ValidatorId; height: number; n: number } | undefined {
-    const { app, sha256 } = this.#deps;
-    for (let { n } = app.validatorSet(); n >= 0; n -= 1) {
-      const set = app.validatorSetNumber(n);
-      if (set === undefined || set.fromHeight + n > cometHeight) continue;
-      const found = set.validators.find(({ voteKey }) => cometAddressOf(voteKey, sha256) === address);
-      return found && { validator: found.id, height: cometHeight - n, n };
-    }
-    return undefined;
   }
 }

@@ -15,7 +15,7 @@ export interface DoubleSigning extends Pick<EvidencePayload, 'validator' | 'firs
 
 export interface SwitchContext extends OrderingContext {
   readonly app: OrderingContext['app'] &
-    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'joiners' | 'validatorSet' | 'validatorSetNumber'>;
+    Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'joiners' | 'validatorSet' | 'setAtComet'>;
   readonly onDoubleSigning: (found: DoubleSigning) => void;
 }
 
