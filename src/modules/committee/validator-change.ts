@@ -2,7 +2,7 @@ import type { OrgId } from '../../types/brand.ts';
 import type { UserBinding, Joiner, Organisation } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { ValidatorJoinPayload } from './types.ts';
-import { utf8Encode } from '../../codec/index.ts';
+import { canonicalText, utf8Encode } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isProposer, voters } from '../../governance/electors.ts';
 import { keysOf, openDescriptor, type NodeDescriptor } from '../../ledger/descriptor.ts';
@@ -79,6 +79,8 @@ export function replaceValidator(x: Execution, { type, descriptor, replaces }: C
   checkReplaces(type, org, versionAt(x, votedValidator(x, before, validator, replaces)), replaces);
   if (before === undefined) return;
   forgetRotations(x, org);
+  // The node may have taken the voted keys itself. No leaf shows a set that equals the one before, so no reader could prove its handover.
+  if (x.appVersion >= SINCE_VERSION.limitedRotations && canonicalText(validator) === canonicalText(before)) return;
   checkKeys(x, type, keysOf(validator), new Set<string>(keysOf(before)));
   const changed = before.voteKey === validator.voteKey ? [] : [validator.id];
   if (changed.length > 0) forgetEngineReport(x.docs, org);

@@ -1,10 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
+import { ChainReader } from '../../../../src/client/reader.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decide, descriptorOf, ids, of, rotation, settled } from './set-changes.ts';
 import { CLUSTER, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 
 const DAY_MS = 86_400_000;
 const OTHERS = ['alpha', 'beta', 'gamma'];
@@ -98,6 +101,26 @@ describe('a vote about a validator', () => {
     const chain = chainOf();
     const other = replacement(chain, { tlsKey: signerOf('voted key').publicKey });
     expect(votedAfter(chain, [other], () => rotate(chain))).toBe('GOVERNANCE_CONFIG_CONFLICT');
+  });
+
+  test('leaves every set provable if the node has taken the voted key itself', async () => {
+    const chain = chainOf();
+    const early = (): unknown => [chain.run(rotation(chain, 'delta', 'checkpoint', 'voted key')), settled(chain)];
+    expect(votedAfter(chain, [replacement(chain, newKey())], early)).toBe('OK');
+    const reader = new ChainReader({
+      genesisHash: chain.app.genesisHash,
+      endpoints: ['https://node'],
+      transport: new FakeTransport().add('https://node', new FakeNode(chain)),
+      lastSeen: memoryLastSeen(),
+      nowMs: () => chain.nowMs,
+      maxAgeMs: 0,
+    });
+    expect((await reader.validatorSets()).at(-1)?.n).toBe(chain.app.validatorSet().n);
+  });
+
+  test('that changes nothing still begins a set under earlier rules', () => {
+    const chain = chainOf({ appVersion: 5 });
+    expect([decide(chain, [replacement(chain, {})]), chain.app.validatorSet().n]).toEqual(['EXECUTED', 1]);
   });
 
   test('conflicts with another vote that came first', () => {
