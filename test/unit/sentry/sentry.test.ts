@@ -8,8 +8,8 @@ import { ChainReader } from '../../../src/client/reader.ts';
 import { readNetwork, sentryView } from '../../../src/sentry/network.ts';
 import { sentryId } from '../../../src/sentry/run.ts';
 import { TestChain } from '../app/test-chain.ts';
-import { FakeNode, FakeTransport } from '../client/fake-node.ts';
-import { admit, join as joinSet, settled } from '../modules/committee/set-changes.ts';
+import { FakeNode, FakeTransport, tampering, type Tamper } from '../client/fake-node.ts';
+import { admit, join as joinSet, rotation, settled } from '../modules/committee/set-changes.ts';
 import { cometNode, move, onCometBft, report, reportOf } from '../modules/engine/moves.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-sentry-'));
@@ -17,11 +17,11 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 const idOf = (name: string): string => cometNode(name).nodeId;
 
-function networkOf(chain: TestChain, org: string, restartHeight?: number) {
+function networkOf(chain: TestChain, org: string, restartHeight?: number, tamper?: Tamper) {
   const reader = new ChainReader({
     genesisHash: chain.app.genesisHash,
     endpoints: ['https://node'],
-    transport: new FakeTransport().add('https://node', new FakeNode(chain)),
+    transport: new FakeTransport().add('https://node', new FakeNode(chain), tamper),
     lastSeen: memoryLastSeen(),
     nowMs: () => chain.nowMs,
     maxAgeMs: 0,
@@ -66,6 +66,24 @@ describe('what a sentry reads from the chain', () => {
       initialHeight: comet?.height,
       voteKeys: validators.map(({ voteKey }) => voteKey),
     });
+  });
+
+  it('derives the genesis of the nodes also if a node hides changes of the validators that undo each other', async () => {
+    const chain = new TestChain({ appVersion: 7 }, false);
+    for (const key of ['another key', 'beta checkpoint']) {
+      chain.run(rotation(chain, 'beta', 'checkpoint', key));
+      settled(chain);
+    }
+    const { height, comet } = onCometBft(chain).app.info();
+    const hiding = tampering('/v1/handovers', () => ({ items: [] }));
+    expect(comet?.height).toBe(height + 3);
+    expect((await networkOf(chain, 'delta', undefined, hiding))?.genesis.initialHeight).toBe(comet?.height);
+  });
+
+  it('derives no genesis for a restart before it has seen the last block', async () => {
+    const chain = onCometBft(new TestChain({ appVersion: 7 }, false));
+    const { height } = chain.app.info();
+    await expect(networkOf(chain, 'delta', height + 2)).rejects.toThrow(`the last block is ${height}`);
   });
 });
 
