@@ -61,6 +61,8 @@ export class DecidedBlocks {
       const txs = finalized?.height === height ? finalized.txs : await rpc.transactionsAt(height);
       const signedHeader = await rpc.signedHeaderAt(height);
       if (this.#next(child) !== height) continue;
+      // Not earlier: if a peer's block came first, the next call must compare the two.
+      if (finalized?.height === height) this.#compared = finalized;
       const certificate = certificateOfCommit(signedHeader, txs, app.info().validators, sha256);
       await this.#applyOne(decodeCometTransactions(txs, sha256).block, certificate, child.proposedHeight === height);
     }
@@ -103,8 +105,8 @@ export class DecidedBlocks {
   async #compare({ finalized, rpc }: CometChild): Promise<void> {
     const { app, decided, sha256 } = this.#deps;
     if (finalized === null || finalized === this.#compared || finalized.txs.length === 0) return;
-    this.#compared = finalized;
     if (finalized.height >= (app.info().comet?.height ?? 0)) return;
+    this.#compared = finalized;
     const { block, blockId } = decodeCometTransactions(finalized.txs, sha256);
     const { height } = block.header;
     if ((decided(height)?.blockId ?? blockId) === blockId) return;

@@ -1,4 +1,5 @@
 import { onTestFinished, vi } from 'vitest';
+import type { EngineSettings } from '../../../src/config/config.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { LoadedGenesis } from '../../../src/ledger/index.ts';
 import type { Mesh, MeshOptions } from '../../../src/net/index.ts';
@@ -6,16 +7,26 @@ import { ConsensusHost } from '../../../src/replica/host.ts';
 import { realWorld, type HostOptions } from '../../../src/replica/host-options.ts';
 import type { PeerHandlers } from '../../../src/ports/network.ts';
 import { openStore } from '../../../src/store/index.ts';
+import type { ValidatorId } from '../../../src/types/brand.ts';
 import { quietLogger, quietMetrics } from '../../sim/world/quiet.ts';
-import { alone, signerOf, validatorOf } from '../app/test-chain.ts';
+import { alone, signerOf, validatorOf, type TestChain } from '../app/test-chain.ts';
 import { temporaryFolder } from './snapshot/snapshot-fixture.ts';
 
 const nobody: Mesh['request'] = (to) =>
   Promise.reject(new ChainError('NET_UNREACHABLE', { peer: to, detail: 'nobody is there' }));
 
+interface Options {
+  readonly chain?: TestChain;
+  readonly engine?: EngineSettings;
+  readonly connected?: readonly ValidatorId[];
+}
+
 /** One of four nodes on a disk of this machine; the test plays its peers, which answer its requests with `request`. */
-export async function hosted(dir = temporaryFolder(), request = nobody) {
-  const chain = alone();
+export async function hosted(
+  dir = temporaryFolder(),
+  request = nobody,
+  { chain = alone(), engine, connected = [] }: Options = {},
+) {
   const genesis = { genesis: chain.genesis, hash: chain.app.genesisHash } as LoadedGenesis;
   const dropped: string[] = [];
   const fatal = vi.fn<(error: unknown) => void>();
@@ -27,7 +38,7 @@ export async function hosted(dir = temporaryFolder(), request = nobody) {
       send: () => undefined,
       broadcast: () => undefined,
       request,
-      connected: () => [],
+      connected: () => connected,
       setPeers: () => undefined,
       drop: (_peer, why) => dropped.push(why),
       start: () => Promise.resolve(),
@@ -40,6 +51,7 @@ export async function hosted(dir = temporaryFolder(), request = nobody) {
       dataDir: dir,
       peer: { listen: '127.0.0.1:0' },
       catchUp: { snapshotFromBlocks: 5_000 },
+      engine,
     } as HostOptions['config'],
     genesis,
     self: validatorOf('alpha'),
