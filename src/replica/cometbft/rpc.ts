@@ -51,12 +51,19 @@ export class CometRpc {
     const send = (): Promise<IncomingMessage> =>
       new Promise((resolve, reject) => {
         const sent = request({ socketPath: this.#socketPath, agent: this.#agent, method: 'POST' }, resolve);
-        // A node that was paused may still use a connection that CometBFT has closed. Every call can be repeated.
-        sent.on('error', (error) => (sent.reusedSocket ? resolve(send()) : reject(error)));
+        sent.on('error', (error) => (wasHungUp(error) ? resolve(send()) : reject(error)));
         sent.end(JSON.stringify(body));
       });
     return json(await send());
   }
+}
+
+/**
+ * CometBFT hangs up when a request or its answer takes 10 s, as on a starved machine or during a slow commit. Every call can be repeated, and the
+ * socket of a process that has ended refuses the connection.
+ */
+function wasHungUp({ code }: NodeJS.ErrnoException): boolean {
+  return code === 'ECONNRESET' || code === 'EPIPE';
 }
 
 function resultOf(method: string, { result, error }: Answer): unknown {
