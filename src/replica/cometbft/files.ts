@@ -145,6 +145,12 @@ export function writeFiles(settings: CometSettings, run: RunFolder): void {
 
 type Sections = Readonly<Record<string, Readonly<Record<string, string | number | boolean>>>>;
 
+/**
+ * CometBFT polls for news for each peer, also while idle. The more peers there are, the sooner one of them passes a vote on, and the more copies
+ * cross: so the pause grows from 2 ms at four validators to CometBFT's default.
+ */
+const gossipSleepMs = (validators: number): number => Math.min(100, Math.max(2, Math.ceil(validators ** 2 / 8)));
+
 /** Only what differs from CometBFT's defaults. */
 function configOf({ listen, validatorKey, timeouts, validators }: CometSettings, run: RunFolder): Sections {
   const signer = validatorKey !== null && 'signerListen' in validatorKey ? validatorKey.signerListen : undefined;
@@ -186,8 +192,7 @@ function configOf({ listen, validatorKey, timeouts, validators }: CometSettings,
       timeout_precommit_delta: `${timeouts.timeoutVoteDeltaMs}ms`,
       timeout_commit: '0s',
       skip_timeout_commit: true,
-      // CometBFT polls for each peer, also while idle: this keeps the cost about the same for every size.
-      peer_gossip_sleep_duration: `${Math.max(2, Math.ceil(validators / 2))}ms`,
+      peer_gossip_sleep_duration: `${gossipSleepMs(validators)}ms`,
       // No rule uses CometBFT's time, and with the default a clock that is a minute slow makes it panic.
       block_time_tolerance: '8760h',
     },
