@@ -13,6 +13,7 @@ import { EFFECTS_OF_MOVE } from '../engine/review-engine.ts';
 import { configPolicyWeakenings, paramsWeakenings } from '../parameters/review-params.ts';
 import { policyWeakenings } from '../policies/policy-weakenings.ts';
 import { canonical } from '../policies/review-policy.ts';
+import { reviewStore } from '../store/review-store.ts';
 import { approversOf, authorOf } from './approvals.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
@@ -145,6 +146,8 @@ export class Configuration {
         return { notes: when(change.untilMs !== 0, `until ${timeText(change.untilMs)}`) };
       case 'engine-set':
         return { weakenings: EFFECTS_OF_MOVE[change.engine].weakenings };
+      case 'store-put':
+        return { weakenings: reviewStore(change).weakenings ?? [] };
       case 'tickets-put':
         return { notes: reviewTickets(change).weakenings ?? [] };
       default:

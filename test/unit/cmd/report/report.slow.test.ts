@@ -161,6 +161,14 @@ describe('the period', () => {
     expect(await gapsOn(8)).toEqual([iso(day(6)), iso(day(9))]);
   });
 
+  test('shows the vote for the store as a weakening', async () => {
+    const audited = Audited.found({ appVersion: 7, hooks: 2 });
+    expect(decide(audited.chain, [{ type: 'store-put', cluster: CLUSTER }])).toBe('EXECUTED');
+    expect((await audited.report()).rows).toMatchObject([
+      { exception: 'weakened', notes: expect.arrayContaining([expect.stringContaining('can read all Secrets')]) },
+    ]);
+  });
+
   test.each([
     ['--since=2026', 'ambiguous'],
     ['--until=2025-02-30', 'does not exist'],
