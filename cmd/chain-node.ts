@@ -235,7 +235,7 @@ program
 
 program
   .command('repair')
-  .description('repair the damaged store of a stopped node; missing blocks come from its peers')
+  .description('repair the damaged database of a stopped node; missing blocks come from its peers')
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('-o, --output <format>', 'text or json', 'text')
   .action(async (options: { config: string; output: string }) => {
@@ -245,7 +245,7 @@ program
 
 program
   .command('backup')
-  .description('back up the store of a running or stopped node')
+  .description('back up the database of a running or stopped node')
   .requiredOption('--config <file>', 'NodeConfig file')
   .requiredOption('--out <folder>', 'new folder for the backup')
   .action(async (options: { config: string; out: string }) => {
