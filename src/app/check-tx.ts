@@ -1,6 +1,6 @@
 import type { LeafIndex } from '../types/brand.ts';
 import type { Payload } from '../types/transaction.ts';
-import type { Lane } from '../ports/application.ts';
+import type { CheckResult } from '../ports/application.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { checkNaturalKey, naturalKeyOf } from './natural-key.ts';
 import { checkTerms, signerOf, checkRules } from './admit-tx.ts';
@@ -36,12 +36,13 @@ export function checkTransaction(x: Execution, tx: DecodedTransaction, known: Om
 export function mempoolEntryOf(
   payload: Payload,
   nowMs: number,
-): { readonly user: string; readonly lane: Lane; readonly notAfterMs: number; readonly isOneOfMany: boolean } {
+): Pick<Extract<CheckResult, { ok: true }>, 'user' | 'lane' | 'notAfterMs' | 'isOneOfMany' | 'epoch'> {
   const { lane, isSentByAllNodes } = kindOf(payload);
   return {
     user: payload.kind === 'mutation' ? payload.attestation.attributes.user : '',
     lane: typeof lane === 'string' ? lane : lane(payload),
     notAfterMs: 'notAfterMs' in payload ? payload.notAfterMs : nowMs + SPOOLED_POOL_MS,
     isOneOfMany: isSentByAllNodes,
+    ...(payload.kind === 'epoch' && { epoch: payload.epoch }),
   };
 }

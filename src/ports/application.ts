@@ -36,6 +36,8 @@ export type CheckResult =
       readonly pair: PairHint | null;
       /** The nodes of all organisations send one like it at about the same time. */
       readonly isOneOfMany?: boolean;
+      /** It is about this epoch, and no block takes it afterwards. */
+      readonly epoch?: number;
     }
   | { readonly ok: false; readonly code: ErrorCode; readonly message: string };
 

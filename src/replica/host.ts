@@ -110,6 +110,7 @@ export class ConsensusHost {
     gossip.repush();
     receipts.check();
     for (const { hash } of this.mempool.expire(Date.now(), expiryGraceMs)) gossip.forget(hash);
+    for (const { hash } of this.mempool.expireEpochsBefore(this.app.epoch()?.from ?? 0)) gossip.forget(hash);
   }
 
   #measure(): void {

@@ -41,6 +41,7 @@ export interface PooledTx {
   readonly notAfterMs: number;
   readonly pair: PairHint | null;
   readonly isOneOfMany: boolean;
+  readonly epoch: number | undefined;
 }
 
 interface Pair {
@@ -307,6 +308,16 @@ export class Mempool {
     return gone;
   }
 
+  /**
+   * Removes and returns the reports about earlier epochs. A quorum of reports ends an epoch, and a proposer drops the others only from its own pool:
+   * they would cause an empty block for each validator.
+   */
+  expireEpochsBefore(current: number): PooledTx[] {
+    const gone = [...this.#byHash.values().filter(({ epoch = current }) => epoch < current)];
+    for (const tx of gone) this.remove(tx.hash);
+    return gone;
+  }
+
   #countPair(tx: PooledTx, change: 1 | -1): void {
     const { pair } = tx;
     if (pair === null) return;
@@ -369,10 +380,10 @@ class PeekableQueue {
 }
 
 function pooled(
-  { hash, org, user, lane, notAfterMs, pair, isOneOfMany = false }: Extract<CheckResult, { ok: true }>,
+  { hash, org, user, lane, notAfterMs, pair, isOneOfMany = false, epoch }: Extract<CheckResult, { ok: true }>,
   bytes: Uint8Array,
 ): PooledTx {
-  return { hash, bytes, org, user, lane, notAfterMs, pair, isOneOfMany };
+  return { hash, bytes, org, user, lane, notAfterMs, pair, isOneOfMany, epoch };
 }
 
 function isLate({ notAfterMs }: PooledTx, nowMs: number): boolean {

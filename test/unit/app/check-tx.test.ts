@@ -88,3 +88,8 @@ test('an attestation whose result digest does not fit its commitment is refused'
   const isAccepted = (one: typeof stated): boolean => chain.app.checkTx(chain.attest(one, 'alpha'), chain.nowMs).ok;
   expect([stated, { ...stated, digest: { ...stated.digest, result: result! } }].map(isAccepted)).toEqual([true, false]);
 });
+
+test('the mempool learns which epoch a report is about', () => {
+  const report = { kind: 'epoch', epoch: 7, act: 'closed', notAfterMs: 1 } as Payload;
+  expect(mempoolEntryOf(report, 0).epoch).toBe(7);
+});

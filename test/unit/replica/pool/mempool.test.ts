@@ -206,6 +206,15 @@ describe('the mempool', () => {
     expect(pool.size).toBe(2);
   });
 
+  it('removes the reports about an epoch that has ended, and nothing else', () => {
+    const pool = new Mempool();
+    const said = { ok: true, org: 'a', user: '', lane: 'reserved', bytes: 1, notAfterMs: 9_000, pair: null } as const;
+    for (const epoch of [3, 7]) pool.add({ ...said, hash: `about ${epoch}` as Hash, epoch }, new Uint8Array(1));
+    put(pool, 'a', 'reserved');
+    expect(pool.expireEpochsBefore(7).map(({ hash }) => hash)).toEqual(['about 3']);
+    expect(pool.size).toBe(2);
+  });
+
   it('waits a moment for the other witness of a change before it needs a block', () => {
     let nowMs = 0;
     const pool = new Mempool(() => nowMs);
