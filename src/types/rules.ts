@@ -40,4 +40,6 @@ export const SINCE_VERSION = {
   largeCommittees: 7,
   /** A chain can move to CometBFT, and back. */
   engines: 7,
+  /** A gate can fail closed only for what policies can reach, and a vote can change what it covers. */
+  zones: 8,
 } as const;
