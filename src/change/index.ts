@@ -53,3 +53,11 @@ export { hookClientHash, hookEntryHash, hookEntryName, hookEntryProblems, isHook
 export { canaryNamespace, isGated, soleNamespace } from './gate/gate-scope.ts';
 export { GUARD_NAME, guardManifests } from './gate/guard-manifests.ts';
 export { staticGuardEntryName, staticGuardManifest } from './gate/static-guard.ts';
+export {
+  canaryName,
+  OPEN_PATH_SUFFIX,
+  openEntryName,
+  withoutZone,
+  zoneEntries,
+  type ZoneName,
+} from './gate/zone-entries.ts';

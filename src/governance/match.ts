@@ -106,7 +106,7 @@ export function governsDeletion(spec: PolicySpec, cluster: string, group: string
   return governs(spec, cluster, group, resource) || (isEnforcedIn(spec, cluster) && deletesDependents(group, resource));
 }
 
-function isEnforcedIn(spec: PolicySpec, cluster: string): boolean {
+export function isEnforcedIn(spec: PolicySpec, cluster: string): boolean {
   return spec.mode !== 'warn' && matchesAnyGlob(spec.clusters, cluster);
 }
 
@@ -166,7 +166,7 @@ function resourceFits(pattern: ResourcePattern, change: ChangeAttributes): boole
   );
 }
 
-function partsOf(resource: string): readonly [string, string | undefined] {
+export function partsOf(resource: string): readonly [string, string | undefined] {
   const slash = resource.indexOf('/');
   return slash < 0 ? [resource, undefined] : [resource.slice(0, slash), resource.slice(slash + 1)];
 }
@@ -196,6 +196,6 @@ function fitsSubresource(pattern: string | undefined, subresource: string): bool
   return pattern === undefined ? subresource === '' : matchesGlob(pattern, subresource);
 }
 
-function isClusterScoped(selector: Selector): boolean {
+export function isClusterScoped(selector: Selector): boolean {
   return selector.resources?.every((pattern) => CLUSTER_SCOPED.includes(partsOf(pattern.resource)[0])) ?? false;
 }

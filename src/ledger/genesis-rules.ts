@@ -61,7 +61,9 @@ export function storeProblem(
 }
 
 /** The store believes a record that all hooks have witnessed, so f organisations must not be able to answer all of them. */
-export function storeHooksProblem({ name, hooks }: ClusterRecord, validators: number): string | undefined {
+export function storeHooksProblem({ name, hooks, failClosed }: ClusterRecord, validators: number): string | undefined {
+  if (failClosed === 'governed')
+    return `the store takes no write without a quorum, so cluster ${name} needs failClosed: all`;
   const needed = faultyMax(validators) + 1;
   if (hooks.length >= needed) return undefined;
   return `with ${validators} organisations, the store needs ${needed} hooks, but cluster ${name} has ${hooks.length}`;
@@ -158,6 +160,8 @@ function checkClusters({ appVersion, clusters, orgs }: Genesis): void {
     names.add(`${path}/name`, cluster.name);
     if (cluster.namespaces !== undefined && appVersion < SINCE_VERSION.gatesForNamespaces)
       throw new ChainError('LEDGER_GENESIS_NAMESPACES', { path: `${path}/namespaces`, appVersion });
+    if (hasZoneFields(cluster) && appVersion < SINCE_VERSION.zones)
+      throw new ChainError('LEDGER_GENESIS_ZONES', { path, appVersion });
     checkHooks(`${path}/hooks`, cluster.hooks, known);
     const observers = new FirstSeen();
     cluster.observers.forEach((org, k) => {
@@ -170,6 +174,11 @@ function checkClusters({ appVersion, clusters, orgs }: Genesis): void {
         throw new ChainError('LEDGER_GENESIS_OPERATOR', { path: `${path}/operators/${k}`, reason });
     });
   });
+}
+
+/** Whether only programs that know zones can read the record. */
+export function hasZoneFields({ failClosed, chainNamespace, driverNamespaces }: ClusterRecord): boolean {
+  return (failClosed ?? chainNamespace ?? driverNamespaces) !== undefined;
 }
 
 function checkHooks(path: string, hooks: Genesis['clusters'][number]['hooks'], known: ReadonlySet<string>): void {

@@ -33,7 +33,7 @@ const genesisSchema: z.ZodType<Genesis> = z.strictObject({
   appVersion: positive,
   validators: z.array(schemas.validator).max(LIST_MAX),
   orgs: z.array(schemas.organisation).max(LIST_MAX),
-  clusters: z.array(schemas.firstCluster).max(CLUSTERS_MAX),
+  clusters: z.array(schemas.cluster).max(CLUSTERS_MAX),
   bindings: z.array(schemas.binding).max(BINDINGS_MAX),
   policies: z
     .array(z.strictObject({ name: anyName, spec: z.unknown().refine((spec) => spec !== undefined, 'required') }))

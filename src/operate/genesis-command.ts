@@ -13,7 +13,7 @@ import { parsePolicySpec } from '../governance/policy-parse.ts';
 import { checkReceiptsParameter } from '../ledger/genesis-rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
-import { namespacesSchema, operatorSchema, storeDefinitionShape } from '../schema/chain.ts';
+import { gateScopeShape, operatorSchema, storeDefinitionShape } from '../schema/chain.ts';
 import type { ChainParams, Genesis } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
@@ -54,8 +54,7 @@ const planSchema = z.strictObject({
         hooks: z.array(z.strictObject({ name: z.string(), orgs: z.array(z.string()) })),
         observers: z.array(z.string()).default([]),
         operators: z.array(operatorSchema).default([]),
-        /** The gate covers only these. Absent: the whole cluster. */
-        namespaces: namespacesSchema.exactOptional(),
+        ...gateScopeShape,
       }),
     )
     .default([]),

@@ -1,14 +1,15 @@
 import * as z from 'zod';
-import type {
-  BlockHeader,
-  ChainParams,
-  ClusterRecord,
-  ConfigPolicy,
-  Member,
-  OperatorWrites,
-  Organisation,
-  UserBinding,
-  Validator,
+import {
+  FAIL_CLOSED_MODES,
+  type BlockHeader,
+  type ChainParams,
+  type ClusterRecord,
+  type ConfigPolicy,
+  type Member,
+  type OperatorWrites,
+  type Organisation,
+  type UserBinding,
+  type Validator,
 } from '../types/chain.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../types/brand.ts';
 import { RECORD_HOOK } from '../change/index.ts';
@@ -99,8 +100,14 @@ export const operatorSchema: z.ZodType<OperatorWrites> = z.strictObject({
   reason: z.string().min(1).max(OPERATOR_REASON_MAX),
 });
 
-/** For a cluster whose gate covers only these namespaces. */
-export const namespacesSchema = someOf(label);
+/** The fields of a cluster's record that say what its gate covers. */
+export const gateScopeShape = {
+  namespaces: someOf(label).exactOptional(),
+  failClosed: z.enum(FAIL_CLOSED_MODES).exactOptional(),
+  chainNamespace: label.exactOptional(),
+  // May be empty, because a vote that leaves it out keeps it.
+  driverNamespaces: z.array(label).max(OPERATOR_LIST_MAX).exactOptional(),
+};
 
 const isNoRecordHook = (hook: string): boolean => hook !== RECORD_HOOK;
 
@@ -122,7 +129,7 @@ export function namedSchemas(names: NameSchemas) {
     votesRequired: positive,
   });
   const orgs = z.array(names.org).max(VALIDATORS_MAX);
-  const voted = z.strictObject({
+  const cluster: z.ZodType<ClusterRecord> = z.strictObject({
     name: names.cluster,
     uid: text(UID_MAX),
     hooks: z
@@ -135,17 +142,15 @@ export function namedSchemas(names: NameSchemas) {
       .max(HOOKS_MAX),
     observers: orgs,
     operators: z.array(operatorSchema).min(1).max(OPERATORS_MAX).exactOptional(),
+    ...gateScopeShape,
   });
-  const cluster: z.ZodType<ClusterRecord> = voted;
-  /** The form of a cluster in a genesis. */
-  const firstCluster: z.ZodType<ClusterRecord> = voted.extend({ namespaces: namespacesSchema.exactOptional() });
   const binding: z.ZodType<UserBinding> = z.strictObject({
     cluster: names.cluster,
     user: z.string().min(1).max(USER_MAX),
     org: names.org,
     member: name.nullable(),
   });
-  return { validator, organisation, cluster, firstCluster, binding };
+  return { validator, organisation, cluster, binding };
 }
 
 const strictNames: NameSchemas = { label, org: orgId, validator: validatorId, cluster: clusterId };

@@ -77,6 +77,10 @@ export interface OperatorWrites {
   readonly reason: string;
 }
 
+/** `governed`: only what an enforced policy can reach. */
+export const FAIL_CLOSED_MODES = ['governed', 'all'] as const;
+export type FailClosed = (typeof FAIL_CLOSED_MODES)[number];
+
 /** A registered cluster. w is `hooks.length`. */
 export interface ClusterRecord {
   readonly name: ClusterId;
@@ -87,8 +91,14 @@ export interface ClusterRecord {
   readonly observers: readonly OrgId[];
   /** Absent if there are none. */
   readonly operators?: readonly OperatorWrites[];
-  /** The only namespaces that the gate covers, as the genesis names them. No vote can change this. Absent: the whole cluster. */
+  /** The only namespaces that the gate covers, in the order in which genesis and votes named them. Absent: the whole cluster. */
   readonly namespaces?: readonly string[];
+  /** Which writes are refused while the chain cannot decide. Absent: `all`. This field and the next ones exist from version 8 on. */
+  readonly failClosed?: FailClosed;
+  /** Where the chain's pods run, and where observers send their canaries. Part of the recovery set. */
+  readonly chainNamespace?: string;
+  /** Where network and storage drivers run, other than `kube-system`. Part of the recovery set. */
+  readonly driverNamespaces?: readonly string[];
 }
 
 /** Maps a Kubernetes user to a member, or a service account (its full user name) to its organisation. */

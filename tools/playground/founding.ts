@@ -5,6 +5,7 @@ import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
 import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { makeGenesis as genesisOf, writeGenesis } from '../../src/operate/genesis-command.ts';
 import { keygen } from '../../src/operate/keygen.ts';
+import type { FailClosed } from '../../src/types/chain.ts';
 import type { OrgId } from '../../src/types/brand.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import type { HookGroup, Organisation } from './organisations.ts';
@@ -83,6 +84,7 @@ export interface Plan {
   readonly created?: Date;
   /** The only namespaces that the gate covers. Default: the whole cluster. */
   readonly namespaces?: readonly string[] | undefined;
+  readonly failClosed?: FailClosed | undefined;
   readonly policies?: readonly { readonly name: string; readonly spec: unknown }[];
 }
 
@@ -101,6 +103,7 @@ export function writePlan(
     created = new Date(),
     policies = [],
     namespaces,
+    failClosed,
     receipts,
     params,
     store,
@@ -118,6 +121,7 @@ export function writePlan(
         hooks: hooks.map(({ name, orgs: group }) => ({ name, orgs: group })),
         observers: orgs.map(({ name }) => name),
         ...(namespaces === undefined ? {} : { namespaces }),
+        ...(failClosed === 'governed' && { failClosed }),
       },
     ],
     bindings: orgs.map(({ name, person }) => ({ cluster: CLUSTER_NAME, user: person, org: name, member: person })),

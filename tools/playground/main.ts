@@ -1,6 +1,7 @@
 /** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain of several organisations, which keeps running. */
 import { parseArgs } from 'node:util';
 import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
+import { FAIL_CLOSED_MODES } from '../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { attachPlayground, startPlayground, stopPlayground } from './playground.ts';
 import { mustRun } from './run-command.ts';
@@ -12,6 +13,7 @@ const USAGE = `usage: npm run playground -- COMMAND --dir D
           [--rules N] [--receipts]   found the chain on an older version of its rules, or with receipts
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
           [--engine embedded|cometbft]   cometbft: the members vote for the move, and each node runs one
+          [--fail-closed all|governed]   governed: without the chain, only what a policy can reach is refused
   down                      stop everything and keep the data; \`up\` continues with it
   status                    print one JSON object; exit 1 if anything is down
   kill    --node K          kill -9
@@ -30,6 +32,7 @@ const OPTIONS = {
   'control-plane': { type: 'string' },
   store: { type: 'string' },
   engine: { type: 'string' },
+  'fail-closed': { type: 'string' },
   import: { type: 'string' },
   rules: { type: 'string' },
   receipts: { type: 'boolean' },
@@ -60,6 +63,9 @@ async function up(dir: string, values: Values): Promise<void> {
   const engine = oneOf('engine', values.engine, ENGINES);
   if (engine === 'cometbft' && Number(values.rules) < SINCE_VERSION.engines)
     throw new UsageError(`--engine cometbft needs --rules ${SINCE_VERSION.engines} or later`);
+  const failClosed = oneOf('fail-closed', values['fail-closed'], FAIL_CLOSED_MODES);
+  if (failClosed === 'governed' && (store === 'chain' || Number(values.rules) < SINCE_VERSION.zones))
+    throw new UsageError(`--fail-closed governed needs --store etcd, and --rules ${SINCE_VERSION.zones} or later`);
   if (Number(values.orgs) > EMBEDDED_VALIDATORS_MAX)
     throw new UsageError(
       `--orgs: a chain is founded with at most ${EMBEDDED_VALIDATORS_MAX}, and the playground lets no more join; npm run soak -- committee does`,
@@ -79,6 +85,7 @@ async function up(dir: string, values: Values): Promise<void> {
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
     ...(values.receipts === true ? { receipts: true } : {}),
     ...(store === undefined ? {} : { store }),
+    ...(failClosed === undefined ? {} : { failClosed }),
     ...(engine === undefined ? {} : { engine }),
     ...(typeof values.import === 'string' ? { importFile: values.import } : {}),
     ...(profile === undefined ? {} : { profile }),

@@ -1,6 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
+import type { FailClosed } from '../../src/types/chain.ts';
 import type { EngineName } from '../../src/types/chain.ts';
 import { ensureBinaries } from '../control-plane/build.ts';
 import { attachCluster, startCluster, type Cluster, type ClusterOptions } from '../control-plane/cluster.ts';
@@ -82,6 +83,8 @@ export interface PlaygroundOptions {
   readonly staticGuard?: boolean;
   /** The only namespaces that the gate covers; `default` must be one of them. Default: the whole cluster. */
   readonly namespaces?: readonly string[];
+  /** Default: `all`. */
+  readonly failClosed?: FailClosed;
   /** The version of the chain rules that it begins with. Default: the newest. */
   readonly appVersion?: number;
   /** The parameter of version 7. Default: off. */
@@ -295,8 +298,8 @@ async function foundChain(
 
     say('creating the genesis from the descriptors of all organisations');
     const chainName = 'playground';
-    const { appVersion, receipts, namespaces } = options;
-    writePlan(layout, { chainName, appVersion, receipts, store, hooks: groups, orgs, namespaces });
+    const { appVersion, receipts, namespaces, failClosed } = options;
+    writePlan(layout, { chainName, appVersion, receipts, store, hooks: groups, orgs, namespaces, failClosed });
     const genesisHash = await (run === undefined ? makeGenesis(layout, orgs) : runGenesisCommands(layout, orgs, run));
     const state: PlaygroundState = {
       version: 1,

@@ -74,8 +74,8 @@ export async function found(terminal: Terminal, given: readonly Request[], optio
       'Change a running chain by votes: `kubectl chain invite`, `propose member`, `propose policy`. For a new chain, choose another --name.',
     );
 
-  const { hooks = [], namespaces } = genesis.clusters[0] ?? {};
-  const canaries = canaryNamespace(namespaces);
+  const { hooks = [] } = genesis.clusters[0] ?? {};
+  const canaries = canaryNamespace(genesis.clusters[0]);
   const podsRewritten = await isOpenShift(kube);
   const { image = defaultImage } = options;
   const side = { namespace, canaries, image, isOpenShift: podsRewritten, hooks, requests };

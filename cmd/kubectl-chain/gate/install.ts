@@ -11,8 +11,10 @@ import {
 import { at, textAt } from '../../../src/change/json.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { requiredScope } from '../../../src/governance/zone.ts';
 import type { CustomResourceDefinition } from '../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withSession } from '../chain/session.ts';
 import { choosePlatform, describePlatform } from '../cluster-records/choose-platform.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
@@ -77,7 +79,8 @@ export async function install(terminal: Terminal, given: InstallOptions): Promis
     const hasMirrors = options.mirrors ?? mirrors.length > 0;
     const access = [...observerAccess(record, hasMirrors), ...(hasMirrors ? mirrorManifests() : [])];
     const chosen = await choosePlatform(terminal, options);
-    const gate = gateOf(record, urls, options, chosen.platform?.labels);
+    const { zone } = requiredScope(record, await policiesInForce(session));
+    const gate = gateOf(record, zone, urls, options, chosen.platform?.labels);
     const guard = options.guard === true ? guardManifests() : [];
     if (options.dryRun === true) {
       terminal.stdout(
@@ -101,7 +104,7 @@ export async function install(terminal: Terminal, given: InstallOptions): Promis
       };
       report(await applyPastGuard(terminal, kube, text, guard.length > 0 ? putGuard : undefined));
       await putGuard();
-      const problem = founded && (await inactiveHook(terminal, kube, record.hooks, canaryNamespace(record.namespaces)));
+      const problem = founded && (await inactiveHook(terminal, kube, record.hooks, canaryNamespace(record)));
       if (problem !== undefined) throw new ChainError('CLI_FOUNDING', { problem, remedy: unreachableHook });
       rememberAuthorities(session, options.webhookCa ?? '');
       if (!hasMirrors && mirrors.length > 0)

@@ -32,9 +32,10 @@ const OUTSIDE = [
  * (`pods/exec`, `pods/log`, `nodes/proxy`). This includes Secrets: their contents are compared by HMAC, and a node that answers a hook sees them in
  * every review anyway. The only allowed writes are Events about findings, and the mirrors.
  */
-export function observerAccess({ hooks, namespaces }: ClusterRecord, hasMirrors: boolean): readonly AccessManifest[] {
+export function observerAccess(record: ClusterRecord, hasMirrors: boolean): readonly AccessManifest[] {
+  const { hooks, namespaces } = record;
   const isOfOne = soleNamespace(namespaces) !== undefined;
-  const namespace = canaryNamespace(namespaces);
+  const namespace = canaryNamespace(record);
   const metadata = { name: observerRole, labels };
   const apiVersion = 'rbac.authorization.k8s.io/v1';
   return [

@@ -8,6 +8,7 @@ import {
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ValidatingWebhookConfiguration } from '../../../src/types/kubernetes.ts';
+import type { Zone } from '../../../src/types/zone.ts';
 import { caBundleOf } from '../chain/session.ts';
 
 /** Choices of the person who installs the gate. */
@@ -59,6 +60,7 @@ export function hookUrls(
 /** The webhook configuration. Throws CLI_USAGE. */
 export function gateOf(
   record: ClusterRecord,
+  zone: Zone | undefined,
   urls: ReadonlyMap<string, string>,
   options: GateOptions,
   labels: Readonly<Record<string, string>> | undefined,
@@ -76,6 +78,7 @@ export function gateOf(
       operators: record.operators ?? [],
       namespaces: record.namespaces,
     },
+    zone,
     profile,
     hooks,
     record: {

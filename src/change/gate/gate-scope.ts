@@ -1,3 +1,5 @@
+import type { ClusterRecord } from '../../types/chain.ts';
+
 /**
  * Whether the API server calls the gate for objects in this namespace. `namespaces`: those of the cluster record; undefined if the gate covers the
  * whole cluster. Otherwise cluster-scoped objects are not covered, including Namespaces.
@@ -10,8 +12,8 @@ export function isGated(
 }
 
 /** The namespace for the canaries of a cluster: the gate must cover it. */
-export function canaryNamespace(namespaces: readonly string[] | undefined): string {
-  return namespaces?.[0] ?? 'kube-system';
+export function canaryNamespace(cluster: Pick<ClusterRecord, 'namespaces' | 'chainNamespace'> | undefined): string {
+  return cluster?.namespaces?.[0] ?? cluster?.chainNamespace ?? 'kube-system';
 }
 
 /** The only namespace that observers read; undefined: all. The API server has no common list for several namespaces. */

@@ -5,6 +5,8 @@ import { usersOf, type Actor, type Exclusion } from '../exclusions/exclusion.ts'
 import { EDITIONS, EXCLUSIONS, exclusionsFor, type ExclusionSettings } from '../exclusions/exclusion-list.ts';
 import { operatorExclusion } from '../exclusions/operator-writes.ts';
 import type { ValidatingWebhook, ValidatingWebhookConfiguration } from '../../types/kubernetes.ts';
+import type { Zone } from '../../types/zone.ts';
+import { zoneEntries } from './zone-entries.ts';
 
 export interface HookEndpoint {
   /** Name of the hook group in the cluster record. */
@@ -37,6 +39,8 @@ export interface WebhookConfigurationOptions {
   readonly failurePolicy?: 'Fail' | 'Ignore';
   readonly timeoutSeconds?: number;
   readonly exclusions?: ExclusionSettings;
+  /** Where the gate fails closed. Absent: everywhere. */
+  readonly zone?: Zone | undefined;
 }
 
 /** admissionregistration.k8s.io/v1: the API server refuses a configuration with more. */
@@ -66,7 +70,7 @@ const ACTORS_IN_PART = 5;
  * plane would wait for the slower one. If the group leaves out a record, observers of other organisations see the change in the cluster.
  */
 export function webhookConfiguration(options: WebhookConfigurationOptions): ValidatingWebhookConfiguration {
-  const { name, hooks, record, profile = 'standard' } = options;
+  const { name, hooks, record, zone, profile = 'standard' } = options;
   const { operators = [], namespaces, ...settings } = options.exclusions ?? {};
   const list = exclusionsFor(settings);
   const gate = {
@@ -79,7 +83,9 @@ export function webhookConfiguration(options: WebhookConfigurationOptions): Vali
     kind: 'ValidatingWebhookConfiguration',
     metadata: { name, labels: { 'app.kubernetes.io/name': 'kubectl-chain', ...options.labels } },
     webhooks: [
-      ...hooks.map((hook) => entryFor(`${hook.name}.${GATE_DOMAIN}`, hook, gate, namespaces)),
+      ...hooks
+        .map((hook) => entryFor(`${hook.name}.${GATE_DOMAIN}`, hook, gate, namespaces))
+        .flatMap((entry) => (zone === undefined ? [entry] : zoneEntries(entry, zone))),
       ...(record === undefined
         ? []
         : [recordEntry(record, profile, recordConditions(list, operators, settings.edition), namespaces)]),

@@ -70,6 +70,12 @@ export const genesisErrors = {
     (p) => `${p.path}: a gate for selected namespaces needs appVersion 2, but the plan has ${p.appVersion}`,
     FIX_GENESIS,
   ),
+  LEDGER_GENESIS_ZONES: entry<At & { appVersion: number }>(
+    400,
+    (p) =>
+      `${p.path}: failClosed, chainNamespace and driverNamespaces need appVersion 8, but the plan has ${p.appVersion}`,
+    FIX_GENESIS,
+  ),
   LEDGER_GENESIS_ROLE: entry<At & { appVersion: number }>(
     400,
     (p) => `${p.path}: the role proposer needs appVersion 7, but the plan has ${p.appVersion}`,

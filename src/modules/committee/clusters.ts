@@ -8,7 +8,7 @@ import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
 import { KEY, clusterKey, userBindingKey, userBindingsKey } from '../../machine/state-keys.ts';
 import { CLUSTERS_MAX, BINDINGS_MAX } from '../../schema/limits.ts';
 import { keepFormerOperators } from './former-operators.ts';
-import type { UserBinding } from '../../types/chain.ts';
+import type { ClusterRecord, UserBinding } from '../../types/chain.ts';
 
 export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['cluster-put']): void {
   const before = clusterRecord(x.docs, cluster.name);
@@ -31,10 +31,23 @@ export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['c
   }
   addToList(x, KEY.clusters, cluster.name);
   if (listOf(x.docs, KEY.clusters).length > CLUSTERS_MAX) throw refuse(`there are already ${CLUSTERS_MAX} clusters`);
-  // Only the genesis decides which namespaces the gate covers; no vote can change this.
-  const { namespaces } = before ?? {};
-  x.docs.put(clusterKey(cluster.name), namespaces === undefined ? cluster : { ...cluster, namespaces });
+  const after = votedCluster(before, cluster);
+  // The first namespace has the canaries, and observers recognise an installed entry by a prefix of the list.
+  const isExtended =
+    before?.namespaces?.every((namespace, i) => after.namespaces?.[i] === namespace) ?? after.namespaces === undefined;
+  if (before !== undefined && !isExtended)
+    throw refuse(
+      `the gate covers ${before.namespaces?.join(', ') ?? 'the whole cluster'}: a vote can only append namespaces to a list`,
+    );
+  x.docs.put(clusterKey(cluster.name), after);
   keepFormerOperators(x, cluster, before?.operators ?? []);
+}
+
+/** The record after a vote. What the vote does not say about the gate's scope stays, so that older files and plugins do not change it unnoticed. */
+export function votedCluster(before: ClusterRecord | undefined, voted: ClusterRecord): ClusterRecord {
+  if (before === undefined) return voted;
+  const { operators: _, ...kept } = before;
+  return { ...kept, ...voted };
 }
 
 export function putUserBinding(x: Execution, { binding, replaces }: ConfigChanges['binding-put']): void {

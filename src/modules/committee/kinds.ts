@@ -1,3 +1,4 @@
+import { hasZoneFields } from '../../ledger/genesis-rules.ts';
 import type { SignerRule, MempoolCheck, Kinds } from '../../machine/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
 import { byMember, byNode } from '../../machine/signers.ts';
@@ -126,7 +127,10 @@ export const configChanges = {
     apply: deletePolicy,
   },
   'cluster-put': {
-    since: ({ cluster }) => (hasLongList(cluster) ? SINCE_VERSION.largeCommittees : 1),
+    since: ({ cluster }) => {
+      if (hasZoneFields(cluster) || cluster.namespaces !== undefined) return SINCE_VERSION.zones;
+      return hasLongList(cluster) ? SINCE_VERSION.largeCommittees : 1;
+    },
     comesIntoForce: 'after-delay',
     voters: 'all',
     requiredOrgs: 'none',

@@ -106,7 +106,7 @@ function canaryDetector({ settings, http, findings, onChange, now }: Deps): Cana
   return new CanaryDetector({
     http,
     hooks: () => findings.gates(),
-    namespace: () => canaryNamespace(findings.namespaces()),
+    namespace: () => canaryNamespace(findings.record()),
     ...settings.canary,
     onChange,
     now,

@@ -4,6 +4,7 @@ import { observersNeeded } from '../../machine/active-config.ts';
 import { findingKey, findingOfKey, expectedHooksKey, openFindingsKey } from '../../modules/findings/state-keys.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { ClusterId, OrgId } from '../../types/brand.ts';
+import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingKind, ExpectedHooks } from '../../modules/findings/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 
@@ -24,6 +25,10 @@ export class ClusterFindings {
 
   expectedGate(): ExpectedHooks | undefined {
     return stateDocument<ExpectedHooks>(this.#reader, expectedHooksKey(this.#cluster));
+  }
+
+  record(): ClusterRecord | undefined {
+    return this.#reader.cluster(this.#cluster);
   }
 
   /** The namespaces that the gate covers; undefined: the whole cluster. */

@@ -1,0 +1,104 @@
+/** With `failClosed: governed`, each hook has two entries, which differ from the single one of `all` only by what this file adds. */
+import { RULE_FIELDS, ruleOf } from '../../governance/zone-rules.ts';
+import type { Json, JsonObject } from '../../types/json.ts';
+import type { Zone, ZoneRule } from '../../types/zone.ts';
+import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
+
+/** Which of a hook's entries the API server calls. With `failClosed: all` there is only the closed one. */
+export type ZoneName = 'closed' | 'open';
+
+/** Appended to the path of a hook. A node must know that a refusal would not hold before it admits anything without a quorum. */
+export const OPEN_PATH_SUFFIX = '/open';
+/** Every write of the open zone waits this long for a node whose packets vanish. */
+const OPEN_TIMEOUT_SECONDS = 3;
+
+/** Name of the ConfigMap whose dry run only this entry refuses. */
+export function canaryName(hook: string, zone: ZoneName = 'closed'): string {
+  return zone === 'closed' ? `kubectl-chain-canary-${hook}` : `kubectl-chain-open-canary-${hook}`;
+}
+
+/** From the name of the hook's closed entry. */
+export const openEntryName = (closed: string): string => closed.replace('.', '.open.');
+
+/** The fields of a rule, in their order. The steps of a deletecollection have their name only in the object. */
+const REQUEST_KEY = [
+  `[request.operation, ' ', request.resource.group, '/', request.resource.resource, '/', request.?subResource.orValue(''), ' ',`,
+  `request.?namespace.orValue(''), ' ', has(request.name) ? request.name : oldObject == null ? '' : string(oldObject.metadata.name)].join()`,
+].join(' ');
+/** A canary reaches its own entry, whatever the policies say about its namespace. Only dry runs, which change nothing. */
+const isCanary = (zone: ZoneName): string =>
+  `request.dryRun && k.matches('^CREATE /configmaps/ [^ ]+ ${canaryName('', zone)}')`;
+
+function zoneExpression({ always, governed, recovery }: Zone): string {
+  const matches = (rules: readonly ZoneRule[]): string => `k.matches(r'(?s)^(?:${rules.map(ruleRegex).join('|')})$')`;
+  return [
+    `[${REQUEST_KEY}].exists(k,`,
+    `${isCanary('closed')} || !(${isCanary('open')}) && (`,
+    `${matches(always)} ||`,
+    `${matches(governed)} &&`,
+    `!${matches(recovery)}))`,
+  ].join('\n');
+}
+
+/** Only a name can contain white space. */
+function ruleRegex(rule: ZoneRule): string {
+  const fieldRegex = (field: keyof ZoneRule): string =>
+    rule[field]
+      .join('|')
+      .replaceAll('.', '\\.')
+      .replaceAll('*', field === 'names' ? '.*' : '\\S*');
+  return RULE_FIELDS.map((field) => `(?:${fieldRegex(field)})`).join(' ');
+}
+
+/** The inverse of `zoneExpression`; undefined for any text that it does not write. */
+function zoneIn(expression: string): Zone | undefined {
+  const [always, governed, recovery] = [...expression.matchAll(/r'\(\?s\)\^\(\?:([^']*)\)\$'/g)].map(([, regex = '']) =>
+    [...regex.matchAll(/\(\?:([^()]*)\) \(\?:([^()]*)\) \(\?:([^()]*)\) \(\?:([^()]*)\)/g)].map(([, ...fields]) =>
+      ruleOf((field) => globsIn(fields[RULE_FIELDS.indexOf(field)] ?? '')),
+    ),
+  );
+  const zone = always && governed && recovery && { governed, recovery, always };
+  return zone !== undefined && zoneExpression(zone) === expression ? zone : undefined;
+}
+
+/** Drops every character that a regular expression would interpret, so that the comparison in `zoneIn` fails. */
+function globsIn(regex: string): readonly string[] {
+  return regex.split('|').map((one) => one.replace(/(?:\\S|\.)\*/g, '*').replace(/[^\w.:/*-]/g, ''));
+}
+
+/** The closed and the open entry that replace a hook's single one. Their first conditions are complementary. */
+export function zoneEntries<Entry extends JsonObject>(entry: Entry, zone: Zone): readonly [closed: Entry, open: Entry] {
+  const expression = zoneExpression(zone);
+  return [
+    { ...entry, matchConditions: [{ name: 'closed-zone', expression }, ...conditionsOf(entry)] },
+    {
+      ...entry,
+      name: openEntryName(textAt(entry, 'name')),
+      clientConfig: openClient(entry['clientConfig'] ?? null),
+      failurePolicy: 'Ignore',
+      timeoutSeconds: OPEN_TIMEOUT_SECONDS,
+      matchConditions: [{ name: 'open-zone', expression: `!${expression}` }, ...conditionsOf(entry)],
+    },
+  ];
+}
+
+/** The inverse of `zoneEntries`, from the closed entry. Any other entry is returned unchanged, without a zone. */
+export function withoutZone(closed: JsonObject): { readonly entry: JsonObject; readonly zone?: Zone } {
+  const [first, ...matchConditions] = conditionsOf(closed);
+  const expression = textAt(first, 'expression');
+  const zone = jsonEqual(first, { name: 'closed-zone', expression }) ? zoneIn(expression) : undefined;
+  return zone === undefined ? { entry: closed } : { entry: { ...closed, matchConditions }, zone };
+}
+
+function openClient(client: Json): Json {
+  if (!isObject(client)) return client;
+  const open = (path: string): string => path.replace(/\/$/, '') + OPEN_PATH_SUFFIX;
+  const service = at(client, 'service');
+  if (isObject(service)) return { ...client, service: { ...service, path: open(textAt(service, 'path')) } };
+  return { ...client, url: open(textAt(client, 'url')) };
+}
+
+function conditionsOf(entry: JsonObject): readonly Json[] {
+  const conditions = entry['matchConditions'];
+  return isList(conditions) ? conditions : [];
+}

@@ -1,0 +1,35 @@
+/** Whether one gate covers at least what another does. */
+import type { GateScope, Zone } from '../types/zone.ts';
+import { commonRules, containsRule } from './zone-rules.ts';
+
+/** True only if `outer` fails closed for every request for which `inner` does. */
+export function coversScope(outer: GateScope, inner: GateScope): boolean {
+  const { namespaces, zone } = outer;
+  const hasNamespaces =
+    namespaces === undefined || inner.namespaces?.every((namespace) => namespaces.includes(namespace)) === true;
+  return hasNamespaces && (zone === undefined || (inner.zone !== undefined && coversZone(zone, inner.zone)));
+}
+
+function coversZone(outer: Zone, inner: Zone): boolean {
+  const outside = [...outer.always, ...outer.governed];
+  return (
+    inner.always.every((rule) => containsRule(outer.always, rule)) &&
+    inner.governed.every((rule) => containsRule(outside, rule)) &&
+    (inner.governed.length === 0 || outer.recovery.every((rule) => containsRule(inner.recovery, rule)))
+  );
+}
+
+/** A scope that both cover. */
+export function commonScope(a: GateScope, b: GateScope): GateScope {
+  const namespaces = a.namespaces?.filter((namespace) => b.namespaces?.includes(namespace) ?? true) ?? b.namespaces;
+  const zone = a.zone && b.zone ? commonZone(a.zone, b.zone) : (a.zone ?? b.zone);
+  return { ...(namespaces && { namespaces }), ...(zone && { zone }) };
+}
+
+function commonZone(a: Zone, b: Zone): Zone {
+  return {
+    governed: commonRules(a.governed, b.governed),
+    recovery: [...a.recovery, ...b.recovery],
+    always: commonRules(a.always, b.always),
+  };
+}

@@ -1,0 +1,77 @@
+/** Set operations on the rules of a zone. */
+import type { ChangeAttributes } from '../types/change.ts';
+import type { ZoneRule } from '../types/zone.ts';
+import { matchesAnyGlob } from './pattern.ts';
+
+export const RULE_FIELDS = ['operations', 'resources', 'namespaces', 'names'] as const;
+
+/** Of one list of rules as JSON. The API server matches every write against it, and observers put it on the log. */
+const RULES_CHARS_MAX = 16_000;
+
+/** All that decides the zone of a request. Its sender cannot change any of it without addressing another object. */
+export type ZoneRequest = Pick<
+  ChangeAttributes,
+  'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name'
+>;
+
+export function ruleOf(globsOf: (field: keyof ZoneRule) => readonly string[]): ZoneRule {
+  return {
+    operations: globsOf('operations'),
+    resources: globsOf('resources'),
+    namespaces: globsOf('namespaces'),
+    names: globsOf('names'),
+  };
+}
+
+/** An absent field matches everything. */
+export const zoneRule = (fields: Partial<ZoneRule>): ZoneRule => ruleOf((field) => fields[field] ?? ['*']);
+
+export function matchesRules(rules: readonly ZoneRule[], request: ZoneRequest): boolean {
+  const { operation, group, resource, subresource, namespace, name } = request;
+  const resources = [`${group}/${resource}/${subresource}`];
+  return containsRule(rules, { operations: [operation], resources, namespaces: [namespace], names: [name] });
+}
+
+/** Whether one of `rules` matches all that `inner` matches. A `*` in a glob of `inner` is matched as a character, which only another `*` can cover. */
+export function containsRule(rules: readonly ZoneRule[], inner: ZoneRule): boolean {
+  return rules.some((outer) =>
+    RULE_FIELDS.every((field) => inner[field].every((glob) => matchesAnyGlob(outer[field], glob))),
+  );
+}
+
+/** What both lists match. Two globs that only overlap, such as `a*` and `*z`, contribute nothing. */
+export function commonRules(left: readonly ZoneRule[], right: readonly ZoneRule[]): readonly ZoneRule[] {
+  const common = (a: ZoneRule, b: ZoneRule): ZoneRule =>
+    ruleOf((field) => [
+      ...a[field].filter((glob) => matchesAnyGlob(b[field], glob)),
+      ...b[field].filter((glob) => matchesAnyGlob(a[field], glob)),
+    ]);
+  return left.flatMap((a) => right.map((b) => common(a, b))).filter(canMatch);
+}
+
+/**
+ * A short list that matches at least the same requests, whatever the order of the input. With more input, each rule of the result only grows, so
+ * that `containsRule` recognises a wider zone.
+ */
+export function compactRules(rules: readonly ZoneRule[]): readonly ZoneRule[] {
+  const sorted = rules.filter(canMatch).map((rule) => union([rule]));
+  const groups = Map.groupBy(sorted, ({ operations, resources, names }) => textOf([operations, resources, names]));
+  const merged = [...groups.values()].map(union).sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
+  if (textOf(merged).length <= RULES_CHARS_MAX) return merged.reduce(withRule, []);
+  const all = union(merged);
+  return [ruleOf((field) => (textOf(all[field]).length > RULES_CHARS_MAX / RULE_FIELDS.length ? ['*'] : all[field]))];
+}
+
+function withRule(rules: readonly ZoneRule[], rule: ZoneRule): readonly ZoneRule[] {
+  return containsRule(rules, rule) ? rules : [...rules.filter((other) => !containsRule([rule], other)), rule];
+}
+
+/** Unusual characters become `*`, so that no glob needs quoting in CEL. */
+function union(rules: readonly ZoneRule[]): ZoneRule {
+  const plain = (glob: string): string => glob.replace(/[^\w.:/-]+/g, '*');
+  return ruleOf((field) => [...new Set(rules.flatMap((rule) => rule[field].map(plain)))].sort());
+}
+
+const canMatch = (rule: ZoneRule): boolean => RULE_FIELDS.every((field) => rule[field].length > 0);
+
+const textOf = (value: object): string => JSON.stringify(value);

@@ -1,0 +1,26 @@
+/** The requests that fit one glob of each list. */
+export interface ZoneRule {
+  readonly operations: readonly string[];
+  /** `GROUP/RESOURCE/SUBRESOURCE`, always with both slashes: `apps/deployments/`, `/pods/exec`. */
+  readonly resources: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly names: readonly string[];
+}
+
+/** The requests for which the gate fails closed: those of `always`, and those of `governed` that are not in `recovery`. */
+export interface Zone {
+  /** What the enforced policies can reach. */
+  readonly governed: readonly ZoneRule[];
+  /** What brings the chain's own pods back. */
+  readonly recovery: readonly ZoneRule[];
+  /** What is closed even in the recovery set. */
+  readonly always: readonly ZoneRule[];
+}
+
+/** What a gate covers. */
+export interface GateScope {
+  /** The only namespaces for which the API server calls it. Absent: the whole cluster. */
+  readonly namespaces?: readonly string[];
+  /** Absent: it fails closed for everything that it covers. */
+  readonly zone?: Zone;
+}
