@@ -1,0 +1,3 @@
+/** A gate with `failClosed: governed`. These scenarios share one playground, and run in this order. */
+
+import './zones/shared-playground.ts';
