@@ -10,6 +10,7 @@ import { overloadedAnswer, withUnknown } from './messages.ts';
 interface Deps {
   readonly context: StepContext;
   readonly reader: ReviewReader;
+  /** Each route has its own slots, so that a flood in one zone does not affect the other. */
   readonly reviewsMax: number;
   readonly logger: WebhookLogger;
   /** Called when another review is in progress. */

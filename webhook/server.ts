@@ -1,5 +1,6 @@
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { OPEN_PATH_SUFFIX, type ZoneName } from '../src/change/index.ts';
 import { ChainError, isChainError } from '../src/errors/chain-error.ts';
 import { admissionReview, type ReviewHook } from './answer.ts';
 import { BodyBudget, readBody } from './http/body-budget.ts';
@@ -67,14 +68,16 @@ export function createWebhook(options: WebhookOptions): Webhook {
   let askedMs = -Infinity;
   const { reviewsMax } = limits;
   const reader = new UnknownFieldReporter(new SizedReader(options, limits), metrics, logger);
-  const gate = new Gate({
-    context: { ledger: options.ledger, hookName: options.hookName },
-    reader,
-    reviewsMax,
-    logger,
-    measured: () => measure(),
-  });
-  const measure = (): void => metrics.load(gate.reviews, budget.used);
+  const gateOf = (route: ZoneName): Gate =>
+    new Gate({
+      context: { ledger: options.ledger, hookName: options.hookName, route },
+      reader,
+      reviewsMax,
+      logger,
+      measured: () => measure(),
+    });
+  const gates = { closed: gateOf('closed'), open: gateOf('open') };
+  const measure = (): void => metrics.load(gates.closed.reviews + gates.open.reviews, budget.used);
   const recordHook = new RecordHook({
     records: options.records,
     isForged: options.isForged,
@@ -125,7 +128,10 @@ export function createWebhook(options: WebhookOptions): Webhook {
       }
     };
   };
-  const admit = answering(gate, (timeout) => answerTimeoutMs(timeout, limits.answerTimeoutMs));
+  const admit = answering(gates.closed, (timeout) => answerTimeoutMs(timeout, limits.answerTimeoutMs));
+  const admitOpen = answering(gates.open, (timeout) =>
+    answerTimeoutMs(timeout, limits.answerTimeoutMs, RECORD_RESERVE_MS),
+  );
   // The API server would repeat a call that gets a 429, and the control plane would wait.
   const record = answering(
     recordHook,
@@ -151,8 +157,10 @@ export function createWebhook(options: WebhookOptions): Webhook {
     askedMs = performance.now();
     connections.markAuthenticated(socketOf(request));
   };
-  for (const [path, handler] of [[ADMISSION_PATH, admit] as const, [RECORD_PATH, record] as const]) {
-    for (const url of [path, `${path}/:secret`]) app.route({ method: 'POST', url, onRequest: authenticate, handler });
+  for (const secret of ['', '/:secret']) {
+    app.post(ADMISSION_PATH + secret, { onRequest: authenticate }, admit);
+    app.post(ADMISSION_PATH + secret + OPEN_PATH_SUFFIX, { onRequest: authenticate }, admitOpen);
+    app.post(RECORD_PATH + secret, { onRequest: authenticate }, record);
   }
 
   app.get('/livez', async () => ({ ok: true }));

@@ -1,21 +1,20 @@
+import { canaryName } from '../../src/change/index.ts';
 import type { ReviewSubject } from '../review/read-review.ts';
 import { canaryAnswer } from '../messages.ts';
 import type { Step } from './step.ts';
 
-export const CANARY_PREFIX = 'kubectl-chain-canary-';
-
 /**
- * An observer's dry run of a ConfigMap whose name contains this hook, in any namespace. Only this hook refuses it, which proves that the hook works.
+ * An observer's dry run of a ConfigMap whose name contains this hook and route, in any namespace. Nothing else refuses it, which proves that the entry works.
  * The static guard alone receives a dry run of a webhook configuration with that name, which proves the static guard.
  */
-export const canary: Step = ({ review: { subject } }, { hookName }) => {
+export const canary: Step = ({ review: { subject } }, { hookName, route }) => {
   const isCanary =
     subject.dryRun &&
     subject.operation === 'CREATE' &&
     subject.subresource === '' &&
     (isCanaryOf(subject, '', 'configmaps') ||
       isCanaryOf(subject, 'admissionregistration.k8s.io', 'validatingwebhookconfigurations')) &&
-    subject.name === CANARY_PREFIX + hookName;
+    subject.name === canaryName(hookName, route);
   return isCanary ? canaryAnswer(hookName) : undefined;
 };
 

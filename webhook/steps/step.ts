@@ -1,3 +1,4 @@
+import type { ZoneName } from '../../src/change/index.ts';
 import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
 import type { ReadReview } from '../review/read-review.ts';
@@ -6,6 +7,8 @@ import type { ReadReview } from '../review/read-review.ts';
 export interface StepContext {
   readonly ledger: AdmissionLedger;
   readonly hookName: string;
+  /** The entry of the hook that the API server has called. */
+  readonly route: ZoneName;
 }
 
 /** The state of one review during the steps. */

@@ -9,7 +9,7 @@ import { versionHash } from '../../../src/ledger/version-hash.ts';
 import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { CANARY_PREFIX } from '../../../webhook/steps/canary.ts';
+import { canaryName } from '../../../src/change/gate/zone-entries.ts';
 import { startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import type { StartOptions } from '../../../tools/playground/playground.ts';
@@ -122,7 +122,7 @@ async function hooked({ playground }: World, name: string, cluster: Cluster, ind
   const install = ['install', ...hook, '--cluster-name', name, '--context', cluster.adminContext, '--yes'];
   await mustRunPlugin(install, { env: { ...env, HOME: layout.dir } });
   // Only the hook refuses this name.
-  const canary = { method: 'POST', body: { metadata: { name: `${CANARY_PREFIX}${HOOK}` } } };
+  const canary = { method: 'POST', body: { metadata: { name: canaryName(HOOK) } } };
   const deadline = performance.now() + ACTIVE_WITHIN_MS;
   while ((await cluster.request('/api/v1/namespaces/default/configmaps?dryRun=All', canary)).status === 201) {
     if (performance.now() > deadline) throw new Error(`the hook of ${name} is not active`);
