@@ -1,9 +1,8 @@
-import { canaryNamespace, soleNamespace } from '../../../src/change/index.ts';
+import { canaryName, canaryNamespace, soleNamespace } from '../../../src/change/index.ts';
 import { MIRROR_GROUP, MIRROR_RESOURCES } from '../../../src/change/mirror-resources.ts';
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../../../src/kube/objects.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 
-const CANARY_PREFIX = 'kubectl-chain-canary-';
 export const observerRole = 'kubectl-chain-observer';
 /** Every observer's identity is in this group. */
 export const observersGroup = 'kubectl-chain-observers';
@@ -33,7 +32,8 @@ const OUTSIDE = [
  * every review anyway. The only allowed writes are Events about findings, and the mirrors.
  */
 export function observerAccess(record: ClusterRecord, hasMirrors: boolean): readonly AccessManifest[] {
-  const { hooks, namespaces } = record;
+  const { hooks, namespaces, failClosed } = record;
+  const zones = failClosed === 'governed' ? (['closed', 'open'] as const) : (['closed'] as const);
   const isOfOne = soleNamespace(namespaces) !== undefined;
   const namespace = canaryNamespace(record);
   const metadata = { name: observerRole, labels };
@@ -66,7 +66,7 @@ export function observerAccess(record: ClusterRecord, hasMirrors: boolean): read
         {
           apiGroups: [''],
           resources: ['configmaps'],
-          resourceNames: hooks.map(({ name }) => `${CANARY_PREFIX}${name}`),
+          resourceNames: zones.flatMap((zone) => hooks.map(({ name }) => canaryName(name, zone))),
           verbs: ['create', 'patch'],
         },
       ],
