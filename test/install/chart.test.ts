@@ -262,7 +262,7 @@ describe('the chart', () => {
     expect(refused).toEqual([]);
     await kubectl('create', 'configmap', 'upgraded');
     await expectSoon(() => kubectl('chain', 'audit', 'configmap/upgraded')).toContain('ADMITTED');
-    await expectSoon(rules).toBe('7 7 7 7');
+    await expectSoon(rules).toBe('8 8 8 8');
   });
 
   test('gets CometBFT by a value without one refused change, and moves to it by vote; the later tests run on it', async () => {

@@ -1,6 +1,7 @@
 import { OPERATORS_NOT_INSTALLED } from '../../../src/change/index.ts';
 import type { NodeAnswer } from '../../../src/client/reader.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { ObserverCoverage, ObserverStatus } from '../../../src/types/observing.ts';
 import { ownClusterReport, stateOf, stateText, type ObserverState } from '../gate/observer-reports.ts';
@@ -123,11 +124,12 @@ export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
 
 /** Why a chain on earlier rules should upgrade, and which nodes need a newer version first. */
 export function upgradeWarnings(appVersion: number, nodes: readonly NodeJson[]): readonly string[] {
-  if (appVersion >= APP_VERSION_NEWEST) return [];
+  // Later versions only add features, so a committee that does without them gets no warning.
+  if (appVersion >= SINCE_VERSION.reviewedBases) return [];
   const behind = nodes.filter(({ rules }) => rules !== null && rules.newest < APP_VERSION_NEWEST).map(({ org }) => org);
   const first = behind.length === 0 ? '' : `install the newer release at ${behind.join(', ')}, then `;
   return [
-    `the chain follows version ${appVersion} of its rules, and only version 7 fully binds a vote to what the voter saw: ${first}run kubectl chain propose upgrade`,
+    `the chain follows version ${appVersion} of its rules, and only version 7 or later fully binds a vote to what the voter saw: ${first}run kubectl chain propose upgrade`,
   ];
 }
 

@@ -9,6 +9,6 @@ export const sharedStoreErrors = {
   LEDGER_GENESIS_STORE: entry<{ path: string; reason: string }>(
     400,
     (p) => `genesis ${p.path}: ${p.reason}`,
-    'The store needs `appVersion: 7`, and a cluster that has more than f hooks and names every organisation in a hook or as an observer.',
+    'The store needs `appVersion` 7 or later, and a cluster that has more than f hooks and names every organisation in a hook or as an observer.',
   ),
 };

@@ -30,7 +30,7 @@ export async function configureCometBft(node: FaultNode, settings: Partial<Engin
 
 /** A committee under the newest rules whose nodes can all run CometBFT; none is started. */
 export async function foundForCometBft(n = 4, options: FoundingOptions = {}): Promise<Committee> {
-  const committee = await Committee.found(n, { ...options, plan: { appVersion: 7, ...options.plan } });
+  const committee = await Committee.found(n, options);
   for (const node of committee.nodes) await configureCometBft(node);
   return committee;
 }

@@ -29,6 +29,12 @@ describe('P9: recorded blocks execute to their app hashes', () => {
     });
   });
 
+  test('under the released version 7', () => {
+    const { lastBlockId, used } = replay(readRecording('version-7'));
+    expect(lastBlockId).toBe('85d9e33f3b5b95a6f7f019612ec440c0f255fc657a1091e73c389dec27da35e8');
+    expect(used.get(7)?.size).toBe(55);
+  });
+
   test('under the newest version, with every kind of transaction and of configuration change', () => {
     const used = replay(readRecording('newest')).used.get(APP_VERSION_NEWEST) ?? [];
     expect([...used].sort(), 'add a scene, then `npm run record-chain`').toEqual(knownKinds().toSorted());

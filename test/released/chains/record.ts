@@ -1,4 +1,4 @@
-/** `npm run record-chain`: records the chain of the newest rules anew. With the argument `released`: the one of the versions before them. */
+/** `npm run record-chain`: records the chain of the newest rules anew. */
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../src/ledger/app-version.ts';
 import { hashOf, sha256 } from '../../unit/app/test-chain.ts';
 import { DAY_MS, EDGE, node, Recorder, versionOf } from './recorder.ts';
@@ -47,19 +47,9 @@ function upgrade(chain: Recorder, appVersion: number): void {
   chain.must(chain.version, appVersion);
 }
 
-function released(): Recorder {
-  const chain = found(1);
-  for (let next = 2; next < APP_VERSION_NEWEST; next += 1) {
-    playAll(chain);
-    upgrade(chain, next);
-  }
-  playAll(chain, 401 * DAY_MS);
-  return chain;
-}
-
-/** It begins under version 5, the last without receipts, so that every scene is played without and with them. */
+/** The chain begins under the last released version, and plays every scene without and with receipts. */
 function newest(): Recorder {
-  const chain = found(5);
+  const chain = found(APP_VERSION_NEWEST - 1);
   upgrade(chain, APP_VERSION_NEWEST);
   playAll(chain);
   chain.scene = 'receipts are turned on';
@@ -70,7 +60,6 @@ function newest(): Recorder {
   return chain;
 }
 
-const record = process.argv[2] === 'released' ? released : newest;
-const { genesis, recorded } = record();
-writeRecording(record.name, { genesis, blocks: recorded });
-console.log(`${record.name}: ${recorded.length} blocks`);
+const { genesis, recorded } = newest();
+writeRecording('newest', { genesis, blocks: recorded });
+console.log(`newest: ${recorded.length} blocks`);

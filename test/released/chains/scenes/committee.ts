@@ -92,6 +92,24 @@ function settings(chain: Recorder): void {
   chain.decide({ type: 'cluster-put', cluster: plain, replaces: versionOf(cluster) });
 }
 
+/** A vote opens the zone that no policy reaches and adds a namespace. A later one that omits the scope keeps it, and none takes a namespace away. */
+function gateScope(chain: Recorder): void {
+  const name = chain.fresh('zoned') as ClusterId;
+  const orgs = ['alpha', 'beta'] as OrgId[];
+  const put = (scope: Partial<ClusterRecord>) => {
+    const before = chain.app.cluster(name);
+    const cluster = { name, uid: '', hooks: [{ name: 'hook', orgs }], observers: orgs, ...scope };
+    return { type: 'cluster-put', cluster, replaces: before === undefined ? null : versionOf(before) } as const;
+  };
+  chain.decide(put({ namespaces: ['shop'] }));
+  chain.decide(
+    put({ namespaces: ['shop', 'bank'], failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['csi'] }),
+  );
+  chain.decide(put({ observers: [...orgs, 'gamma' as OrgId] }));
+  chain.must(chain.app.cluster(name)?.failClosed, 'governed');
+  chain.must(chain.configure('alpha', [put({ namespaces: ['shop'] })]), 'REFUSED GOVERNANCE_CONFIG_INVALID');
+}
+
 function validators(chain: Recorder): void {
   const handOver = (): void => {
     chain.send(handover(chain));
@@ -135,4 +153,5 @@ export const COMMITTEE: readonly Scene[] = [
   { name: 'equivocation', since: 1, play: equivocation },
   { name: 'frozen keys', since: 4, play: frozenKeys },
   { name: 'votes of an organisation', since: 7, play: thresholds },
+  { name: 'the scope of a gate', since: 8, play: gateScope },
 ];

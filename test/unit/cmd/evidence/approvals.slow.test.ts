@@ -104,7 +104,7 @@ function edit(path: string, change: (file: File) => unknown): void {
 }
 
 describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
-  test.each([1, 2, 3, 4, 5, 6, 7])(
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     'P9 under rules %i, also after key and policy were replaced and the proposal retired',
     async (version) => {
       const { chain, approved, stored, exported, verified, proven } = scene(version, {

@@ -75,7 +75,7 @@ describe('P9: propose upgrade', () => {
     expect(warned.out).not.toMatch(/ test /);
   });
 
-  test.each([1, 2, 3, 4, 5])(
+  test.each([1, 2, 3, 4, 5, 7])(
     'takes version %i to the newest with one vote, and without receipts',
     async (appVersion) => {
       serve(new TestChain({ appVersion }).ready());
@@ -154,9 +154,18 @@ describe('P9: propose upgrade', () => {
     const { code, out, err } = await world.run('status');
     expect(code).toBe(0);
     expect(out).toMatch(new RegExp(`RULES\\n.* ${appVersion}\\n`));
-    expect(err).toContain('only version 7 fully binds a vote to what the voter saw: run kubectl chain propose upgrade');
+    expect(err).toContain(
+      'only version 7 or later fully binds a vote to what the voter saw: run kubectl chain propose upgrade',
+    );
     nodes[3]!.appVersionNewest = 6;
     expect((await world.run('status')).err).toContain(`install the newer release at ${ORGS[3]}, then run`);
+  });
+
+  test('is not asked for by the status of version 7, which lacks only features', async () => {
+    serve(new TestChain({ appVersion: 7 }).ready());
+    const { code, err } = await world.run('status');
+    expect(code).toBe(0);
+    expect(err).not.toContain('propose upgrade');
   });
 
   test('is not asked for any more after the vote', async () => {
