@@ -28,7 +28,8 @@ export interface EnsureBinariesOptions {
 }
 
 /** Where built binaries are stored. Several checkouts may share them. */
-const cacheDir = (): string => resolve(process.env['KUBECTL_CHAIN_BINARIES'] || join(REPOSITORY_DIR, '.cache', 'bin'));
+export const cacheDir = (): string =>
+  resolve(process.env['KUBECTL_CHAIN_BINARIES'] || join(REPOSITORY_DIR, '.cache', 'bin'));
 
 const PROGRESS_INTERVAL_MS = 10_000;
 const GO_VERSION_MIN = { major: 1, minor: 26 };

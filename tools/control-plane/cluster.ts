@@ -22,6 +22,7 @@ import { COMPONENT_NAMES, layoutOf, type ComponentName, type Layout, type PairFi
 import { freePorts } from './ports.ts';
 import { aggregateRoles } from './rbac.ts';
 import { ComponentStartError } from './readiness.ts';
+import { ensureRelease, type Release } from './releases.ts';
 import { isServer, openCluster, writeAccessFiles, type Cluster } from './running.ts';
 import { hasState, readState, writeState, type ClusterState, type ComponentState, type EtcdAddress } from './state.ts';
 
@@ -43,6 +44,10 @@ export interface ClusterOptions {
   readonly dir: string;
   /** In addition to etcd and the API server. Default: none. */
   readonly components?: readonly OptionalComponent[];
+  /** Of the API server and its controllers. Default: the version of `binaries.ts`. */
+  readonly release?: Release | undefined;
+  /** True: the controller manager and the scheduler exit if they cannot renew their Leases. Default: false. */
+  readonly leaderElection?: boolean | undefined;
   /** Instead of an etcd of its own. The API server starts when `ready` has resolved, which is called after `onConfigured`. */
   readonly externalEtcd?: { readonly address: EtcdAddress; readonly ready?: () => Promise<void> };
   readonly users?: readonly ClusterUser[];
@@ -80,14 +85,15 @@ const PORT_ATTEMPTS_MAX = 5;
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const layout = layoutOf(resolve(options.dir));
   if (hasState(layout)) throw new Error(`${layout.dir} already holds a cluster: attachCluster() opens it`);
-  const users = options.users ?? [];
+  const { users = [], leaderElection = false } = options;
   const names = [ADMIN, ...users.map(({ name }) => name)];
   if (new Set(names).size < names.length) throw new Error(`user names must differ, also from "${ADMIN}"`);
 
   const externalEtcd = options.externalEtcd?.address;
   const components = new Set<ComponentName>(externalEtcd ? ['kube-apiserver'] : ['etcd', 'kube-apiserver']);
   for (const name of options.components ?? []) components.add(name === 'kwok' ? name : `kube-${name}`);
-  const needed: readonly BinaryName[] = [...components, 'kubectl'];
+  const released = options.release === undefined ? {} : await ensureRelease(options.release);
+  const needed: readonly BinaryName[] = [...[...components].filter((name) => !(name in released)), 'kubectl'];
   const binaries = await locateBinaries(needed);
   const built = ensureBinaries(needed, {
     signal: options.signal,
@@ -112,8 +118,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
         etcd,
         hasControllerManager: components.has('kube-controller-manager'),
       }),
-      'kube-controller-manager': controllerManagerArguments(layout),
-      'kube-scheduler': schedulerArguments(layout),
+      'kube-controller-manager': controllerManagerArguments(layout, leaderElection),
+      'kube-scheduler': schedulerArguments(layout, leaderElection),
       kwok: kwokArguments(layout),
     };
     return {
@@ -127,7 +133,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
       users: users.map(({ name, groups }) => ({ name, groups })),
       components: COMPONENT_NAMES.filter((name) => components.has(name)).map((name): ComponentState => ({
         name,
-        command: binaries[name],
+        command: released[name] ?? binaries[name],
         args: args[name],
         logFile: layout.log(name),
       })),

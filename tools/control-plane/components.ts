@@ -91,11 +91,11 @@ export function apiServerArguments(layout: Layout, options: ApiServerOptions): s
 }
 
 /** Each controller uses its own ServiceAccount, as in production clusters. */
-export function controllerManagerArguments(layout: Layout): string[] {
+export function controllerManagerArguments(layout: Layout, leaderElection: boolean): string[] {
   const ca = layout.pair(CLUSTER_CA);
   return [
     `--kubeconfig=${layout.config('kube-controller-manager.kubeconfig')}`,
-    '--leader-elect=false',
+    `--leader-elect=${leaderElection}`,
     '--secure-port=0',
     '--use-service-account-credentials=true',
     `--service-account-private-key-file=${layout.serviceAccount.privateKeyFile}`,
@@ -106,10 +106,10 @@ export function controllerManagerArguments(layout: Layout): string[] {
   ];
 }
 
-export function schedulerArguments(layout: Layout): string[] {
+export function schedulerArguments(layout: Layout, leaderElection: boolean): string[] {
   return [
     `--kubeconfig=${layout.config('kube-scheduler.kubeconfig')}`,
-    '--leader-elect=false',
+    `--leader-elect=${leaderElection}`,
     '--secure-port=0',
     '--profiling=false',
   ];

@@ -37,8 +37,7 @@ export async function requireRunnable(name: BinaryName, file: string): Promise<v
 
 /** The kubectl on the PATH, if its minor version is that of `version`. */
 export async function findKubectl(version: string): Promise<string | undefined> {
-  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-  const file = folders.map((folder) => join(folder, 'kubectl')).find(isExecutable);
+  const file = findOnPath('kubectl');
   if (file === undefined) return undefined;
   try {
     const { stdout } = await run(file, ['version', '--client', '-o', 'json'], { timeout: ANSWER_TIMEOUT_MS });
@@ -49,6 +48,11 @@ export async function findKubectl(version: string): Promise<string | undefined> 
     // If it cannot run, another one is built.
     return undefined;
   }
+}
+
+export function findOnPath(name: string): string | undefined {
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  return folders.map((folder) => join(folder, name)).find(isExecutable);
 }
 
 export function isExecutable(file: string): boolean {

@@ -20,7 +20,7 @@ export function writeNodeConfig(
   node: NodeState,
   webhookClientCa: string,
   nodeAgents: readonly string[],
-  auditLog: string,
+  auditLog: string | undefined,
   canary?: object,
   sections: { readonly store?: object | undefined; readonly engine?: object | undefined } = {},
 ): void {

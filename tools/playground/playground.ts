@@ -70,7 +70,11 @@ export interface PlaygroundOptions {
   /** Default: embedded. With `cometbft`, the members vote for the move: that is proposal 1. */
   readonly engine?: EngineName;
   /** In addition to what the playground gives its control plane. */
-  readonly cluster?: Pick<ClusterOptions, 'components' | 'users' | 'extraApiServerArgs'>;
+  readonly cluster?: Pick<ClusterOptions, 'components' | 'users' | 'extraApiServerArgs' | 'release' | 'leaderElection'>;
+  /** Fills the cluster before the gate is installed. */
+  readonly beforeInstall?: (playground: Playground) => Promise<void>;
+  /** False: the observers get no audit log, as in a managed cluster. Default: true. */
+  readonly hasAuditLog?: boolean;
   /** True: everything continues after this process. Default: false, everything ends with it, for whatever reason. */
   readonly detached?: boolean;
   /** Lines about long steps. Default: none. */
@@ -222,6 +226,7 @@ async function found(layout: PlaygroundLayout, options: PlaygroundOptions): Prom
     const playground = handle(layout, cluster);
     options.signal?.throwIfAborted();
     await addFakeNodes(cluster, controlPlane);
+    await options.beforeInstall?.(playground);
     options.onProgress?.('installing the webhook configuration');
     await playground.installHooks();
     if (options.engine === 'cometbft') {
@@ -314,7 +319,8 @@ async function foundChain(
     };
     writeState(layout, state);
     for (const node of nodes) {
-      const { webhookClientCaFile, auditLog } = cluster;
+      const { webhookClientCaFile } = cluster;
+      const auditLog = options.hasAuditLog === false ? undefined : cluster.auditLog;
       writeNodeConfig(layout, node, webhookClientCaFile, nodeAgents(controlPlane), auditLog, options.canary, {
         store: store && storeSection(layout, node, nodes, options.importFile),
         engine: cometbft === undefined ? undefined : engineSection(cometbft, node.enginePort ?? 0),
@@ -431,6 +437,8 @@ function startControlPlane(
     ...(externalEtcd && { externalEtcd }),
     extraApiServerArgs: [...(externalEtcd ? [JSON_STORAGE] : []), ...(more.extraApiServerArgs ?? [])],
     components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : (more.components ?? []),
+    release: more.release,
+    leaderElection: more.leaderElection,
     webhookHosts: hooks.map(({ port }) => `127.0.0.1:${port}`),
     ...(options.staticGuard
       ? {
