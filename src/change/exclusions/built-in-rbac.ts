@@ -3,7 +3,7 @@ import { at, isList, textAt } from '../json.ts';
 
 /**
  * Roles and bindings that a new API server 1.36 creates (plugin/pkg/auth/authorizer/rbac/bootstrappolicy of kubernetes), by kind, exact name and, for
- * bindings, subjects. Any other one goes through the gate even in the name of the API server, because an administrator can use that name.
+ * bindings, subjects. `bootstrap-writes.ts` has their updates, and those of later versions.
  */
 export interface BuiltInRbac {
   readonly resource: 'clusterroles' | 'clusterrolebindings' | 'roles' | 'rolebindings';
@@ -63,7 +63,7 @@ const ROLES_ONLY = words(`
 const isLocal = (name: string): boolean => name.startsWith('system::');
 const LOCAL = Object.keys(SUBJECTS).filter(isLocal);
 const GLOBAL = Object.keys(SUBJECTS).filter((name) => !isLocal(name));
-const READER = 'extension-apiserver-authentication-reader';
+export const READER = 'extension-apiserver-authentication-reader';
 
 /** A binding to the role with the same name, and only to the subjects that the API server itself uses. */
 const bindsBuiltInSubjects: Condition = {

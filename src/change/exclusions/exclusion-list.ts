@@ -1,6 +1,7 @@
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { Operation } from '../../types/change.ts';
 import { MIRROR_GROUP, MIRROR_RESOURCES } from '../mirror-resources.ts';
+import { API_SERVER_USER, BOOTSTRAP_WRITES } from './bootstrap-writes.ts';
 import { BUILT_IN_RBAC } from './built-in-rbac.ts';
 import { cloudExclusions } from './cloud-controllers.ts';
 import type { Actor, Exclusion } from './exclusion.ts';
@@ -37,7 +38,7 @@ import {
  * Editions of the list, newest first. If an entry was removed or changed, every installed webhook configuration would become a finding. So each
  * edition only adds entries (the third also writes them in shorter conditions), and an installed configuration may have any edition.
  */
-export const EDITIONS = [4, 3, 2, 1] as const;
+export const EDITIONS = [5, 4, 3, 2, 1] as const;
 
 /** Additions of an installation, from its configuration and by vote, never from a request. */
 export interface ExclusionSettings {
@@ -65,7 +66,7 @@ const WRITE: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE'];
 const anyone: Actor = { anyone: true };
 const controller = (name: string): Actor => ({ user: `system:serviceaccount:kube-system:${name}` });
 const kubelet: Actor = { userPrefix: 'system:node:', group: 'system:nodes' };
-const apiServer: Actor = { user: 'system:apiserver' };
+const apiServer: Actor = { user: API_SERVER_USER };
 const controllerManager: Actor = { user: 'system:kube-controller-manager' };
 const scheduler: Actor = { user: 'system:kube-scheduler' };
 
@@ -194,7 +195,7 @@ const START_UP: readonly Exclusion[] = [
   ...BUILT_IN_RBAC.map(({ resource, ...rule }) =>
     none(apiServer, ['CREATE'], 'rbac.authorization.k8s.io', [resource], {
       ...rule,
-      reason: 'built-in roles of a fresh cluster; a later UPDATE or DELETE of one is gated, and the API server goes on without it',
+      reason: 'built-in roles of a fresh cluster',
     }),
   ),
   none(apiServer, WRITE, 'apiregistration.k8s.io', ['apiservices'], { where: isLocalApiService, reason: 'registers the versions that it serves itself' }),
@@ -379,4 +380,5 @@ export const EXCLUSIONS: readonly Exclusion[] = [
   ...SECOND_EDITION,
   ...THIRD_EDITION,
   ...FOURTH_EDITION,
+  ...BOOTSTRAP_WRITES,
 ]; // prettier-ignore

@@ -28,6 +28,8 @@ export interface Exclusion {
   readonly where?: Condition;
   /** A fact that the actor has checked in the cluster before its request; an observer may find that it is false. */
   readonly precondition?: ControllerPrecondition['kind'];
+  /** Only a starting API server makes this write. The entry is too wide to justify a stored object without proof of a start. */
+  readonly isBootstrap?: true;
   readonly reason: string;
   /** The edition of the list that added the entry; absent: the first. */
   readonly since?: number;

@@ -30,7 +30,7 @@ export function* excludedWrites(
 ): Generator<{ readonly exclusion: Exclusion; readonly review: DecodedReview }> {
   const shown = object ?? oldObject;
   for (const exclusion of exclusions) {
-    if (!exclusion.operations.includes(operation) || exclusion.unnamed === true) continue;
+    if (!exclusion.operations.includes(operation) || exclusion.unnamed || exclusion.isBootstrap) continue;
     for (const subresource of subresources) {
       const review: DecodedReview = {
         admissionUid: '',
