@@ -2,6 +2,9 @@
 import type { GateScope, Zone } from '../types/zone.ts';
 import { commonRules, containsRule } from './zone-rules.ts';
 
+/** It closes nothing. */
+export const NO_ZONE: Zone = { governed: [], recovery: [], always: [] };
+
 /** True only if `outer` fails closed for every request for which `inner` does. */
 export function coversScope(outer: GateScope, inner: GateScope): boolean {
   const { namespaces, zone } = outer;

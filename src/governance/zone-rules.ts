@@ -5,9 +5,6 @@ import { matchesAnyGlob } from './pattern.ts';
 
 export const RULE_FIELDS = ['operations', 'resources', 'namespaces', 'names'] as const;
 
-/** Of one list of rules as JSON. The API server matches every write against it, and observers put it on the log. */
-const RULES_CHARS_MAX = 16_000;
-
 /** All that decides the zone of a request. Its sender cannot change any of it without addressing another object. */
 export type ZoneRequest = Pick<
   ChangeAttributes,
@@ -53,13 +50,13 @@ export function commonRules(left: readonly ZoneRule[], right: readonly ZoneRule[
  * A short list that matches at least the same requests, whatever the order of the input. With more input, each rule of the result only grows, so
  * that `containsRule` recognises a wider zone.
  */
-export function compactRules(rules: readonly ZoneRule[]): readonly ZoneRule[] {
+export function compactRules(rules: readonly ZoneRule[], charsMax: number): readonly ZoneRule[] {
   const sorted = rules.filter(canMatch).map((rule) => union([rule]));
   const groups = Map.groupBy(sorted, ({ operations, resources, names }) => textOf([operations, resources, names]));
   const merged = [...groups.values()].map(union).sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
-  if (textOf(merged).length <= RULES_CHARS_MAX) return merged.reduce(withRule, []);
+  if (textOf(merged).length <= charsMax) return merged.reduce(withRule, []);
   const all = union(merged);
-  return [ruleOf((field) => (textOf(all[field]).length > RULES_CHARS_MAX / RULE_FIELDS.length ? ['*'] : all[field]))];
+  return [ruleOf((field) => (textOf(all[field]).length > charsMax / RULE_FIELDS.length ? ['*'] : all[field]))];
 }
 
 function withRule(rules: readonly ZoneRule[], rule: ZoneRule): readonly ZoneRule[] {

@@ -7,7 +7,7 @@ import type { Operation } from '../types/change.ts';
 import type { GateScope, Zone, ZoneRule } from '../types/zone.ts';
 import { isClusterScoped, isEnforcedIn, partsOf } from './match.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
-import type { Policy, Selector } from './policy.ts';
+import type { Policy, PolicySpec, Selector } from './policy.ts';
 import { compactRules, matchesRules, zoneRule, type ZoneRequest } from './zone-rules.ts';
 
 /** Not `nodes/proxy`: the kubelet runs commands in every Pod of its Node. */
@@ -19,8 +19,15 @@ const RECOVERY_RESOURCES = [
   'storage.k8s.io/volumeattachments/*',
 ];
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
+const RBAC_RESOURCES = [`${RBAC_GROUP}/roles/`, `${RBAC_GROUP}/rolebindings/`];
 const BINDINGS = ['/bindings/', '/pods/binding'];
 const POD_STREAMS = ['/pods/exec', '/pods/attach', '/pods/portforward'];
+/**
+ * As JSON. The API server matches every write against a zone, and observers put it into one transaction. The parts of `always` are shortened one by
+ * one, because their union would close the whole recovery set.
+ */
+const GOVERNED_CHARS_MAX = 16_000;
+const ALWAYS_CHARS_MAX = 4_000;
 
 type ZonedCluster = Pick<ClusterRecord, 'name' | 'namespaces' | 'failClosed' | 'chainNamespace' | 'driverNamespaces'>;
 
@@ -40,17 +47,49 @@ export function recoveryNamespaces({ chainNamespace, driverNamespaces = [] }: Zo
   return [...new Set(['kube-system', ...(chainNamespace === undefined ? [] : [chainNamespace]), ...driverNamespaces])];
 }
 
+/** The parts of the recovery set that a policy reaches, for people: those that it names and so closes, and those that stay open. */
+export function recoveryReach(
+  cluster: ZonedCluster,
+  spec: PolicySpec,
+): Readonly<Record<'closed' | 'open', readonly string[]>> {
+  const selectors = isEnforcedIn(spec, cluster.name) ? spec.match : [];
+  const namespaced = selectors
+    .filter((selector) => !isClusterScoped(selector) && resourcesOf(selector).some(([group]) => group !== RBAC_GROUP))
+    .flatMap(({ namespaces = ['*'] }) => namespaces);
+  const clusterScoped = selectors
+    .filter(({ namespaces = ['*'] }) => matchesAnyGlob(namespaces, ''))
+    .flatMap(resourcesOf);
+  const parts = [
+    ...recoveryNamespaces(cluster).map((name) => ({ name, title: `the namespace ${name}`, globs: namespaced })),
+    ...RECOVERY_RESOURCES.map((resource) => {
+      const [group = '', name = '', subresource = ''] = resource.replace('*', '').split('/');
+      const matching = clusterScoped.filter((one) => matchesGlob(one[0], group) && matchesGlob(one[2], subresource));
+      return { name, title: name, globs: matching.map(([, glob]) => glob) };
+    }),
+  ].filter(({ name, globs }) => matchesAnyGlob(globs, name));
+  const titles = (isNamed: boolean): readonly string[] => [
+    ...new Set(parts.filter(({ name, globs }) => globs.includes(name) === isNamed).map(({ title }) => title)),
+  ];
+  return { closed: titles(true), open: titles(false) };
+}
+
 function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]): Zone {
   const selectors = policies.flatMap(({ spec }) => (isEnforcedIn(spec, cluster.name) ? spec.match : []));
   const governed = selectors.flatMap(objectRules);
   const namespaces = recoveryNamespaces(cluster);
   return {
-    governed: compactRules(governed),
-    recovery: compactRules([zoneRule({ namespaces }), zoneRule({ resources: RECOVERY_RESOURCES })]),
-    always: compactRules([
-      ...selectors.flatMap(containerRules),
-      ...governed.flatMap((rule) => withoutRecovery(rule, namespaces)),
-    ]),
+    governed: compactRules(governed, GOVERNED_CHARS_MAX),
+    recovery: [zoneRule({ namespaces: namespaces.toSorted() }), zoneRule({ resources: RECOVERY_RESOURCES })],
+    always: [
+      selectors.flatMap(containerRules),
+      governed.map((rule) => ({ ...rule, namespaces: rule.namespaces.filter((name) => namespaces.includes(name)) })),
+      governed.map((rule) => ({ ...rule, resources: rule.resources.filter(namesRecoveryResource) })),
+      // No pod needs a new permission in order to start again.
+      governed.map((rule) => ({
+        ...rule,
+        resources: RBAC_RESOURCES.filter((resource) => matchesAnyGlob(rule.resources, resource)),
+      })),
+    ].flatMap((rules) => compactRules(rules, ALWAYS_CHARS_MAX)),
   };
 }
 
@@ -100,18 +139,8 @@ function containerRules(selector: Selector): readonly ZoneRule[] {
   ];
 }
 
-/** The parts of a rule that the recovery set does not open: what the policy names literally, and RBAC, which no pod needs in order to start again. */
-function withoutRecovery(rule: ZoneRule, namespaces: readonly string[]): readonly ZoneRule[] {
-  const plural = (resource: string): string | undefined => resource.split('/')[1];
-  const rbac = rule.resources.flatMap((resource) => {
-    const [group = '', ...rest] = resource.split('/');
-    return matchesGlob(group, RBAC_GROUP) ? [[RBAC_GROUP, ...rest].join('/')] : [];
-  });
-  const named = rule.resources.filter((resource) => RECOVERY_RESOURCES.map(plural).includes(plural(resource)));
-  return [
-    { ...rule, namespaces: rule.namespaces.filter((namespace) => namespaces.includes(namespace)) },
-    { ...rule, resources: [...named, ...rbac] },
-  ];
+function namesRecoveryResource(glob: string): boolean {
+  return RECOVERY_RESOURCES.some((resource) => resource.split('/')[1] === glob.split('/')[1]);
 }
 
 function resourcesOf(selector: Selector): readonly (readonly [group: string, resource: string, subresource: string])[] {

@@ -26,6 +26,7 @@ export type HashDomain =
   | 'policy'
   | 'version'
   | 'finding'
+  | 'gate-scope'
   | 'app-version'
   | 'spool'
   | 'store'

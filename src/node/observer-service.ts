@@ -227,6 +227,10 @@ export class ObserverService {
         this.#guardSequence = Math.max(this.#guardSequence + 1, Date.now());
         await own.submit({ kind: 'guard-seen', cluster, sequence: this.#guardSequence, hooks, throughVersion });
       },
+      publishScope: async (report) => {
+        this.#guardSequence = Math.max(this.#guardSequence + 1, Date.now());
+        await own.submit({ kind: 'scope-seen', cluster, sequence: this.#guardSequence, ...report });
+      },
       recordPassed: () => metrics.recordPassed.inc(),
       eventWritten: () => metrics.findingEvents.inc(),
       measured: (open, compared) => this.#measured(open, compared),

@@ -8,12 +8,14 @@ import { DriftDetector, type DriftDeps, type FindingDelay } from './drift/drift-
 import type { DetectorHealth } from './health.ts';
 import type { FindingReportDraft } from './report/finding-reporter.ts';
 import { ReportLoop } from './report/report-loop.ts';
+import type { ScopeReport } from './report/scope-reporter.ts';
 
 /** Where the results of the detectors go: to the log, and to the metrics. */
 export interface BypassOutputs {
   /** True if it is on the log. */
   readonly publishFinding: (report: FindingReportDraft) => Promise<boolean>;
   readonly publishHooks: (hooks: readonly SeenHook[], throughVersion: string) => Promise<void>;
+  readonly publishScope: (report: ScopeReport) => Promise<void>;
   readonly eventWritten: () => void;
   /** The API server admitted a write of the control plane although the record hook did not answer. */
   readonly recordPassed: () => void;
@@ -32,9 +34,9 @@ export class BypassDetector {
 
   constructor(context: DetectorContext, deps: DriftDeps, health: DetectorHealth, outputs: BypassOutputs) {
     const { auditLog: file, podsRewritten } = context.settings;
-    const { publishHooks, recordPassed } = outputs;
+    const { publishHooks, publishScope, recordPassed } = outputs;
     const onChange = (): void => reports.runSoon();
-    const gate = new GateDetectors({ ...context, publishHooks, onChange });
+    const gate = new GateDetectors({ ...context, publishHooks, publishScope, caughtUp: deps.caughtUp, onChange });
     const isPartOfGate = gate.isPartOfGate.bind(gate);
     const drift = new DriftDetector(context, { ...deps, isPartOfGate, onFound: onChange });
     const { attribution } = drift;

@@ -24,3 +24,13 @@ export interface GateScope {
   /** Absent: it fails closed for everything that it covers. */
   readonly zone?: Zone;
 }
+
+/** What an installed gate is compared with. */
+export interface GateScopes {
+  /** With which the cluster began. The hashes of the expected entries are over its namespaces. */
+  readonly first: GateScope;
+  /** The last one that f+1 observers saw installed. */
+  readonly confirmed: GateScope;
+  /** What the record and the policies ask for now. */
+  readonly required: GateScope;
+}

@@ -98,6 +98,20 @@ test('a gate for one namespace protects it, reports that it protects nothing els
   expect(JSON.parse(stdout)).toMatchObject({ health: 'healthy', reasons: [] });
 }); // prettier-ignore
 
+test('a vote extends the gate to a further namespace, in which observers accept what exists and find later bypasses', { timeout: TIMEOUT_MS }, async () => {
+  const { playground, committee } = world;
+  const plugin = (...args: readonly string[]) => playground.chain('alice', [...args, '--context=alice']);
+  await changeOutside('shop');
+  const { stdout } = await plugin('propose', 'cluster', '--add-namespace=shop', '--yes', '-o=jsonpath={.proposal}');
+  await committee.approve(Number(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');
+  expect(await plugin('install')).toMatchObject({ code: 0 });
+  expect(await plugin('status', '--wait-for=healthy', '--timeout=90s')).toMatchObject({ code: 0 });
+  expect((await createConfigMap(playground, 'alice', 'shop', 'd')).message).toContain('GOVERNANCE_VOTES_REQUIRED');
+  const metadata = { name: 'forged', namespace: 'shop', uid: randomUUID(), creationTimestamp: '2026-01-01T00:00:00Z' };
+  await putConfigMapIntoEtcd(playground.cluster, { metadata });
+  expect(await untilOpen('shop/forged')).toEqual([expect.not.stringContaining('shop/c')]);
+}); // prettier-ignore
+
 test('with all nodes down, everything else continues; the guard still works, and the gate can be removed completely', { timeout: TIMEOUT_MS }, async () => {
   const { playground } = world;
   const admin = `--context=${playground.cluster.adminContext}`;

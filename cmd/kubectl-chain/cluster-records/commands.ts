@@ -1,5 +1,5 @@
 import type { CommandDefinition } from '../terminal/command-definition.ts';
-import { fileFlags, outputFlags, proposalFlags } from '../terminal/flags.ts';
+import { collect, fileFlags, outputFlags, proposalFlags } from '../terminal/flags.ts';
 
 export const clusterRecordCommands: readonly CommandDefinition[] = [
   {
@@ -22,21 +22,29 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose cluster',
-    description: 'propose a cluster record: hooks, observers and operators',
+    description: 'propose a cluster record: hooks, observers, operators, and where the gate fails closed',
     examples: [
       ['Propose a new or changed cluster record', 'propose cluster -f cluster.yaml'],
       ['Propose to exempt the writes of the control plane of EKS', 'propose cluster --platform eks'],
+      ['Propose that only what a policy can reach depends on the chain', 'propose cluster --fail-closed governed'],
     ],
     flags: (command) =>
-      fileFlags(proposalFlags(command)).option(
-        '--platform <name>',
-        'exempt the control plane of this platform, as `kubectl chain install` describes it',
-      ),
-    run: async (terminal, _words, options) => {
-      const { proposeCluster, proposePlatform } = await import('./propose-cluster.ts');
-      const { platform } = options as { readonly platform?: string };
-      return (platform === undefined ? proposeCluster : proposePlatform)(terminal, options);
-    },
+      fileFlags(proposalFlags(command))
+        .option(
+          '--platform <name>',
+          'exempt the control plane of this platform, as `kubectl chain install` describes it',
+        )
+        .option(
+          '--fail-closed <mode>',
+          'what is refused while the chain is down: governed (what a policy can reach) or all',
+        )
+        .option('--add-namespace <name>', 'extend a gate from `init --only-protected`; repeat for several', collect)
+        .option(
+          '--driver-namespace <name>',
+          'add the namespace of a network or storage driver to the recovery set; repeat for several',
+          collect,
+        ),
+    run: async (terminal, _words, options) => (await import('./propose-cluster.ts')).proposeCluster(terminal, options),
   },
   {
     usage: 'propose binding',

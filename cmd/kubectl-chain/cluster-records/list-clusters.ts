@@ -23,6 +23,7 @@ const clusterView: View<ClusterJson> = {
     { header: 'OBSERVERS', cell: ({ spec }) => spec.observers.join(',') },
     { header: 'OPERATORS', cell: ({ spec }) => [...new Set(spec.operators?.map(({ user }) => user))].join(',') },
     { header: 'NAMESPACES', cell: ({ spec }) => spec.namespaces?.join(',') ?? '*' },
+    { header: 'FAIL CLOSED', cell: ({ spec }) => spec.failClosed ?? 'all', isWide: true },
   ],
 };
 

@@ -1,14 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { decodeWith } from '../../../src/codec/index.ts';
-import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { versionHash } from '../../../src/ledger/version-hash.ts';
+import { hasZoneFields } from '../../../src/ledger/genesis-rules.ts';
 import { clusterKey } from '../../../src/machine/state-keys.ts';
-import { operatorSchema } from '../../../src/schema/chain.ts';
-import type { ClusterRecord } from '../../../src/types/chain.ts';
+import { namespacesProblem } from '../../../src/modules/committee/clusters.ts';
+import { gateScopeShape, operatorSchema } from '../../../src/schema/chain.ts';
+import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
+import { FAIL_CLOSED_MODES, type ClusterRecord, type OperatorWrites } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { clusterOf } from '../chain/session.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
+import { clusterOf, type Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { choosePlatform, missingExemptions } from './choose-platform.ts';
 import { checkOperators } from './operator-exemptions.ts';
@@ -21,20 +24,19 @@ import {
   stateOf,
   type FileOptions,
 } from '../config/propose-config.ts';
-import type { SigningOptions } from '../output/options.ts';
 import { documentsOf } from '../terminal/files.ts';
 import { contentError } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** Fields that the document omits stay unchanged. */
-export function proposeCluster(terminal: Terminal, options: FileOptions): Promise<void> {
+function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
   const spec = z
     .strictObject({
       uid: z.string(),
       hooks: z.array(z.strictObject({ name: z.string(), orgs: z.array(z.string()) })),
       observers: z.array(z.string()),
       operators: z.array(operatorSchema),
-      namespaces: z.array(z.string()),
+      ...gateScopeShape,
     })
     .partial();
   const schema = z.strictObject({ ...documentHeader, kind: z.literal('Cluster'), metadata, spec });
@@ -47,6 +49,7 @@ export function proposeCluster(terminal: Terminal, options: FileOptions): Promis
       session,
       puts.map(({ put }) => clusterKey(put.metadata.name)),
     );
+    const appVersion = await appVersionInForce(session.reader);
     return puts.flatMap(({ document, put }): ConfigChange[] => {
       const { name } = put.metadata;
       const before = documentOf<ClusterRecord>(values, clusterKey(name));
@@ -59,40 +62,106 @@ export function proposeCluster(terminal: Terminal, options: FileOptions): Promis
       );
       // Each may be valid, and all together too many for the API server.
       document.check(() => checkOperators(put.spec.operators ?? []), ['spec', 'operators']);
-      const { operators = [], namespaces, ...record } = { name, uid: '', ...before, ...put.spec };
-      if (!isDeepStrictEqual(namespaces, before?.namespaces))
+      const after = { name, uid: '', ...before, ...put.spec } as ClusterRecord;
+      const problem = namespacesProblem(before, after);
+      if (problem !== undefined)
         throw contentError(
           document.placeOf(['spec', 'namespaces']),
-          'cannot change the namespaces of the gate: they are fixed in the genesis',
+          `cannot change the namespaces of the gate: ${problem}`,
         );
-      const cluster = (operators.length === 0 ? record : { ...record, operators }) as unknown as ClusterRecord;
-      const after = namespaces === undefined ? cluster : { ...cluster, namespaces };
-      return putIfChanged(before, after, (replaces) => ({ type: 'cluster-put', cluster, replaces }));
+      return clusterPut(before, after, appVersion);
     });
   });
 }
 
-interface PlatformOptions extends SigningOptions {
-  readonly platform: string;
-  readonly filename?: readonly string[];
+interface ClusterFlags extends FileOptions {
+  readonly platform?: string;
+  readonly failClosed?: string;
+  readonly addNamespace?: readonly string[];
+  readonly driverNamespace?: readonly string[];
 }
 
-/** Proposes to exempt the writes of a platform's own control plane, in addition to existing exemptions. */
-export function proposePlatform(terminal: Terminal, options: PlatformOptions): Promise<void> {
+/** From files, or from flags that change the record of the current cluster. */
+export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promise<void> {
+  const { platform, failClosed, addNamespace, driverNamespace } = options;
+  if ((platform ?? failClosed ?? addNamespace ?? driverNamespace) === undefined) return proposeFiles(terminal, options);
   return proposeConfig(terminal, options, async (session) => {
-    if (options.filename !== undefined) throw new ChainError('CLI_USAGE', { problem: 'use either --platform or -f' });
-    const record = await clusterOf(session);
-    const { platform } = await choosePlatform(terminal, options);
-    const added = platform === undefined ? [] : missingExemptions(platform, record);
-    if (added.length === 0)
-      throw new ChainError('CLI_NOTHING', {
-        what: `the cluster record already exempts all writes of platform ${options.platform}`,
-      });
-    const operators = [...(record.operators ?? []), ...added];
-    checkOperators(operators);
-    const replaces = versionHash(nativeBackend.sha256, record);
-    // A vote cannot change the namespaces that the gate covers.
-    const { namespaces: _, ...voted } = record;
-    return [{ type: 'cluster-put', cluster: { ...voted, operators }, replaces }];
+    if (options.filename !== undefined)
+      throw usage(`use either ${platform === undefined ? 'flags' : '--platform'} or -f`);
+    const before = await clusterOf(session);
+    const isMoving = failClosed === 'governed' && before.failClosed !== 'governed';
+    const chainNamespace = before.chainNamespace ?? (isMoving ? await namespaceOfPods(session) : undefined);
+    const after = {
+      ...before,
+      ...scopeOfFlags(before, options),
+      ...(chainNamespace !== undefined && { chainNamespace }),
+      ...(platform !== undefined && { operators: await withPlatform(terminal, before, options) }),
+    };
+    return clusterPut(before, after, await appVersionInForce(session.reader));
   });
 }
+
+/** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
+async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
+  const validators = (await reader.validatorSets()).at(-1)?.validators ?? [];
+  return validators.flatMap(({ peerAddress }) => /\.([a-z0-9-]+)\.svc[.:]/.exec(peerAddress)?.[1] ?? [])[0];
+}
+
+function scopeOfFlags(
+  before: ClusterRecord,
+  { failClosed, addNamespace, driverNamespace }: ClusterFlags,
+): Partial<ClusterRecord> {
+  const mode = FAIL_CLOSED_MODES.find((known) => known === failClosed);
+  if (mode !== failClosed) throw usage(`--fail-closed ${failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+  if (addNamespace !== undefined && before.namespaces === undefined)
+    throw usage('--add-namespace: the gate already covers the whole cluster');
+  const appended = (list: readonly string[] | undefined, added: readonly string[]): readonly string[] => {
+    const invalid = added.find((name) => !LABEL_PATTERN.test(name));
+    if (invalid !== undefined) throw usage(`namespace ${invalid}: must be an RFC 1123 label`);
+    return [...new Set([...(list ?? []), ...added])];
+  };
+  return {
+    ...(mode !== undefined && mode !== (before.failClosed ?? 'all') && { failClosed: mode }),
+    ...(addNamespace && { namespaces: appended(before.namespaces, addNamespace) }),
+    ...(driverNamespace && { driverNamespaces: appended(before.driverNamespaces, driverNamespace) }),
+  };
+}
+
+/** The existing exemptions, and those for the platform's own control plane. */
+async function withPlatform(
+  terminal: Terminal,
+  record: ClusterRecord,
+  options: ClusterFlags,
+): Promise<readonly OperatorWrites[]> {
+  const { platform } = await choosePlatform(terminal, options);
+  const added = platform === undefined ? [] : missingExemptions(platform, record);
+  if (added.length === 0)
+    throw new ChainError('CLI_NOTHING', {
+      what: `the cluster record already exempts all writes of platform ${options.platform}`,
+    });
+  const operators = [...(record.operators ?? []), ...added];
+  checkOperators(operators);
+  return operators;
+}
+
+function clusterPut(
+  before: ClusterRecord | undefined,
+  { operators = [], ...record }: ClusterRecord,
+  appVersion: number,
+): ConfigChange[] {
+  const after = operators.length === 0 ? record : { ...record, operators };
+  // Earlier rules keep the namespaces, and refuse a vote that names them.
+  const { namespaces, ...earlierForm } = after;
+  const hasZones = appVersion >= SINCE_VERSION.zones;
+  if (!hasZones && (hasZoneFields(after) || !isDeepStrictEqual(namespaces, before?.namespaces)))
+    throw usage(
+      `a vote on what the gate covers needs version ${SINCE_VERSION.zones} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
+    );
+  return putIfChanged(before, after, (replaces) => ({
+    type: 'cluster-put',
+    cluster: hasZones ? after : earlierForm,
+    replaces,
+  }));
+}
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });

@@ -1,41 +1,65 @@
 import { isDeepStrictEqual } from 'node:util';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import { recoveryNamespaces, requiredScope } from '../../../src/governance/zone.ts';
 import { clusterKey, userBindingKey } from '../../../src/machine/state-keys.ts';
+import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../src/types/chain.ts';
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare, versionOf } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
+import { recoverySetText } from '../policies/zone-notes.ts';
 
 export async function reviewCluster(
   context: ReviewContext,
   { cluster, replaces }: ChangeOf<'cluster-put'>,
 ): Promise<PartialReview> {
   const inForce = await context.document<ClusterRecord>(clusterKey(cluster.name));
-  // No vote can change the namespaces of the gate.
-  const stored = (voted: ClusterRecord): ClusterRecord => ({
-    ...voted,
-    ...(inForce?.namespaces && { namespaces: inForce.namespaces }),
-  });
+  const after = votedCluster(inForce, cluster);
   return compare(context, {
     subject: `cluster ${cluster.name}`,
     inForce,
     replaces,
-    after: stored(cluster),
+    after,
     versionOf,
     async *candidates() {
-      yield* (await context.session.reader.genesis()).genesis.clusters;
+      const first = (await context.session.reader.genesis()).genesis.clusters;
+      yield* first;
       for await (const [earlier] of context.earlierChanges())
-        if (earlier.type === 'cluster-put') yield stored(earlier.cluster);
+        if (earlier.type === 'cluster-put')
+          yield* [inForce, ...first].map((base) => votedCluster(base, earlier.cluster));
     },
-    effects: (before) => ({ weakenings: clusterWeakenings(before, cluster) }),
+    effects: (before) => ({
+      weakenings: clusterWeakenings(before, votedCluster(before, cluster)),
+      warnings: when(
+        before?.failClosed === 'governed' && cluster.failClosed === 'all',
+        "while the chain is down, the cluster refuses also the writes that bring the chain's own pods back, such as an uncordon",
+      ),
+      notes: when(
+        before !== undefined &&
+          !isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])),
+        'after the vote, a cluster administrator must run kubectl chain install',
+      ),
+    }),
   });
 }
 
 export function clusterWeakenings(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
   return [
     ...(before === undefined ? [] : lostProtection(before, after)),
+    ...openedZone(before, after),
     ...(after.operators ?? []).filter((writes) => !isExempt(writes, before)).map(exemption),
   ];
+}
+
+function openedZone(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
+  if (after.failClosed !== 'governed') return [];
+  const unlessNamed = 'need no votes, unless a policy names them';
+  if (before?.failClosed !== 'governed')
+    return [
+      `failClosed: governed: while the chain is down, writes that no policy can reach pass, perhaps without a record, and writes to ${recoverySetText(after)} ${unlessNamed}`,
+    ];
+  const added = missingIn(recoveryNamespaces(before), recoveryNamespaces(after));
+  return when(added.length > 0, `while the chain is down, writes to the namespaces ${added.join(', ')} ${unlessNamed}`);
 }
 
 function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly string[] {

@@ -18,7 +18,7 @@ interface Comparison<T> {
   readonly candidates?: () => AsyncIterable<T>;
   /** The document in the form for people. */
   readonly shown?: (document: T) => unknown;
-  readonly effects: (before: T | undefined) => Pick<PartialReview, 'weakenings' | 'notes'>;
+  readonly effects: (before: T | undefined) => Pick<PartialReview, 'weakenings' | 'warnings' | 'notes'>;
 }
 
 export const versionOf = (document: Parameters<typeof versionHash>[1]): Hash =>
@@ -31,10 +31,16 @@ export async function compare<T>(context: ReviewContext, comparison: Comparison<
     document === undefined ? null : comparison.versionOf(document);
   const yaml = (document: T | undefined): unknown => (document === undefined ? undefined : shown(document));
   const title = `${after === undefined ? 'remove' : replaces === null ? 'add' : 'change'} ${subject}`;
-  const against = (before: T | undefined, warnings: readonly string[]): PartialReview => {
-    const { weakenings = [], notes = [] } = comparison.effects(before);
+  const against = (before: T | undefined, stale: readonly string[]): PartialReview => {
+    const { weakenings = [], warnings = [], notes = [] } = comparison.effects(before);
     const same = when(hashOf(before) === hashOf(after), 'this changes nothing');
-    return { title, warnings, weakenings, notes: [...same, ...notes], diff: yamlDiff(yaml(before), yaml(after)) };
+    return {
+      title,
+      warnings: [...stale, ...warnings],
+      weakenings,
+      notes: [...same, ...notes],
+      diff: yamlDiff(yaml(before), yaml(after)),
+    };
   };
   const current = context.changed.has(subject) ? (context.changed.get(subject) as T | undefined) : comparison.inForce;
   context.changed.set(subject, after);

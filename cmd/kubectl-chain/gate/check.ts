@@ -7,6 +7,7 @@ import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import { gateScopesOf } from '../chain/gate-scopes.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withReadSession, type Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
@@ -19,6 +20,7 @@ import { observerLayers } from './observer-layers.ts';
 import { clusterReports, type ClusterReport } from './observer-reports.ts';
 import { rbacLayers } from './rbac-layers.ts';
 import { templateLayer } from './template-layer.ts';
+import { zoneLayers } from './zone-layer.ts';
 import type { ListOptions } from '../output/options.ts';
 import { isTable, printList, printOne, type View } from '../output/print.ts';
 import { paragraphs } from '../output/table.ts';
@@ -86,8 +88,10 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const trusting = reports.filter(({ observing }) => observing?.templatesCompared === false).map(({ org }) => org);
   const kube = new KubeApi(session.terminal, options);
   const list = (path: string): Promise<readonly JsonObject[] | undefined> => listOf(kube, path);
+  const scopes = await gateScopesOf(session.reader, record);
   return [
-    ...(await hookLayers(list, record, guard, operators, validators)),
+    ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
+    ...zoneLayers(record, scopes),
     ...observerLayers(record, guard, validators, reports),
     await templateLayer(list, trusting),
     ...(await rbacLayers(list, record.name, await policiesInForce(session), boundUsers)),

@@ -2,10 +2,10 @@ import {
   hookClientHash,
   hookEntryName,
   hookEntryProblems,
+  installedHook,
   isAsVoted,
   isHookEntry,
   RECORD_HOOK,
-  withoutOperators,
   type ClusterOperators,
 } from '../../../src/change/index.ts';
 import { textAt } from '../../../src/change/json.ts';
@@ -15,6 +15,7 @@ import { HOOKS_MAX } from '../../../src/schema/limits.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import type { GateScopes } from '../../../src/types/zone.ts';
 import { describeWrites } from '../cluster-records/operator-exemptions.ts';
 import type { Layer, List } from './layer.ts';
 
@@ -22,22 +23,30 @@ const CONFIGURATIONS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookc
 /** Shorter parts of a path can be guessed. */
 const secretLength = 32;
 
+/** What the chain says about the gate. */
+interface Expectation {
+  readonly guard: ExpectedHooks | undefined;
+  readonly operators: ClusterOperators;
+  readonly scopes: GateScopes;
+}
+
 /** The hooks that call the chain before a change, and their exceptions. */
 export async function hookLayers(
   list: List,
   record: ClusterRecord,
-  guard: ExpectedHooks | undefined,
-  operators: ClusterOperators,
+  expectation: Expectation,
   validators: number,
 ): Promise<readonly Layer[]> {
   const items = await list(CONFIGURATIONS);
-  const entries = items?.flatMap((item) => (item['webhooks'] ?? []) as JsonObject[]);
+  const configurations = items?.map((item) => (item['webhooks'] ?? []) as JsonObject[]);
   const names = [...record.hooks.map(({ name }) => name), RECORD_HOOK];
-  const installed = (entries ?? []).filter((entry) => names.map(hookEntryName).includes(textAt(entry, 'name')));
+  const installed = (configurations ?? [])
+    .flat()
+    .filter((entry) => names.map(hookEntryName).includes(textAt(entry, 'name')));
   return [
     ...scope(record),
-    ...names.map((name) => hookLayer(name, entries, record, guard, operators)),
-    operatorsLayer(operators, installed),
+    ...names.map((name) => hookLayer(name, configurations, expectation)),
+    operatorsLayer(expectation.operators, installed),
     caller(installed.filter((entry) => textAt(entry, 'name') !== hookEntryName(RECORD_HOOK))),
     witnesses(record, validators),
   ];
@@ -60,10 +69,8 @@ function scope({ namespaces }: ClusterRecord): readonly Layer[] {
 
 function hookLayer(
   name: string,
-  entries: readonly JsonObject[] | undefined,
-  { namespaces }: ClusterRecord,
-  guard: ExpectedHooks | undefined,
-  operators: ClusterOperators,
+  configurations: readonly (readonly JsonObject[])[] | undefined,
+  { guard, operators, scopes }: Expectation,
 ): Layer {
   const removable = 'somebody who may write webhook configurations can remove it; observers find this within seconds';
   const layer = {
@@ -74,23 +81,22 @@ function hookLayer(
         ? `${removable}; writes that it cannot record pass, except with profile strict; the API server's audit log shows them`
         : removable,
   };
-  if (entries === undefined) return { ...layer, state: 'unknown', found: 'webhook configurations cannot be read' };
+  if (configurations === undefined)
+    return { ...layer, state: 'unknown', found: 'webhook configurations cannot be read' };
   const known = guard?.hooks.find((hook) => hook.name === name);
   const isExpected = (candidate: JsonObject): boolean =>
     known !== undefined && isHookEntry(candidate, name, known.hash, nativeBackend.sha256);
-  const own = entries
-    .filter((entry) => textAt(entry, 'name') === hookEntryName(name))
-    .map((entry) => withoutOperators(entry, operators.known).entry);
-  const entry = own.find(isExpected) ?? own[0];
+  const own = configurations.flatMap((entries) => installedHook(entries, name, scopes, operators.known) ?? []);
+  const { entry, flaw } = own.find((hook) => isExpected(hook.entry)) ?? own[0] ?? {};
   if (entry === undefined) return { ...layer, state: 'missing', found: 'it is not installed' };
   if (known === undefined)
     return { ...layer, state: 'missing', found: 'installed, but too few observers have reported it to the chain yet' };
-  const problems = hookEntryProblems(entry, name, { namespaces });
+  const problems = hookEntryProblems(entry, name, { namespaces: scopes.first.namespaces });
   const client = hookClientHash(entry['clientConfig'] ?? null, nativeBackend.sha256);
   if (known.announced.includes(client) && problems.length === 0)
     return { ...layer, state: 'ok', found: 'installed, as the committee announced it' };
   if (isExpected(entry)) return { ...layer, state: 'ok', found: 'installed, as the chain expects it' };
-  const fields = problems.filter((field) => field !== 'matchConditions').join(', ');
+  const fields = flaw ?? problems.filter((field) => field !== 'matchConditions').join(', ');
   const summary = 'not the expected entry';
   return { ...layer, state: 'missing', summary, found: `${summary}: ${fields || 'clientConfig or matchConditions'}` };
 }

@@ -4,11 +4,14 @@ import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import type { ClusterRecord } from '../../../src/types/chain.ts';
+import { listedDocuments } from '../chain/state-documents.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 import { policyWeakenings } from './policy-weakenings.ts';
+import { reopened, zoneNotes } from './zone-notes.ts';
 
 /** Undefined for a spec that this version cannot read. */
 export async function reviewPolicy(
@@ -19,6 +22,10 @@ export async function reviewPolicy(
   const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
   if (change.type === 'policy-put' && after === undefined) return undefined;
   const isSole = (await context.document<readonly string[]>(KEY.orgs))?.length === 1;
+  const clusters = context.isPending
+    ? await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey)
+    : [];
+  const zone = after && zoneNotes(clusters, after);
   return compare<PolicySpec>(context, {
     subject: `policy ${name}`,
     inForce: (await context.document<Policy>(policyKey(name)))?.spec,
@@ -32,10 +39,18 @@ export async function reviewPolicy(
         if (earlier.type === 'policy-put' && earlier.name === name) yield* canonical(earlier.spec);
     },
     effects: (before) => {
-      if (before === undefined) return { notes: when(after?.mode === 'warn', 'it only warns, and refuses nothing') };
+      if (before === undefined)
+        return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone };
       // The only organisation is never excluded.
       const isFreed = isSole && before.require.excludeAuthor === 'person' && after?.require.excludeAuthor === 'org';
-      return { weakenings: [...policyWeakenings(before, after), ...when(isFreed, 'the author may vote')] };
+      return {
+        ...zone,
+        weakenings: [
+          ...policyWeakenings(before, after),
+          ...when(isFreed, 'the author may vote'),
+          ...(after ? reopened(clusters, before, after) : []),
+        ],
+      };
     },
   });
 }

@@ -153,6 +153,7 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
     observation: housekeeping(['OBSERVE'], [], ({ cluster }) => ({ cluster })),
     'body-held': housekeeping(['HOLD'], ['proposals'], ({ proposal }) => ({ name: String(proposal) })),
     'cluster-key': housekeeping(['CLUSTER-KEY'], [], ({ cluster }) => ({ cluster })),
+    'scope-seen': housekeeping(['SCOPE-SEEN'], ['webhook'], ({ cluster }) => ({ cluster })),
     'guard-seen': housekeeping(['GUARD-SEEN'], ['webhook'], ({ cluster }) => ({ cluster })),
     'meter-reading': housekeeping(['METER'], ['windows'], ({ cluster, windowFromMs }) => ({
       cluster,

@@ -6,6 +6,7 @@ import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { ChainParams, ClusterRecord, ConfigPolicy, Genesis } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
+import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import { clusterWeakenings } from '../cluster-records/review-cluster.ts';
 import { when, yamlDiff } from '../config/change-review.ts';
 import { reviewTickets } from '../emergency/review-emergency.ts';
@@ -105,9 +106,7 @@ export class Configuration {
         };
       }
       case 'cluster-put': {
-        // No vote can change the namespaces of the gate.
-        const { namespaces } = this.clusters.at(change.cluster.name, timeMs) ?? {};
-        const after = { ...change.cluster, ...(namespaces && { namespaces }) };
+        const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
         const before = this.clusters.put(after.name, timeMs, after);
         const title = `${before === undefined ? 'add' : 'change'} cluster ${after.name}`;
         return { title, weakenings: clusterWeakenings(before, after), diff: yamlDiff(before, after) };

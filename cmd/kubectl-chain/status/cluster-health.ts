@@ -4,6 +4,7 @@ import { HOOKS_MAX } from '../../../src/schema/limits.ts';
 import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
+import { gateScopesOf, missingScopeLine } from '../chain/gate-scopes.ts';
 import type { Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import type { FindingJson } from '../findings/findings.ts';
@@ -16,6 +17,8 @@ const UNPROTECTED: readonly FindingJson['type'][] = ['webhook', 'canary', 'guard
 interface GuardedCluster {
   readonly record: ClusterRecord;
   readonly guard: ExpectedHooks | undefined;
+  /** See `ProvenScopes`. */
+  readonly missing: readonly string[];
 }
 
 /** A cluster with what its observers say about it. */
@@ -31,31 +34,41 @@ export async function clustersWithHooks(
 ): Promise<readonly GuardedCluster[]> {
   if (names.length === 0) return [];
   const { values } = await reader.state(names.flatMap((name) => [clusterKey(name), expectedHooksKey(name)]));
-  return names.flatMap((name) => {
+  const clusters = names.flatMap((name) => {
     const record = documentOf<ClusterRecord>(values, clusterKey(name));
     return record === undefined ? [] : [{ record, guard: documentOf<ExpectedHooks>(values, expectedHooksKey(name)) }];
   });
+  return Promise.all(
+    clusters.map(async ({ record, guard }) => ({
+      record,
+      guard,
+      missing: guard === undefined ? [] : (await gateScopesOf(reader, record)).missing,
+    })),
+  );
 }
 
 export function assessCluster(
-  { record, guard }: GuardedCluster,
+  { record, guard, missing }: GuardedCluster,
   findings: readonly FindingJson[],
   reports: readonly ClusterReport[],
   context: { readonly validators: number; readonly nowMs: number },
 ): AssessedCluster {
-  const assessment = assessObservers(record, guard, reports, context);
+  const observed = assessObservers(record, guard, reports, context);
+  const outdated = missing.length === 0 ? [] : [missingScopeLine(record.name, missing)];
+  const assessment = { ...observed, reasons: [...observed.reasons, ...outdated] };
   const open = alarmOf(record.name, findings);
   return { record, assessment, alarms: open.length > 0 ? open : assessment.alarms };
 }
 
 export function clusterJson({ record, assessment, alarms }: AssessedCluster): StatusJson['clusters'][number] {
-  const { name, hooks, observers, operators = [], namespaces = null } = record;
+  const { name, hooks, observers, operators = [], namespaces = null, failClosed = 'all' } = record;
   return {
     name,
     hooks: hooks.length,
     observers: observers.length,
     operators: operators.length,
     namespaces,
+    failClosed,
     protected: alarms.length === 0,
     expectedHooks: assessment.hooks,
     looking: assessment.looking,

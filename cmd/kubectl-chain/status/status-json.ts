@@ -1,4 +1,5 @@
 import type { SpoolTotals } from '../../../src/modules/admission/types.ts';
+import type { FailClosed } from '../../../src/types/chain.ts';
 import type { EmergenciesJson } from '../emergency/emergencies.ts';
 import type { EngineJson } from '../engine/engine-state.ts';
 import type { FindingJson } from '../findings/findings.ts';
@@ -55,6 +56,8 @@ export interface StatusJson extends EmergenciesJson {
     readonly operators: number;
     /** Namespaces that its gate covers; null: the whole cluster. */
     readonly namespaces: readonly string[] | null;
+    /** As voted. `reasons` says what the installed gate still lacks. */
+    readonly failClosed: FailClosed;
     /** False while a finding about its hooks or their guard is open: see `alarms`. */
     readonly protected: boolean;
     /** Hooks that the chain expects in the cluster; none before `kubectl chain install`. */

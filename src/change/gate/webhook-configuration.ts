@@ -143,7 +143,7 @@ function entryFor(
 }
 
 /** By the label that the API server itself sets on each namespace. Sorted, so that the order of the input does not change the configuration. */
-function selectorOf(namespaces: readonly string[]): NonNullable<ValidatingWebhook['namespaceSelector']> {
+export function selectorOf(namespaces: readonly string[]): NonNullable<ValidatingWebhook['namespaceSelector']> {
   return { matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: namespaces.toSorted() }] };
 }
 

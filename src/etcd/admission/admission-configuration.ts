@@ -3,14 +3,13 @@ import {
   at,
   attest,
   hookClientHash,
-  hookEntryName,
   hookEntryProblems,
+  installedHook,
   isHookEntry,
   isList,
   isObject,
   jsonEqual,
   textAt,
-  withoutOperators,
   type AttestContext,
 } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
@@ -68,8 +67,8 @@ function isGateAlone({ resource, before, after }: ObjectWrite, governance: Gover
 
 /** The expected entry, one with an announced address or authority, or a correct one of a hook that observers have not seen yet. */
 function isEntryOf(hook: string, installed: JsonObject, governance: Governance): boolean {
-  if (textAt(installed, 'name') !== hookEntryName(hook)) return false;
-  const { entry } = withoutOperators(installed, governance.operatorWrites);
+  const entry = installedHook([installed], hook, governance.scopes, governance.operatorWrites)?.entry;
+  if (entry === undefined) return false;
   const expected = governance.expectedHooks.find(({ name }) => name === hook);
   if (expected !== undefined && isHookEntry(entry, hook, expected.hash, sha256)) return true;
   const isAnnounced = expected?.announced.includes(hookClientHash(entry['clientConfig'] ?? null, sha256)) ?? true;

@@ -12,6 +12,7 @@ import type { Policy, PolicySpec, Selector } from '../../governance/policy.ts';
 import { clusterKey } from '../../machine/state-keys.ts';
 import { expectedHooksKey } from '../../modules/findings/state-keys.ts';
 import type { ExpectedHook, ExpectedHooks } from '../../modules/findings/types.ts';
+import { ClusterScopes } from '../../observer/log/cluster-scopes.ts';
 import { policiesOf } from '../../observer/log/current-policies.ts';
 import { operatorsOf } from '../../observer/log/voted-operators.ts';
 import type { Application } from '../../ports/application.ts';
@@ -20,6 +21,7 @@ import { stateText } from '../../replica/state-document.ts';
 import type { ClusterId } from '../../types/brand.ts';
 import type { ClusterRecord, OperatorWrites } from '../../types/chain.ts';
 import type { ChangeAttributes, ObjectPlace } from '../../types/change.ts';
+import type { GateScopes } from '../../types/zone.ts';
 
 export type MainState = LedgerReader & Pick<Application, 'info'>;
 
@@ -31,6 +33,7 @@ export interface Governance {
   /** Of the cluster's present hooks. Empty until observers have seen the installed gate: before that, nobody makes records. */
   readonly expectedHooks: readonly ExpectedHook[];
   readonly hookNames: readonly string[];
+  readonly scopes: GateScopes;
   readonly settings: ExclusionSettings;
   readonly controlPlane: readonly Exclusion[];
   readonly operatorWrites: readonly OperatorWrites[];
@@ -55,6 +58,7 @@ const SUBRESOURCES = [
 /** Asked for every write; reads the state once for each block. */
 export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: readonly string[]): () => Governance {
   const [policiesNow, operatorsNow] = [policiesOf(main), operatorsOf(main, cluster)];
+  const clusterScopes = new ClusterScopes(main, cluster);
   let current: Governance | undefined;
   let sources: readonly unknown[] = [];
   let readAt = -1;
@@ -66,10 +70,11 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
       stateText(main, key),
     );
     const [policies, { known }] = [policiesNow(), operatorsNow()];
-    const found = [record, gate, policies, known];
+    const scopes = clusterScopes.current();
+    const found = [record, gate, policies, known, scopes];
     if (current !== undefined && found.every((source, i) => source === sources[i])) return current;
     sources = found;
-    const { hooks = [], namespaces } = JSON.parse(record) as Partial<ClusterRecord>;
+    const { hooks = [] } = JSON.parse(record) as Partial<ClusterRecord>;
     const { hooks: expected = [], throughVersion = '0' } = JSON.parse(gate) as Partial<ExpectedHooks>;
     const hookNames = [...hooks.map(({ name }) => name), RECORD_HOOK];
     // A vote that accepts a missing hook must not end the rules.
@@ -80,12 +85,13 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
       policies,
       expectedHooks: expected.filter(({ name }) => hookNames.includes(name)),
       hookNames,
-      settings: { nodeAgents, namespaces },
+      scopes,
+      settings: { nodeAgents, namespaces: scopes.first.namespaces },
       controlPlane: exclusionsFor({ nodeAgents }),
       operatorWrites: known,
       operators: known.map(operatorExclusion),
       governs: (place, subresources = SUBRESOURCES) =>
-        isGated(namespaces, place) &&
+        isGated(scopes.confirmed.namespaces, place) &&
         reachOf(place.group, place.resource, 'UPDATE').kind !== 'never' &&
         specs.some((spec) => subresources.some((sub) => isAbout(spec, deletionOf({ ...place, cluster }, sub)))),
     };

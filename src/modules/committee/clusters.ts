@@ -7,6 +7,7 @@ import { operatorProblem } from '../../governance/operators.ts';
 import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
 import { KEY, clusterKey, userBindingKey, userBindingsKey } from '../../machine/state-keys.ts';
 import { CLUSTERS_MAX, BINDINGS_MAX } from '../../schema/limits.ts';
+import { keepFirstScope } from '../findings/scope-periods.ts';
 import { keepFormerOperators } from './former-operators.ts';
 import type { ClusterRecord, UserBinding } from '../../types/chain.ts';
 
@@ -32,13 +33,9 @@ export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['c
   addToList(x, KEY.clusters, cluster.name);
   if (listOf(x.docs, KEY.clusters).length > CLUSTERS_MAX) throw refuse(`there are already ${CLUSTERS_MAX} clusters`);
   const after = votedCluster(before, cluster);
-  // The first namespace has the canaries, and observers recognise an installed entry by a prefix of the list.
-  const isExtended =
-    before?.namespaces?.every((namespace, i) => after.namespaces?.[i] === namespace) ?? after.namespaces === undefined;
-  if (before !== undefined && !isExtended)
-    throw refuse(
-      `the gate covers ${before.namespaces?.join(', ') ?? 'the whole cluster'}: a vote can only append namespaces to a list`,
-    );
+  const narrowed = namespacesProblem(before, after);
+  if (narrowed !== undefined) throw refuse(narrowed);
+  if (before !== undefined && (cluster.failClosed ?? cluster.namespaces) !== undefined) keepFirstScope(x, before);
   x.docs.put(clusterKey(cluster.name), after);
   keepFormerOperators(x, cluster, before?.operators ?? []);
 }
@@ -48,6 +45,18 @@ export function votedCluster(before: ClusterRecord | undefined, voted: ClusterRe
   if (before === undefined) return voted;
   const { operators: _, ...kept } = before;
   return { ...kept, ...voted };
+}
+
+/** The first namespace has the canaries, and observers recognise an installed entry by a prefix of the list. */
+export function namespacesProblem(
+  before: ClusterRecord | undefined,
+  { namespaces }: ClusterRecord,
+): string | undefined {
+  if (before === undefined || namespaces === undefined) return undefined;
+  if (before.namespaces === undefined)
+    return 'the gate covers the whole cluster, and no vote can limit it to namespaces';
+  if (before.namespaces.every((namespace, i) => namespaces[i] === namespace)) return undefined;
+  return `the namespaces must begin with ${before.namespaces.join(', ')}: a vote can only append others`;
 }
 
 export function putUserBinding(x: Execution, { binding, replaces }: ConfigChanges['binding-put']): void {

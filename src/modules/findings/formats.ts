@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { FINDING_KINDS, type FindingPayload, type GuardSeenPayload } from './types.ts';
+import { FINDING_KINDS, type FindingPayload, type GuardSeenPayload, type ScopeSeenPayload } from './types.ts';
 import {
   FINDING_DETAIL_MAX,
   FINDING_OBJECTS_MAX,
@@ -13,6 +13,7 @@ import {
   CA_BUNDLE_MAX,
   ANNOUNCED_MAX,
 } from '../../schema/limits.ts';
+import { gateScopeShape } from '../../schema/chain.ts';
 import { ofNode } from '../../schema/payload-base.ts';
 import { clusterId, count, hash, label, ms, name, positive, text, base64 } from '../../schema/scalars.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
@@ -70,6 +71,23 @@ const guardSeen: z.ZodType<GuardSeenPayload> = z.strictObject({
   throughVersion: version.min(1),
 });
 
+/** The size of a transaction bounds these lists. */
+const globs = z.array(z.string().regex(/^[\w.:/*-]*$/, 'a glob'));
+const zoneRules = z.array(z.strictObject({ operations: globs, resources: globs, namespaces: globs, names: globs }));
+
+const scopeSeen: z.ZodType<ScopeSeenPayload> = z.strictObject({
+  ...ofNode('scope-seen'),
+  cluster: clusterId,
+  sequence: count,
+  period: count,
+  scope: z.strictObject({
+    namespaces: gateScopeShape.namespaces,
+    zone: z.strictObject({ governed: zoneRules, recovery: zoneRules, always: zoneRules }).exactOptional(),
+  }),
+  isInstalled: z.boolean(),
+  throughVersion: version.min(1),
+});
+
 const httpsUrl = z
   .string()
   .max(URL_MAX)
@@ -78,6 +96,7 @@ const httpsUrl = z
 export const transactions = {
   finding: { schema: finding, indexes: noIndexes },
   'guard-seen': { schema: guardSeen, indexes: noIndexes },
+  'scope-seen': { schema: scopeSeen, indexes: noIndexes },
 } satisfies Partial<TransactionFormats>;
 
 export const configChanges = {

@@ -4,6 +4,8 @@ import { executeGuardSeen, announceHook } from './expected-hooks.ts';
 import type { Kinds } from '../../machine/kind.ts';
 import { ratifyFinding } from './ratify.ts';
 import type { ConfigKinds } from '../../machine/execution.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { executeScopeSeen } from './scope-periods.ts';
 
 export const transactions = {
   finding: {
@@ -23,6 +25,15 @@ export const transactions = {
     naturalKey: (p) => [p.cluster, p.node, p.sequence],
     check: 'execute',
     execute: executeGuardSeen,
+  },
+  'scope-seen': {
+    since: SINCE_VERSION.zones,
+    signer: byNode,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.cluster, p.node, p.sequence],
+    check: 'execute',
+    execute: executeScopeSeen,
   },
 } satisfies Partial<Kinds>;
 

@@ -9,3 +9,5 @@ export const expectedHooksKey = (cluster: string): string => `guard/${cluster}`;
 export function findingOfKey(sha256: Sha256, cluster: string, kind: string, subject: string): string {
   return stateKey(sha256, 'finding-of', cluster, kind, subject);
 }
+export const scopeHistoryKey = (cluster: string): string => `scope/${cluster}`;
+export const scopePeriodKey = (cluster: string, period: number): string => `scope/${cluster}/${period}`;

@@ -1,5 +1,6 @@
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
+import type { GateScope } from '../../types/zone.ts';
 
 /**
  * A change that avoided the log, or the end of this state. Signed by the txKey of the node of an observing organisation. Natural key (cluster,
@@ -171,10 +172,40 @@ export interface ExpectedHooks {
   }[];
 }
 
+/** The scope that an observer derives from the record and the policies. From version 8 on. Natural key (cluster, node, sequence). */
+export interface ScopeSeenPayload extends NodePayload, Omit<ScopePeriod, 'sinceVersion'> {
+  readonly kind: 'scope-seen';
+  readonly cluster: ClusterId;
+  readonly sequence: number;
+  /** The number of the period that it would begin. */
+  readonly period: number;
+  /** The cluster's resourceVersion at the time of the report. */
+  readonly throughVersion: string;
+}
+
+/** As stored under `scope/<cluster>/<number>`, from 0. */
+export interface ScopePeriod {
+  readonly scope: GateScope;
+  /** Whether the entries of every hook covered it. */
+  readonly isInstalled: boolean;
+  /** The last resourceVersion before the period. */
+  readonly sinceVersion: string;
+}
+
+/** As stored under `scope/<cluster>`. */
+export interface ScopeHistory {
+  readonly periods: number;
+  /** The number of the newest period whose scope was installed. */
+  readonly lastInstalled: number | null;
+  /** For the next period, one for each organisation. */
+  readonly reports: readonly { readonly org: OrgId; readonly hash: Hash; readonly throughVersion: string }[];
+}
+
 declare module '../../types/transaction.ts' {
   interface Payloads {
     finding: FindingPayload;
     'guard-seen': GuardSeenPayload;
+    'scope-seen': ScopeSeenPayload;
   }
 }
 

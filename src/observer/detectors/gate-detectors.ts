@@ -2,7 +2,8 @@ import { canaryNamespace, RECORD_HOOK } from '../../change/index.ts';
 import { CanaryDetector } from './canary-detector.ts';
 import type { Detector } from './detector.ts';
 import { GuardPolicyDetector, isGuardPolicy } from './guard-policy-detector.ts';
-import { NewHookReporter } from '../report/new-hook-reporter.ts';
+import { clusterVersion, NewHookReporter } from '../report/new-hook-reporter.ts';
+import { reportScope, type ScopeReport } from '../report/scope-reporter.ts';
 import { Informer } from '../../kube/informer.ts';
 import { CertificateDetector, SIGNING_REQUESTS } from './certificate-detector.ts';
 import { GUARD_BINDINGS, GUARD_POLICIES, WEBHOOK_CONFIGURATIONS, WebhookDetector } from './webhook-detector.ts';
@@ -17,6 +18,8 @@ const policyName = 'guard/policy';
 
 interface Deps extends DetectorContext {
   readonly publishHooks: (hooks: readonly SeenHook[], throughVersion: string) => Promise<void>;
+  readonly publishScope: (report: ScopeReport) => Promise<void>;
+  readonly caughtUp: () => Promise<boolean>;
   /** There may be something to report. */
   readonly onChange: () => void;
 }
@@ -24,6 +27,7 @@ interface Deps extends DetectorContext {
 /** Watches the gate itself: its hooks, the objects that protect them, and certificates that allow bypassing it. */
 export class GateDetectors {
   readonly detectors: readonly Detector[];
+  readonly #deps: Deps;
   readonly #watches: readonly Informer[];
   readonly #webhooks: WebhookDetector;
   readonly #canary: CanaryDetector;
@@ -43,6 +47,7 @@ export class GateDetectors {
     });
     const [policies, bindings] = [watch(GUARD_POLICIES), watch(GUARD_BINDINGS)];
     const certificates = new CertificateDetector(requests, exclusions.list);
+    this.#deps = deps;
     this.#watches = [configurations, policies, bindings, requests];
     this.#webhooks = webhookDetector(deps, configurations);
     this.#canary = canaryDetector(deps);
@@ -66,9 +71,19 @@ export class GateDetectors {
     for (const watch of this.#watches) watch.stop();
   }
 
-  /** Reports hooks that the chain does not expect yet. */
-  reportNewHooks(): Promise<void> {
-    return this.#newHooks.check();
+  /** Reports hooks that the chain does not expect yet, and a scope that it does not know yet. */
+  async reportNewHooks(): Promise<void> {
+    const { org, http, findings, publishScope } = this.#deps;
+    await this.#newHooks.check();
+    if (!this.#webhooks.isReady()) return;
+    await this.#webhooks.verifyFlaws();
+    await reportScope({
+      org,
+      scopes: findings.scopes,
+      isInstalled: (scope) => this.#webhooks.isInstalled(scope),
+      clusterVersion: () => clusterVersion(http),
+      publish: publishScope,
+    });
   }
 
   /** True while a hook differs from the chain's record: then changes may bypass it. */
@@ -91,13 +106,19 @@ export class GateDetectors {
   }
 }
 
-function webhookDetector({ findings, exclusions: { settings, operators } }: Deps, watch: Informer): WebhookDetector {
+function webhookDetector(
+  { http, caughtUp, findings, exclusions: { settings, operators } }: Deps,
+  watch: Informer,
+): WebhookDetector {
   return new WebhookDetector({
     watch,
     hooks: () => [...findings.registeredHooks(), RECORD_HOOK],
     expectedGate: () => findings.expectedGate(),
-    exclusions: () => ({ ...settings, namespaces: findings.namespaces() }),
+    exclusions: () => ({ ...settings, namespaces: findings.scopes.current().first.namespaces }),
     operators,
+    scopes: () => findings.scopes.current(),
+    list: async () => ((await http.get(WEBHOOK_CONFIGURATIONS)) as { readonly items: readonly JsonObject[] }).items,
+    caughtUp,
     sha256,
   });
 }

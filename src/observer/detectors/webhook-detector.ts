@@ -7,13 +7,17 @@ import {
   isHookEntry,
   RECORD_HOOK,
   textAt,
-  withoutOperators,
+  installedHook,
+  openEntryName,
+  type InstalledHook,
   type ClusterOperators,
   type ExclusionSettings,
 } from '../../change/index.ts';
+import { coversScope, NO_ZONE } from '../../governance/scope-order.ts';
+import type { GateScope, GateScopes } from '../../types/zone.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
-import type { ExpectedHook, ExpectedHooks, SeenHook } from '../../modules/findings/types.ts';
+import type { ExpectedHook, ExpectedHooks, Finding, SeenHook } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { problemDefaults, type Detector, type Problem } from './detector.ts';
 import { progressOf, type WatchProgress } from '../health.ts';
@@ -31,6 +35,11 @@ interface Deps {
   readonly expectedGate: () => ExpectedHooks | undefined;
   readonly exclusions: () => ExclusionSettings;
   readonly operators: () => ClusterOperators;
+  readonly scopes: () => GateScopes;
+  /** The configurations as the API server has them now. */
+  readonly list: () => Promise<readonly JsonObject[]>;
+  /** True once everything that was decided before the call is executed here. */
+  readonly caughtUp: () => Promise<boolean>;
   readonly sha256: Sha256;
 }
 
@@ -45,6 +54,11 @@ export class WebhookDetector implements Detector {
     string,
     { readonly found: Hash; readonly hash: Hash; readonly isExpected: boolean }
   >();
+  /** The hooks of each configuration, while the votes that they were read under stay the same. */
+  #read = new WeakMap<JsonObject, Map<string, InstalledHook | undefined>>();
+  #readUnder: readonly unknown[] = [];
+  /** The hooks whose flaw `verifyFlaws` has seen. */
+  #verified: readonly string[] = [];
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -56,6 +70,30 @@ export class WebhookDetector implements Detector {
 
   readonly problems = (): readonly Problem[] =>
     (this.#deps.expectedGate()?.hooks ?? []).flatMap((expected) => this.#problemOf(expected) ?? []);
+
+  readonly isSettled = ({ subject }: Pick<Finding, 'subject'>): boolean => !this.#flawedHooks().includes(subject);
+
+  /**
+   * A zone and the vote for it arrive by different paths, so a lagging log or watch makes an honest zone look too narrow. A flaw becomes a problem
+   * only when neither lags.
+   */
+  async verifyFlaws(): Promise<void> {
+    const flawed = this.#flawedHooks();
+    this.#verified = this.#verified.filter((name) => flawed.includes(name));
+    if (flawed.length === this.#verified.length) return;
+    const live = await this.#deps.list();
+    const stillFlawed = this.#flawedHooks(live);
+    if (await this.#deps.caughtUp())
+      this.#verified = this.#flawedHooks(live).filter((name) => stillFlawed.includes(name));
+  }
+
+  /** Whether every hook of the gate has a correct entry that covers this scope. */
+  isInstalled(scope: GateScope): boolean {
+    const gates = this.#deps.hooks().filter((name) => name !== RECORD_HOOK);
+    return gates.every((name) =>
+      this.#hooksOf(name).some((hook) => coversScope(hook.scope, scope) && this.#isRight(hook, name)),
+    );
+  }
 
   /** True if the exclusions in the installed entries differ from those that were voted, because `kubectl chain install` has not been run since. */
   get lacksOperators(): boolean {
@@ -81,7 +119,7 @@ export class WebhookDetector implements Detector {
     const known = this.#deps.expectedGate()?.hooks ?? [];
     return this.#deps.hooks().flatMap((name) => {
       const expected = known.find((hook) => hook.name === name);
-      const entries = this.#entriesOf(name);
+      const entries = this.#hooksOf(name).map(({ entry }) => entry);
       if (expected !== undefined && entries.some((entry) => this.#isExpected(entry, expected))) return [];
       const entry = entries.find((candidate) =>
         expected === undefined ? this.#isValidEntry(candidate, name) : this.#isAnnounced(candidate, expected),
@@ -92,19 +130,50 @@ export class WebhookDetector implements Detector {
 
   /** Whether this detector is responsible for the whole configuration: each entry belongs to a hook, and is either correct or not found anywhere else. */
   isPartOfGate(configuration: JsonObject): boolean {
-    const entries = (configuration['webhooks'] ?? []) as JsonObject[];
+    const entries = entriesOf(configuration);
     const isOfKind = textAt(configuration, 'kind') === 'ValidatingWebhookConfiguration';
-    return isOfKind && entries.length > 0 && entries.every((entry) => this.#isWatched(entry));
+    return (
+      isOfKind && entries.length > 0 && entries.every((entry) => this.#isWatched(configuration, textAt(entry, 'name')))
+    );
   }
 
-  #isWatched(installed: JsonObject): boolean {
-    const name = this.#deps.hooks().find((hook) => hookEntryName(hook) === textAt(installed, 'name'));
+  #isWatched(configuration: JsonObject, entryName: string): boolean {
+    const name = this.#deps
+      .hooks()
+      .find((hook) => [hookEntryName(hook), openEntryName(hookEntryName(hook))].includes(entryName));
     if (name === undefined) return false;
-    const expected = this.#deps.expectedGate()?.hooks.find((hook) => hook.name === name);
-    const { entry } = withoutOperators(installed, this.#deps.operators().known);
+    // Whatever its scope: this may be an earlier version of the configuration, from before a vote widened the zone.
+    const scopes = { ...this.#deps.scopes(), confirmed: { namespaces: [], zone: NO_ZONE } };
+    const hook = installedHook(entriesOf(configuration), name, scopes, this.#deps.operators().known);
+    if (hook !== undefined && this.#isRight(hook, name)) return true;
+    return this.#expected(name) !== undefined && this.#wrongHooks(name) !== undefined;
+  }
+
+  #expected(name: string): ExpectedHook | undefined {
+    return this.#deps.expectedGate()?.hooks.find((hook) => hook.name === name);
+  }
+
+  #isRight({ entry }: InstalledHook, name: string): boolean {
+    const expected = this.#expected(name);
     if (expected === undefined) return this.#isValidEntry(entry, name);
-    const isRight = (one: JsonObject): boolean => this.#isExpected(one, expected) || this.#isAnnounced(one, expected);
-    return isRight(entry) || !this.#entriesOf(name).some(isRight);
+    return this.#isExpected(entry, expected) || this.#isAnnounced(entry, expected);
+  }
+
+  /** What is installed in place of a correct entry, in the same order for every observer; undefined if there is a correct one. */
+  #wrongHooks(
+    name: string,
+    configurations?: readonly JsonObject[],
+  ): readonly (InstalledHook & { readonly hash: Hash })[] | undefined {
+    const hooks = this.#hooksOf(name, configurations);
+    if (hooks.some((hook) => this.#isRight(hook, name))) return undefined;
+    return hooks
+      .map((hook) => ({ ...hook, hash: this.#hashOf(hook.entry) }))
+      .sort((a, b) => (a.hash < b.hash ? -1 : 1));
+  }
+
+  #flawedHooks(configurations?: readonly JsonObject[]): readonly string[] {
+    const names = (this.#deps.expectedGate()?.hooks ?? []).map(({ name }) => name);
+    return names.filter((name) => this.#wrongHooks(name, configurations)?.[0]?.flaw !== undefined);
   }
 
   /** This runs twice a second, and checking an entry of another edition takes time. */
@@ -139,32 +208,42 @@ export class WebhookDetector implements Detector {
     return announced.includes(this.#clientOf(entry)) && this.#isValidEntry(entry, name);
   }
 
-  #problemOf(expected: ExpectedHook): Problem | undefined {
-    const { name } = expected;
-    const entries = this.#entriesOf(name).map((entry) => ({ entry, hash: this.#hashOf(entry) }));
-    if (entries.some(({ entry }) => this.#isExpected(entry, expected) || this.#isAnnounced(entry, expected)))
-      return undefined;
-    const found = entries.sort((a, b) => (a.hash < b.hash ? -1 : 1))[0];
+  #problemOf({ name }: ExpectedHook): Problem | undefined {
+    const wrong = this.#wrongHooks(name);
+    if (wrong === undefined) return undefined;
+    const [found] = wrong;
+    if (found?.flaw !== undefined && !this.#verified.includes(name)) return undefined;
     const base = { ...problemDefaults, kind: 'webhook' as const, subject: name };
     if (found === undefined)
       return {
         ...base,
         detail: `no webhook configuration has the entry ${hookEntryName(name)}: changes are not reviewed by this hook`,
       };
-    const fields = hookEntryProblems(found.entry, name, this.#deps.exclusions());
+    const fields =
+      found.flaw === undefined ? hookEntryProblems(found.entry, name, this.#deps.exclusions()) : [found.flaw];
     const what = fields.join(', ') || (name === RECORD_HOOK ? 'clientConfig or failurePolicy' : 'clientConfig');
     return { ...base, value: found.hash, detail: `the entry ${hookEntryName(name)} is not the expected one: ${what}` };
   }
 
-  /** Without the exclusions for operators, which are compared separately. */
-  #entriesOf(hook: string): JsonObject[] {
-    const { known } = this.#deps.operators();
-    return this.#installed(hook).map((entry) => withoutOperators(entry, known).entry);
+  #hooksOf(name: string, configurations = this.#deps.watch.objects): readonly InstalledHook[] {
+    return configurations.flatMap((configuration) => this.#hookIn(configuration, name) ?? []);
+  }
+
+  #hookIn(configuration: JsonObject, name: string): InstalledHook | undefined {
+    const votes = [this.#deps.scopes(), this.#deps.operators().known] as const;
+    if (votes.some((vote, i) => vote !== this.#readUnder[i])) [this.#read, this.#readUnder] = [new WeakMap(), votes];
+    const hooks = this.#read.get(configuration) ?? new Map<string, InstalledHook | undefined>();
+    this.#read.set(configuration, hooks);
+    if (!hooks.has(name)) hooks.set(name, installedHook(entriesOf(configuration), name, ...votes));
+    return hooks.get(name);
   }
 
   #installed(hook: string): JsonObject[] {
     return this.#deps.watch.objects.flatMap((object) =>
-      ((object['webhooks'] ?? []) as JsonObject[]).filter((entry) => textAt(entry, 'name') === hookEntryName(hook)),
+      entriesOf(object).filter((entry) => textAt(entry, 'name') === hookEntryName(hook)),
     );
   }
 }
+
+const entriesOf = (configuration: JsonObject): readonly JsonObject[] =>
+  (configuration['webhooks'] ?? []) as JsonObject[];

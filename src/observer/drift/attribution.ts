@@ -39,6 +39,7 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
    * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no hook.
    */
   readonly acceptedThrough: () => bigint | undefined;
+  readonly predatesScope?: (name: ObjectName, resourceVersion: bigint) => boolean;
   /**
    * True once this node has executed everything that was decided before the call; false if the log is unavailable now.
    * Whatever the API server stored was decided before it was seen here. So a version that still has no record then has
@@ -326,6 +327,7 @@ export class Attribution implements ObjectSink {
       this.#deps.observed.attest(judgement.approved);
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
+    if (this.#deps.predatesScope?.(tracked.name, version.resourceVersion) === true) return 'derived';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
     return findingAfter(waitedMs, judgement) ?? 'wait';
   }

@@ -7,18 +7,21 @@ import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingKind, ExpectedHooks } from '../../modules/findings/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
+import { ClusterScopes } from './cluster-scopes.ts';
 
 /** How many closed findings are searched for something that an observer still sees after a restart. */
 const closedMax = 200;
 
 /** What the chain knows about a cluster: which hooks it expects, who observes, what was found. */
 export class ClusterFindings {
+  readonly scopes: ClusterScopes;
   readonly #reader: LedgerReader;
   readonly #cluster: ClusterId;
   /** Closed findings never change, so each is read once. */
   readonly #closed = new Map<number, Finding>();
 
   constructor(reader: LedgerReader, cluster: ClusterId) {
+    this.scopes = new ClusterScopes(reader, cluster);
     this.#reader = reader;
     this.#cluster = cluster;
   }
@@ -31,9 +34,9 @@ export class ClusterFindings {
     return this.#reader.cluster(this.#cluster);
   }
 
-  /** The namespaces that the gate covers; undefined: the whole cluster. */
+  /** The namespaces that the installed gate covers; undefined: the whole cluster. */
   namespaces(): readonly string[] | undefined {
-    return this.#reader.cluster(this.#cluster)?.namespaces;
+    return this.record()?.namespaces && this.scopes.current().confirmed.namespaces;
   }
 
   /** Names of the hooks in the cluster's record, installed or not. */

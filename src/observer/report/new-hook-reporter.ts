@@ -31,9 +31,8 @@ export class NewHookReporter {
     const unknown = this.#deps.unknown();
     const seen = JSON.stringify(unknown);
     if (unknown.length === 0 || seen === this.#reported) return;
-    const list = (await http.get('/api/v1/namespaces?limit=1')) as JsonObject | undefined;
-    const version = textAt(list, 'metadata', 'resourceVersion');
-    if (!/^[1-9]\d*$/.test(version)) return;
+    const version = await clusterVersion(http);
+    if (version === undefined) return;
     await publish(unknown, version);
     const mine = expectedGate()?.seen.find((other) => other.org === org)?.hooks;
     const isAdopted = unknown.every(({ name, hash }) =>
@@ -41,4 +40,11 @@ export class NewHookReporter {
     );
     if (isAdopted || JSON.stringify(mine) === seen) this.#reported = seen;
   }
+}
+
+/** The newest resourceVersion of the cluster; undefined if it is no number. */
+export async function clusterVersion(http: Pick<KubeHttp, 'get'>): Promise<string | undefined> {
+  const list = (await http.get('/api/v1/namespaces?limit=1')) as JsonObject | undefined;
+  const version = textAt(list, 'metadata', 'resourceVersion');
+  return /^[1-9]\d*$/.test(version) ? version : undefined;
 }

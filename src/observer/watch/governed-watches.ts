@@ -58,6 +58,7 @@ export class GovernedWatches {
   #isWatchingAll = false;
   #lists = 0;
   readonly #waitingLists: (() => void)[] = [];
+  #namespaceCount: number | undefined;
   #discoveredMs = -Infinity;
   #keptMs = -Infinity;
   #prunedMs = -Infinity;
@@ -130,7 +131,11 @@ export class GovernedWatches {
     }
     const pending = new Set(awaited.map(keyOf));
     const isGoverned = this.#deps.governing();
-    const isWholeCluster = this.#deps.namespaces?.() === undefined;
+    const namespaces = this.#deps.namespaces?.();
+    const isWholeCluster = namespaces === undefined;
+    // The gate covers a further namespace, whose objects the running watches have skipped.
+    if (namespaces?.length !== this.#namespaceCount) for (const [key, watch] of this.#watches) this.#stop(key, watch);
+    this.#namespaceCount = namespaces?.length;
     const wanted = new Set<string>();
     for (const resource of this.#resources) {
       const key = keyOf(resource);

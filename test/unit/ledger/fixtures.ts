@@ -289,6 +289,24 @@ export const payloads: readonly Payload[] = [
   },
   {
     ...base,
+    kind: 'scope-seen',
+    node,
+    cluster: 'prod' as ClusterId,
+    sequence: 0,
+    period: 1,
+    scope: {
+      namespaces: ['shop'],
+      zone: {
+        governed: [{ operations: ['*'], resources: ['apps/*/'], namespaces: ['shop'], names: ['*'] }],
+        recovery: [],
+        always: [],
+      },
+    },
+    isInstalled: true,
+    throughVersion: '12',
+  },
+  {
+    ...base,
     kind: 'refusals',
     node,
     cluster: 'prod' as ClusterId,

@@ -144,6 +144,7 @@ beforeEach(() => {
       execute(report);
       return true;
     },
+    publishScope: async () => undefined,
     publishHooks: async () => undefined,
     eventWritten: () => undefined,
     recordPassed: () => undefined,

@@ -1,3 +1,5 @@
+import { zoneRule } from '../../../../src/governance/zone-rules.ts';
+import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
 import { hookClientHash } from '../../../../src/change/gate/hook-entry.ts';
 import { resultCommitmentOf } from '../../../../src/modules/tasks/task.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
@@ -42,6 +44,23 @@ function hookEntries(chain: Recorder): void {
   const replaces = versionOf(guardAt(chain)?.hooks[0]);
   chain.decide({ type: 'guard-put', cluster: CLUSTER, hook: 'hook-0', announced: [client], replaces });
   see(client.url);
+}
+
+function gateScopes(chain: Recorder): void {
+  const zone = { governed: [zoneRule({ namespaces: [chain.fresh('shop')] })], recovery: [], always: [] };
+  for (const isInstalled of [false, true]) {
+    const { height } = chain.app.info();
+    const period = new ClusterScopes(chain.app, CLUSTER).history().periods;
+    const seen = { cluster: CLUSTER, sequence: height, period, scope: { zone }, isInstalled };
+    chain.send(
+      ...OBSERVERS.map((org, i) => ({
+        kind: 'scope-seen' as const,
+        ...node(org),
+        ...seen,
+        throughVersion: `${height + i}`,
+      })),
+    );
+  }
 }
 
 function notary(chain: Recorder): void {
@@ -159,4 +178,5 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'releases', since: 5, play: releases },
   { name: 'task', since: 5, play: task },
   { name: 'conversation', since: 7, play: conversation },
+  { name: 'periods of a scope', since: 8, play: gateScopes },
 ];

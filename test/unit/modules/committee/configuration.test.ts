@@ -276,14 +276,14 @@ describe('a proposal that could never be executed is refused immediately', () =>
   });
 });
 
-test('a vote on a cluster keeps its namespaces as in the genesis', () => {
+test('before version 8, a vote on a cluster keeps its namespaces as in the genesis', () => {
   const chain = alone({ appVersion: 2, namespaces: ['trial'] }).ready();
   const before = chain.app.cluster(CLUSTER)!;
   const { namespaces: _, ...voted } = { ...before, uid: 'u' };
   const change = { type: 'cluster-put', cluster: voted, replaces: versionHash(sha256, before) } as const;
   expect(decide(chain, [change])).toBe('EXECUTED');
   expect(chain.app.cluster(CLUSTER)).toEqual({ ...before, uid: 'u' });
-  expect(() => chain.configure('alpha', [{ ...change, cluster: before }])).toThrow('namespaces');
+  expect(chain.configure('alpha', [{ ...change, cluster: before }])).toBe('LEDGER_RULES');
 });
 
 describe('operators of a cluster', () => {

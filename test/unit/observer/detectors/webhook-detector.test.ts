@@ -5,6 +5,7 @@ import {
   hookEntryHash,
   hookEntryName,
   webhookConfiguration,
+  zoneEntries,
   type ExclusionSettings,
 } from '../../../../src/change/index.ts';
 import { WebhookDetector } from '../../../../src/observer/detectors/webhook-detector.ts';
@@ -14,8 +15,15 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { zoneFor } from '../../governance/random-policies.ts';
 
 const { sha256 } = nativeBackend;
+const wholeCluster = {
+  scopes: () => ({ first: {}, confirmed: {}, required: {} }),
+  list: async () => [],
+  caughtUp: async () => true,
+  sha256,
+};
 const cni: OperatorWrites = { user: 'cni', operations: ['CREATE'], group: 'x.io', resources: ['blocks'], reason: 'r' };
 const csi: OperatorWrites = { ...cni, user: 'csi' };
 
@@ -41,7 +49,7 @@ function seen(
     expectedGate: () => guard as unknown as ExpectedHooks,
     exclusions: () => ({}),
     operators: () => clusterOperators(voted, former),
-    sha256,
+    ...wholeCluster,
   });
   return [...detector.problems().map(({ kind }) => kind), ...(detector.lacksOperators ? ['install'] : [])];
 }
@@ -72,7 +80,7 @@ test.each<[string, 'standard' | 'strict', 'standard' | 'strict', string[]]>([
     expectedGate: () => ({ hooks: [{ name: 'record', hash: hookEntryHash(entry!, sha256), announced: [] }] }) as unknown as ExpectedHooks,
     exclusions: () => ({}),
     operators: () => clusterOperators([], []),
-    sha256,
+    ...wholeCluster,
   });
   expect(detector.problems().map(({ detail }) => detail.split(': ')[1])).toEqual(expected);
   expect(detector.unknown()).toEqual([]);
@@ -93,7 +101,7 @@ test('an announced address is accepted only in an entry that lets nothing else p
         ({ hooks: [{ name: 'east', hash: hookEntryHash(before, sha256), announced }] }) as unknown as ExpectedHooks,
       exclusions: () => ({}),
       operators: () => clusterOperators([], []),
-      sha256,
+      ...wholeCluster,
     });
   expect([installed(after).problems(), installed(after).unknown().length]).toEqual([[], 1]);
   const lax = installed({ ...after, matchConditions: [{ name: 'never', expression: 'false' }] });
@@ -113,7 +121,7 @@ test.each([
       expectedGate: () => ({ hooks }) as unknown as ExpectedHooks,
       exclusions: () => ({}),
       operators: () => clusterOperators([cni], []),
-      sha256,
+      ...wholeCluster,
     });
   const detector = detectorFor({ name: 'east', hash: hookEntryHash(entry!, sha256), announced: [] });
   // The second check uses the result of the first.
@@ -132,7 +140,7 @@ test('it is responsible for its own configuration, also if that is changed or de
       expectedGate: () => ({ hooks: [{ name: 'east', hash: hookEntryHash(entry!, sha256), announced: [] }] }) as unknown as ExpectedHooks,
       exclusions: () => ({}),
       operators: () => clusterOperators([], []),
-      sha256,
+      ...wholeCluster,
     }).isPartOfGate(configuration);
   expect([isPartOfGate(own, own), isPartOfGate(altered, altered), isPartOfGate(own)]).toEqual([true, true, true]);
   // Beside a correct entry it belongs to somebody else, and so does a configuration with a foreign entry.
@@ -155,7 +163,39 @@ test('the first CA certificate in the installed hooks to end is known, and other
       expectedGate: () => undefined,
       exclusions: () => ({}),
       operators: () => clusterOperators([], []),
-      sha256,
+      ...wholeCluster,
     }).authoritiesEndMs();
   expect([endOf([{ webhooks }]), endOf([])]).toEqual([30 * 86_400_000, Infinity]);
+});
+
+test.each([
+  ['neither the log nor the watch lags', 'narrow', 'wide', ['webhook']],
+  ['the watch has not shown the widening yet', 'wide', 'wide', []],
+  ['the log has not shown the end of the policy yet', 'narrow', 'narrow', []],
+] as const)('P4 a narrowed zone is a finding only if it really is one: %s', async (_when, live, voted, expected) => {
+  const zones = { narrow: zoneFor(), wide: zoneFor({ namespaces: ['shop'] }) };
+  const [entry] = configurationOf({})['webhooks'] as JsonObject[];
+  let required = { zone: zones.wide };
+  const detector = new WebhookDetector({
+    watch: { isSynced: true, objects: [{ webhooks: zoneEntries(entry!, zones.narrow) }] } as unknown as Informer,
+    hooks: () => ['east'],
+    expectedGate: () =>
+      ({ hooks: [{ name: 'east', hash: hookEntryHash(entry!, sha256), announced: [] }] }) as unknown as ExpectedHooks,
+    exclusions: () => ({}),
+    operators: () => clusterOperators([], []),
+    scopes: () => ({ first: {}, confirmed: { zone: zones.wide }, required }),
+    list: async () => [{ webhooks: zoneEntries(entry!, zones[live]) }],
+    caughtUp: async () => {
+      required = { zone: zones[voted] };
+      return true;
+    },
+    sha256,
+  });
+  expect([detector.problems(), detector.isSettled({ subject: 'east' }), detector.isInstalled(required)]).toEqual([
+    [],
+    false,
+    false,
+  ]);
+  await detector.verifyFlaws();
+  expect(detector.problems().map(({ kind }) => kind)).toEqual(expected);
 });

@@ -1,0 +1,80 @@
+import { isGated } from '../../change/index.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { matchesRules } from '../../governance/zone-rules.ts';
+import { requiredScope } from '../../governance/zone.ts';
+import type { ReadDocuments } from '../../machine/documents.ts';
+import { clusterKey } from '../../machine/state-keys.ts';
+import { knownScopes, scopeHistoryOf } from '../../modules/findings/scope-periods.ts';
+import { scopeHistoryKey, scopePeriodKey } from '../../modules/findings/state-keys.ts';
+import type { ScopeHistory, ScopePeriod } from '../../modules/findings/types.ts';
+import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import { stateDocument, stateText } from '../../replica/state-document.ts';
+import type { ClusterRecord } from '../../types/chain.ts';
+import type { ObjectPlace, Operation } from '../../types/change.ts';
+import type { GateScopes, Zone } from '../../types/zone.ts';
+import { policiesOf } from './current-policies.ts';
+
+const WRITES: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE'];
+
+/** What the gate of a cluster must cover, and has covered. */
+export class ClusterScopes {
+  readonly #reader: Pick<LedgerReader, 'stateGet'>;
+  readonly #docs: ReadDocuments;
+  readonly #cluster: string;
+  readonly #policies: () => readonly Policy[];
+  /** Periods never change, so each is read once. */
+  readonly #periods: ScopePeriod[] = [];
+  #sources: readonly unknown[] = [];
+  #current: GateScopes = { first: {}, confirmed: {}, required: {} };
+
+  constructor(reader: Pick<LedgerReader, 'stateGet'>, cluster: string) {
+    this.#reader = reader;
+    this.#docs = { get: <T>(key: string) => stateDocument<T>(reader, key) };
+    this.#cluster = cluster;
+    this.#policies = policiesOf(reader);
+  }
+
+  /** The same object until the record, a policy or the history changes. */
+  current(): GateScopes {
+    const [text, policies] = [stateText(this.#reader, clusterKey(this.#cluster)), this.#policies()];
+    const sources = [text, policies, stateText(this.#reader, scopeHistoryKey(this.#cluster))];
+    if (text !== undefined && sources.some((source, i) => source !== this.#sources[i])) {
+      const record = JSON.parse(text) as ClusterRecord;
+      this.#current = { ...knownScopes(this.#docs, record), required: requiredScope(record, policies) };
+      this.#sources = sources;
+    }
+    return this.#current;
+  }
+
+  history(): ScopeHistory {
+    return scopeHistoryOf(this.#docs, this.#cluster);
+  }
+
+  /** Oldest first. */
+  periods(): readonly ScopePeriod[] {
+    for (;;) {
+      const next = this.#docs.get<ScopePeriod>(scopePeriodKey(this.#cluster, this.#periods.length));
+      if (next === undefined) return this.#periods;
+      this.#periods.push(next);
+    }
+  }
+
+  /**
+   * Whether this version of an object is older than the vote that brought the object into the scope. Until then the gate may have failed open for it,
+   * or was not called, so an honest version may lack a record. A policy counts from its vote on, or never installing its zone would hide every bypass.
+   */
+  predatesScope(object: Omit<ObjectPlace, 'cluster'>, resourceVersion: bigint): boolean {
+    const periods = this.periods();
+    const then = periods.slice(
+      0,
+      periods.findLastIndex(({ sinceVersion }) => BigInt(sinceVersion) < resourceVersion) + 1,
+    );
+    const installed = (then.findLast(({ isInstalled }) => isInstalled) ?? then[0])?.scope;
+    if (installed === undefined) return false;
+    if (!isGated(installed.namespaces, object)) return true;
+    const voted = installed.zone && then.findLast(({ scope }) => scope.zone !== undefined)?.scope.zone;
+    const reaches = (zone: Zone | undefined, operation: Operation): boolean =>
+      zone === undefined || matchesRules([...zone.governed, ...zone.always], { ...object, operation, subresource: '' });
+    return WRITES.some((operation) => !reaches(voted, operation) && reaches(this.current().required.zone, operation));
+  }
+}
