@@ -31,8 +31,8 @@ cluster:
   hook: ''
   # The node compares the cluster with the log, with its ServiceAccount.
   observe: true
-  # Namespace for the test requests that check the hooks. If the gate covers only selected namespaces, use the first of them.
-  canaries: kube-system
+  # Namespace for the test requests that check the hooks. Default: as the genesis says.
+  canaries: ''
   # Set to true if admission plugins of the API server change Pods in other ways than upstream Kubernetes (OpenShift).
   podsRewritten: false
   # Set to true if the node shall also apply approved releases. Its ServiceAccount then needs the rights for that.
@@ -47,6 +47,9 @@ observe:
 # Addresses of this node for other organisations and members. Default: its Service, if all nodes run in this cluster.
 peerAddress: '' # chain.alpha.example:7000
 apiUrl: '' # https://chain.alpha.example:7001
+
+# Port of the pod for the API server. 0: 10250, which managed control planes reach; an installed node keeps its port, and a genesis with rules before 8 gives 7003.
+webhookPort: 0
 
 engine:
   # The node can run CometBFT, on port 7006, as in docs/cometbft.md. It does so after the committee has voted for the move. An image that you name must have the program.

@@ -76,6 +76,36 @@ test('P9: the selector and the volume are those of earlier releases, because an 
   });
 });
 
+function withGenesis(genesis: object): string {
+  writeFileSync(join(folder, 'given.json'), JSON.stringify({ clusters: [], ...genesis }));
+  return `--set-file=genesis=${join(folder, 'given.json')}`;
+}
+
+test('P9: a new node listens for webhooks on 10250, and no upgrade moves the port of an earlier one', async () => {
+  const values = '--set=org=alpha,cluster.hook=a';
+  const portsIn = (text: string) => text.match(/(?<=webhook.*: ?)(7003|10250)\b/g);
+  const rendered = (appVersion: number) =>
+    helm('template', chart, '--kube-version=1.36', values, withGenesis({ appVersion }));
+  expect(portsIn(await rendered(8))).toEqual(['10250', '10250']);
+  expect(portsIn(await rendered(7))).toEqual(['7003', '7003']);
+  await helm('install', 'alpha', chart, '--namespace=port', '--create-namespace', values, '--set=webhookPort=7003');
+  // `--reuse-values` of an earlier chart has no such key.
+  await helm('upgrade', 'alpha', chart, '--namespace=port', values, '--set=webhookPort=null');
+  expect(portsIn(await helm('get', 'manifest', 'alpha', '--namespace=port'))).toEqual(['7003', '7003']);
+});
+
+test('the chart writes to kube-system only if the genesis has the canaries there', async () => {
+  const namespaces = async (...args: string[]) => {
+    const text = await helm('template', chart, '--kube-version=1.36', '--namespace=chain', '--set=org=alpha', ...args);
+    return text.match(/(?<=^ {2}namespace: ")[^"]+/gm);
+  };
+  const main = (fields: object): string => withGenesis({ clusters: [{ name: 'main', ...fields }] });
+  expect(await namespaces()).toEqual(['chain']);
+  expect(await namespaces(main({ chainNamespace: 'chain' }))).toEqual(['chain']);
+  expect(await namespaces(main({ chainNamespace: 'chain', namespaces: ['shop', 'bank'] }))).toEqual(['shop', 'chain']);
+  expect(await namespaces(main({}))).toEqual(['kube-system', 'chain']);
+});
+
 test('on OpenShift, the pod asks only for ids that the user chose', async () => {
   const openShift = '--api-versions=security.openshift.io/v1';
   const ids = async (...args: string[]): Promise<unknown[]> => {

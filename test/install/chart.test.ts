@@ -127,7 +127,9 @@ describe('the chart', () => {
         '--passphrase-file=passphrase',
       );
       const members = org === 'delta' ? [] : [`--set-file=members.${member}=${member}.descriptor.json`];
-      const notes = await helm('install', org, `--set=org=${org},cluster.hook=${hook}`, ...members);
+      // P9: beta has the port of earlier releases, in one hook with a new node.
+      const port = `--set=webhookPort=${org === 'beta' ? 7003 : 0}`;
+      const notes = await helm('install', org, `--set=org=${org},cluster.hook=${hook}`, port, ...members);
       expect(notes).toContain(`kubectl logs -n chain ${org}-0 -c keys > ${org}.json`);
     }
     // The last one has forgotten its member.

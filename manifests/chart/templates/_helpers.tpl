@@ -67,6 +67,28 @@ metadata:
 {{- max (len (uniq $installed)) $founders }}
 {{- end -}}
 
+{{/* An upgrade must not move the port, because firewalls are open for it. Without access to the cluster, only the genesis shows that a node may be older than 0.3.0. */}}
+{{- define "kubectl-chain.webhookPort" -}}
+{{- $port := 10250 }}
+{{- if lt ((.Values.genesis | default "{}" | fromJson).appVersion | default 8 | int) 8 }}{{ $port = 7003 }}{{ end }}
+{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kubectl-chain.name" .)) }}
+{{- range .ports }}{{ if eq .name "webhook" }}{{ $port = .containerPort }}{{ end }}{{ end }}
+{{- end }}
+{{- .Values.webhookPort | default $port | int }}
+{{- end -}}
+
+{{/* Where observers send their canaries. */}}
+{{- define "kubectl-chain.canaries" -}}
+{{- $namespace := .Release.Namespace }}
+{{- with .Values.genesis }}
+{{- $namespace = "kube-system" }}
+{{- range (fromJson .).clusters }}
+{{- if eq .name $.Values.cluster.name }}{{ $namespace = first (.namespaces | default list) | default .chainNamespace | default $namespace }}{{ end }}
+{{- end }}
+{{- end }}
+{{- .Values.cluster.canaries | default $namespace }}
+{{- end -}}
+
 {{- define "kubectl-chain.image" -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default (print .Chart.AppVersion ((.Values.engine).cometbft | empty | ternary "" "-cometbft")) }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end -}}

@@ -14,13 +14,16 @@ metadata:
   labels: {{- include "kubectl-chain.labels" . | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kubectl-chain-observer }
 subjects: {{- toYaml $subjects | nindent 2 }}
+{{- /* Also in its own namespace, which a vote can make the chainNamespace. */}}
+{{- range uniq (list (include "kubectl-chain.canaries" .) .Release.Namespace) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kubectl-chain-observer-{{ .Release.Namespace }}-{{ include "kubectl-chain.name" . }}
-  namespace: {{ .Values.cluster.canaries | quote }}
-  labels: {{- include "kubectl-chain.labels" . | nindent 4 }}
+  name: kubectl-chain-observer-{{ $.Release.Namespace }}-{{ include "kubectl-chain.name" $ }}
+  namespace: {{ . | quote }}
+  labels: {{- include "kubectl-chain.labels" $ | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: kubectl-chain-observer }
 subjects: {{- toYaml $subjects | nindent 2 }}
+{{- end }}
 {{- end }}

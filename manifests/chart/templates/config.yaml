@@ -19,7 +19,7 @@ data:
     metrics: {listen: "[::]:7002"}
     {{- with .Values.cluster }}
     {{- if .hook }}
-    webhook: {listen: "[::]:7003", key: {{ $tls }}/webhook.key, certificate: {{ $tls }}/webhook.crt, pathSecretFile: /hook/path}
+    webhook: {listen: "[::]:{{ include "kubectl-chain.webhookPort" $ }}", key: {{ $tls }}/webhook.key, certificate: {{ $tls }}/webhook.crt, pathSecretFile: /hook/path}
     {{- end }}
     {{- if .name }}
     cluster: {name: {{ .name | quote }}, serviceAccount: {{ .observe }}, podsRewritten: {{ .podsRewritten }}{{ if .apply }}, apply: true{{ end }}}

@@ -84,7 +84,7 @@ spec:
             - { name: api, containerPort: 7001 }
             - { name: metrics, containerPort: 7002 }
             {{- if .Values.cluster.hook }}
-            - { name: webhook, containerPort: 7003 }
+            - { name: webhook, containerPort: {{ include "kubectl-chain.webhookPort" $ }} }
             {{- end }}
             {{- if (.Values.engine).cometbft }}
             - { name: cometbft, containerPort: 7006 }

@@ -15,6 +15,8 @@ spec:
   {{- else }}
   maxUnavailable: 1
   {{- end }}
+  # By default, a pod that cannot start blocks the drain of its machine.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector: { matchLabels: { app.kubernetes.io/name: kubectl-chain } }
 {{- end }}
 {{- if .Values.cluster.hook }}
