@@ -1,6 +1,7 @@
 import { stringify } from 'yaml';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
+import type { FailClosed } from '../../../src/types/chain.ts';
 
 /** A name in YAML of any version: `no` and `42` need quotes. */
 export const yamlName = (name: string): string => stringify(name, { compat: 'yaml-1.1' }).trimEnd();
@@ -22,7 +23,12 @@ export function hookGroups(orgs: readonly string[]): readonly HookGroup[] {
 }
 
 /** The initial GenesisPlan, as in docs/install.md. */
-export function committeePlan(orgs: readonly string[], created: string): string {
+export function committeePlan(
+  orgs: readonly string[],
+  created: string,
+  failClosed: FailClosed = 'governed',
+  chainNamespace = 'chain',
+): string {
   const [first = '', second = first] = orgs;
   return `apiVersion: kubectl-chain.dev/v1alpha1
 kind: GenesisPlan
@@ -36,6 +42,9 @@ clusters:
 ${hookGroups(orgs)
   .map(({ name, orgs: group }) => `      - {name: ${yamlName(name)}, orgs: [${group.map(yamlName).join(', ')}]}\n`)
   .join('')}    observers: [${orgs.map(yamlName).join(', ')}]
+    # While the chain is down, \`governed\` refuses what a policy can reach. \`all\` refuses everything: for four or more nodes outside the cluster, and for the store.
+    failClosed: ${failClosed}
+    chainNamespace: ${yamlName(chainNamespace)}          # of the nodes' pods, and of the observers' test requests
 bindings: [                        # the member responsible for a Kubernetes user; without \`member\`: a service account of that organisation
   # {cluster: main, user: alice@${first}.example, org: ${yamlName(first)}, member: alice},
   # {cluster: main, user: "system:serviceaccount:ci:deployer", org: ${yamlName(second)}},

@@ -1,15 +1,23 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { FailClosed } from '../../../src/types/chain.ts';
 import { committeePlan, hookGroups, yamlName } from './genesis-plan.ts';
 import { homeFolder, keysFolder } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+
+interface PlanOptions {
+  readonly dir: string;
+  /** A plan does not say where the nodes run, so the default is the mode that cannot lock a cluster. */
+  readonly failClosed?: FailClosed;
+  readonly chainNamespace: string;
+}
 
 /** Writes the initial files of a committee: the plan for all organisations, and the values of the chart for each. Never overwrites a file. */
 export async function writePlan(
   terminal: Terminal,
   orgs: readonly string[],
-  { dir }: { readonly dir: string },
+  { dir, failClosed = 'governed', chainNamespace }: PlanOptions,
 ): Promise<void> {
   const wrong = orgs.find((org, i) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(org) || orgs.indexOf(org) !== i);
   if (wrong !== undefined)
@@ -18,7 +26,7 @@ export async function writePlan(
   const created = `${new Date(terminal.nowMs()).toISOString().slice(0, 19)}Z`;
   const hookOf = (org: string): string => hookGroups(orgs).find((group) => group.orgs.includes(org))?.name ?? '';
   const files = new Map([
-    [planFile, committeePlan(orgs, created)],
+    [planFile, committeePlan(orgs, created, failClosed, chainNamespace)],
     ...orgs.map((org) => [join(dir, `${org}.values.yaml`), valuesOf(org, hookOf(org))] as const),
   ]);
   const taken = [...files.keys()].find((file) => existsSync(file));
@@ -33,9 +41,10 @@ export async function writePlan(
   const [org = ''] = orgs;
   terminal.stdout(`${[...files.keys()].join('\n')}\n`);
   terminal.stderr(`
+The plan has failClosed: ${failClosed} (--fail-closed). Only four or more nodes outside the cluster should have \`all\`: pods could not be repaired.
 Edit ${planFile} and agree on it with all organisations. Then each organisation runs these commands, here for ${org}:
   kubectl chain keys generate NAME --org ${org}
-  helm install ${org} CHART -n chain --create-namespace -f ${join(dir, `${org}.values.yaml`)} --set-file members.NAME=${join(keysFolder(homeFolder(terminal.env)), 'NAME.descriptor.json')}
+  helm install ${org} CHART -n ${chainNamespace} --create-namespace -f ${join(dir, `${org}.values.yaml`)} --set-file members.NAME=${join(keysFolder(homeFolder(terminal.env)), 'NAME.descriptor.json')}
 The chart then prints the next steps. For a node outside Kubernetes, see docs/install.md.
 For a way with five commands and no file to edit, see docs/several-companies.md.
 `);

@@ -6,10 +6,11 @@ import type { KubeApi } from '../cluster/kube-api.ts';
 import type { HookGroup } from '../committee/genesis-plan.ts';
 import { observerRole } from '../gate/observer-rbac.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { refuse, type NodeSecrets, type Request } from './exchange.ts';
-import { hookName, portsFrom } from './layout.ts';
+import { isOnHost, refuse, type NodeSecrets, type Request } from './exchange.ts';
+import { hookName, podWebhookPort, portsFrom } from './layout.ts';
 import {
   applyAll,
+  evictUnhealthy,
   hookLabel,
   namespaceManifest,
   nodeLabel,
@@ -19,7 +20,6 @@ import {
 } from './pod-node.ts';
 
 const rbac = 'rbac.authorization.k8s.io';
-const failoverPort = 7003;
 const tokenMaxMs = 60_000;
 
 export interface ClusterSide {
@@ -32,7 +32,6 @@ export interface ClusterSide {
   readonly requests: readonly Request[];
 }
 
-const isOnHost = ({ sealingKey }: Request): boolean => sealingKey !== undefined;
 const tokenName = (org: string): string => `${org}-token`;
 
 /** Returns the secret path of each hook. Existing paths and tokens stay. */
@@ -41,9 +40,10 @@ export async function createClusterSide(kube: KubeApi, side: ClusterSide): Promi
   const paths = new Map<string, string>();
   for (const { name } of hooks)
     paths.set(name, (await secretValue(kube, namespace, hookName(name), 'path')) || randomBytes(20).toString('hex'));
+  const failoverPort = await failoverPortOf(kube, side);
   await applyAll(kube, [
     namespaceManifest(namespace),
-    ...hooks.flatMap((hook) => hookManifests(side, hook, paths.get(hook.name) ?? '')),
+    ...hooks.flatMap((hook) => hookManifests(side, hook, paths.get(hook.name) ?? '', failoverPort)),
     ...requests.flatMap((request) => accessManifests(side, request)),
   ]);
   return paths;
@@ -72,13 +72,21 @@ export async function observerAccess(
   }
 }
 
+/** Failovers that exist keep their port, because firewalls are open for it. */
+async function failoverPortOf(kube: KubeApi, { namespace, hooks }: ClusterSide): Promise<number> {
+  const deployments = hooks.map(({ name }) => `deployment/${hookName(name)}`);
+  const output = '--output=jsonpath={..containers[0].ports[0].containerPort}';
+  const ports = await kube.run(['get', ...deployments, `--namespace=${namespace}`, '--ignore-not-found', output]);
+  return Number.parseInt(Buffer.from(ports).toString('utf8'), 10) || podWebhookPort;
+}
+
 async function secretValue(kube: KubeApi, namespace: string, name: string, key: string): Promise<string> {
   const secret = await kube.get(`/api/v1/namespaces/${namespace}/secrets/${name}`);
   return Buffer.from(textAt(secret, 'data', key), 'base64').toString('utf8');
 }
 
 /** The Service leads to the ready nodes if all are pods, and otherwise to a failover that knows which are ready. */
-function hookManifests(side: ClusterSide, hook: HookGroup, path: string): readonly object[] {
+function hookManifests(side: ClusterSide, hook: HookGroup, path: string, failoverPort: number): readonly object[] {
   const nodes = side.requests.filter(({ node }) => hook.orgs.includes(node.org));
   const metadata = { name: hookName(hook.name), namespace: side.namespace, labels: nodeLabel };
   const failover = { 'app.kubernetes.io/name': 'kubectl-chain-failover', 'kubectl-chain.dev/failover': hook.name };
@@ -88,7 +96,7 @@ function hookManifests(side: ClusterSide, hook: HookGroup, path: string): readon
   return [
     { apiVersion: 'v1', kind: 'Secret', metadata, data: { path: Buffer.from(path).toString('base64') } },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector, ports } },
-    ...(hasHosts ? failoverManifests(side, metadata, failover, nodes) : []),
+    ...(hasHosts ? failoverManifests(side, metadata, failover, nodes, failoverPort) : []),
   ];
 }
 
@@ -97,6 +105,7 @@ function failoverManifests(
   metadata: { readonly name: string },
   labels: Readonly<Record<string, string>>,
   nodes: readonly Request[],
+  failoverPort: number,
 ): readonly object[] {
   const addresses = nodes.map((request) => {
     const [, host, port] = /^(.*):(\d+)$/.exec(request.node.validator.peerAddress) ?? [];
@@ -126,7 +135,12 @@ function failoverManifests(
   const authorities = nodes.map(({ node }) => `${node.webhookCa.trimEnd()}\n`).join('');
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'ca.pem': authorities } },
-    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec: { maxUnavailable: 1, selector } },
+    {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata,
+      spec: { maxUnavailable: 1, selector, ...evictUnhealthy },
+    },
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',

@@ -48,7 +48,14 @@ export const foundingCommands: readonly CommandDefinition[] = [
       nodeFlags(command)
         .option('--request <file...>', 'requests of all organisations, from `prepare`')
         .option('--protect <namespace...>', 'changes of workloads in these namespaces need votes; * is any text')
-        .option('--only-protected', 'never ask the chain about other namespaces; no vote can change this later')
+        .option(
+          '--only-protected',
+          'never ask the chain about other namespaces; `propose cluster --add-namespace` adds more',
+        )
+        .option(
+          '--fail-closed <mode>',
+          'what is refused while the chain is down: governed (what a policy can reach) or all (default: all for four or more nodes on hosts, otherwise governed)',
+        )
         .option('--name <name>', 'name of the chain (default: production)')
         .option('--dir <folder>', 'folder to write to', '.')
         .option('-y, --yes', 'do not ask for confirmation'),

@@ -69,6 +69,8 @@ export interface Request {
   readonly sealingKey: string | undefined;
 }
 
+export const isOnHost = ({ sealingKey }: Request): boolean => sealingKey !== undefined;
+
 export interface Invitation extends LoadedGenesis {
   readonly content: InvitationFile;
   readonly nodes: readonly NodeDescriptor[];
@@ -139,7 +141,7 @@ function contentOf<T>(file: string, kind: string, schema: z.ZodType<T>): T {
 
 /** Nodes outside a cluster cannot resolve the names of its Services. */
 export function checkReachable(requests: readonly Request[], others: readonly NodeDescriptor[] = []): void {
-  const host = requests.find(({ sealingKey }) => sealingKey !== undefined);
+  const host = requests.find(isOnHost);
   const inside = [...requests.map(({ node }) => node), ...others].find(isInsideCluster);
   if (host !== undefined && inside !== undefined)
     refuse(

@@ -3,27 +3,23 @@ import { stringify } from 'yaml';
 import { canaryNamespace } from '../../../src/change/index.ts';
 import { utf8Decode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { APP_VERSION_NEWEST, type LoadedGenesis } from '../../../src/ledger/index.ts';
+import type { LoadedGenesis } from '../../../src/ledger/index.ts';
 import { makeGenesis } from '../../../src/operate/genesis-command.ts';
-import { choosePlatform } from '../cluster-records/choose-platform.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { hookGroups } from '../committee/genesis-plan.ts';
 import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../gate/install.ts';
-import type { GlobalOptions } from '../output/options.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { createClusterSide, observerAccess } from './cluster-side.ts';
 import { checkReachable, invitationText, refuse, sealSecrets, type NodeSecrets, type Request } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
+import type { GatePlan, GatePlanOptions } from './gate-plan.ts';
 import { clusterName, defaultImage, foundingFolder, hookHost, namespaceOf } from './layout.ts';
 import { isOpenShift } from './pod-node.ts';
 
-export interface FoundOptions extends GlobalOptions {
-  readonly name: string;
-  readonly protect?: readonly string[];
-  readonly onlyProtected?: boolean;
+export interface FoundOptions extends GatePlanOptions {
   readonly image?: string;
 }
 
@@ -54,7 +50,12 @@ export async function checkCluster(terminal: Terminal, options: FoundOptions): P
 }
 
 /** Makes the genesis, prepares the cluster, and returns the text of the invitation. */
-export async function found(terminal: Terminal, given: readonly Request[], options: FoundOptions): Promise<string> {
+export async function found(
+  terminal: Terminal,
+  given: readonly Request[],
+  gate: GatePlan,
+  options: FoundOptions,
+): Promise<string> {
   const requests = given.toSorted((a, b) => (a.node.org < b.node.org ? -1 : 1));
   const kube = new KubeApi(terminal, options);
   const namespace = namespaceOf(options);
@@ -63,7 +64,7 @@ export async function found(terminal: Terminal, given: readonly Request[], optio
   const stateFile = join(folderOf(terminal, options.name), 'founded.json');
   const before = JSON.parse(readIfExists(stateFile) ?? 'null') as Founded | null;
   const created = before?.created ?? new Date(terminal.nowMs()).toISOString();
-  const { genesis, bytes, hash } = await genesisOf(terminal, requests, created, options);
+  const { genesis, bytes, hash } = await genesisOf(terminal, requests, gate, created, options);
   if (
     readHomeConfig(home).chains.some(
       ({ name, genesisHash }) => name === (options.chain ?? options.name) && genesisHash !== hash,
@@ -121,27 +122,21 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
       );
 }
 
-async function genesisOf(
+function genesisOf(
   terminal: Terminal,
   requests: readonly Request[],
+  gate: GatePlan,
   created: string,
   options: FoundOptions,
 ): Promise<LoadedGenesis> {
-  const { name, protect = [], onlyProtected } = options;
+  const { name, protect = [] } = options;
   const orgs = requests.map(({ node }) => node.org);
-  const { platform } = await choosePlatform(terminal, options);
-  const cluster = {
-    name: clusterName,
-    hooks: hookGroups(orgs),
-    observers: orgs,
-    operators: platform?.operators ?? [],
-    ...(onlyProtected === true && { namespaces: protect }),
-  };
+  const cluster = { name: clusterName, hooks: hookGroups(orgs), observers: orgs, ...gate.cluster };
   const plan = {
     apiVersion: 'kubectl-chain.dev/v1alpha1',
     kind: 'GenesisPlan',
     chainName: name,
-    appVersion: APP_VERSION_NEWEST,
+    appVersion: gate.appVersion,
     created,
     clusters: [cluster],
     policies: protect.length === 0 ? [] : [firstPolicy(orgs, protect)],

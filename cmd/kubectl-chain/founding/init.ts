@@ -1,13 +1,15 @@
 import { join } from 'node:path';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { FAIL_CLOSED_MODES } from '../../../src/types/chain.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { writePlan } from '../committee/write-plan.ts';
 import { install } from '../gate/install.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { readInvitation, readRequest } from './exchange.ts';
+import { isOnHost, readInvitation, readRequest } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
+import { planGate } from './gate-plan.ts';
 import { accept, describeInvitation } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
 import { prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
@@ -25,9 +27,11 @@ const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { pro
 
 export async function init(terminal: Terminal, orgs: readonly string[], given: InitOptions): Promise<void> {
   const { request, protect, me, member, role, address, storageClass, onlyProtected, image, name } = given;
+  if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
+    throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
   const isAboutNode = [me, member, role, address, storageClass].some((flag) => flag !== undefined);
   const isOnlyPlan = !isAboutNode && [request, protect, onlyProtected, image, name].every((flag) => flag === undefined);
-  if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, given);
+  if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
   const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
   for (const namespace of protect ?? [])
     checkedLabel('--protect', onlyProtected === true ? namespace : namespace.replaceAll('*', 'x'));
@@ -51,10 +55,12 @@ const contextText = (terminal: Terminal, options: Named): string =>
 async function initCommittee(terminal: Terminal, files: readonly string[], options: Named): Promise<void> {
   const requests = files.map(readRequest);
   await checkCluster(terminal, options);
+  const places = requests.map((request) => (isOnHost(request) ? 'host' : 'pod'));
+  const plan = await planGate(terminal, places, options);
   const orgs = requests.map(({ node }) => node.org).join(', ');
   await confirm(terminal, options, `let ${orgs} read everything in ${contextText(terminal, options)}, Secrets too`);
   const file = invitationFile(options);
-  writePublicly(file, await found(terminal, requests, options));
+  writePublicly(file, await found(terminal, requests, plan, options));
   terminal.stderr(describeInvitation(readInvitation(file)));
   terminal.stdout(`${file}\n`);
   terminal.stderr(`
@@ -68,16 +74,16 @@ When all nodes have started, you run:
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, options: Named): Promise<void> {
   await checkCluster(terminal, options);
-  const scope = options.onlyProtected === true ? 'in these namespaces' : 'in the cluster';
   terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(options)}, and installs the gate.
-Changes of workloads in ${options.protect?.join(', ')} will need two members. While the node is down, nobody can change anything ${scope}.
+Changes of workloads in ${options.protect?.join(', ')} will need two members.
 `);
+  const plan = await planGate(terminal, ['pod'], options);
   await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
   const node = await prepareNode(terminal, org, { ...options, pod: true, votesRequired: '2' });
   const requestFile = join(foundingFolder(homeFolder(terminal.env)), `${org}.request.json`);
   writePrivately(requestFile, requestOf(node));
   const file = invitationFile(options);
-  writePublicly(file, await found(terminal, [readRequest(requestFile)], options));
+  writePublicly(file, await found(terminal, [readRequest(requestFile)], plan, options));
   const invitation = readInvitation(file);
   terminal.stderr(describeInvitation(invitation));
   await accept(terminal, invitation, options);

@@ -2,8 +2,9 @@ import { join as joinPath } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
+import { recoveryNamespaces } from '../../../src/governance/zone.ts';
 import { paramsDefault } from '../../../src/operate/genesis-command.ts';
-import type { ChainParams, Genesis, Organisation } from '../../../src/types/chain.ts';
+import type { ChainParams, ClusterRecord, Genesis, Organisation } from '../../../src/types/chain.ts';
 import { keyNames } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
@@ -16,6 +17,7 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { invitationText, isInsideCluster, readInvitation, refuse, type Invitation } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
+import { describeMode } from './gate-plan.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
 import {
   acceptedFile,
@@ -71,11 +73,7 @@ export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invita
         ? []
         : [`    ${org} is NOT a founder: it has no vote until the others admit it`]),
     ]),
-    ...genesis.clusters.flatMap(({ name, hooks, observers, namespaces, operators = [] }) => [
-      `  cluster ${name}${namespaces === undefined ? '' : `, only ${namespaces.join(', ')}`}; observers ${observers.join(', ')}`,
-      ...hooks.map((hook) => `    hook ${hook.name}: ${hook.orgs.join(', ')}`),
-      ...operators.map(({ user, reason }) => `    exempt: ${user} (${reason})`),
-    ]),
+    ...genesis.clusters.flatMap(clusterLines),
     ...genesis.bindings.map(
       ({ user, org, member }) => `  user ${user} is ${org}${member === null ? '' : `/${member}`}`,
     ),
@@ -88,6 +86,18 @@ export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invita
     `fingerprint: ${fingerprint}`,
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');
+}
+
+function clusterLines(cluster: ClusterRecord): readonly string[] {
+  const { name, hooks, observers, namespaces, operators = [], failClosed = 'all' } = cluster;
+  const recovery = ['Nodes', 'volumes', ...recoveryNamespaces(cluster)].join(', ');
+  return [
+    `  cluster ${name}${namespaces === undefined ? '' : `, only ${namespaces.join(', ')}`}; observers ${observers.join(', ')}`,
+    `    failClosed ${failClosed}: ${describeMode(cluster)}`,
+    ...(failClosed === 'governed' ? [`    open for repairs, unless a policy names them without *: ${recovery}`] : []),
+    ...hooks.map((hook) => `    hook ${hook.name}: ${hook.orgs.join(', ')}`),
+    ...operators.map(({ user, reason }) => `    exempt: ${user} (${reason})`),
+  ];
 }
 
 /** Only the policy that `init` writes is shortened: a summary of any other could hide its exceptions. */

@@ -13,12 +13,20 @@ export const clusterName = 'main';
 export const defaultImage = `kubectl-chain:${version}`;
 export const defaultImageWithCometbft = `${defaultImage}-cometbft`;
 export const firstPort = 7000;
+/** The kubelet's port, which the default firewalls of EKS and of private GKE clusters open to the control plane. */
+export const podWebhookPort = 10250;
 
 export const portsFrom = (peer: number): Readonly<Record<'peer' | 'api' | 'metrics' | 'webhook', number>> => ({
   peer,
   api: peer + 1,
   metrics: peer + 2,
   webhook: peer + 3,
+});
+
+/** The ports on which a node listens. The Service of a pod has those of `portsFrom`. */
+export const listenPorts = ({ port, webhookPort }: NodeSettings): ReturnType<typeof portsFrom> => ({
+  ...portsFrom(port),
+  ...(webhookPort !== undefined && { webhook: webhookPort }),
 });
 
 /** The two before it are those of the broker and the store. */
@@ -44,6 +52,8 @@ export interface NodeSettings {
   /** An IPv6 address is in brackets. */
   readonly host: string;
   readonly port: number;
+  /** Absent on hosts, and for pods prepared before 0.3.0: firewalls are open for the port that they have. */
+  readonly webhookPort?: number;
   readonly votesRequired: number;
   /** Their descriptors. */
   readonly members: readonly string[];
@@ -118,12 +128,9 @@ interface NodePaths {
   readonly access: object;
 }
 
-export function nodeConfig(
-  { org, port, hasCometbft }: NodeSettings,
-  duties: Duties | undefined,
-  paths: NodePaths,
-): object {
-  const ports = portsFrom(port);
+export function nodeConfig(settings: NodeSettings, duties: Duties | undefined, paths: NodePaths): object {
+  const { org, port, hasCometbft } = settings;
+  const ports = listenPorts(settings);
   const server = (name: keyof typeof ports): object => ({
     listen: `[::]:${ports[name]}`,
     key: `${paths.keys}tls/${name}.key`,

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { stringify } from 'yaml';
 import { textAt } from '../../../src/change/json.ts';
-import type { ConfigMap, Container, Service, StatefulSet } from '../../../src/kube/objects.ts';
+import type { ConfigMap, Container, Pod, Service, StatefulSet } from '../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -11,6 +11,7 @@ import {
   cometbftPortFrom,
   hookHost,
   hookName,
+  listenPorts,
   nodeConfig,
   portsFrom,
   type Duties,
@@ -46,6 +47,9 @@ export const spreadOverMachines = (matchLabels: Readonly<Record<string, string>>
   },
 ];
 
+/** For a disruption budget. By default, a pod that cannot start blocks the drain of its machine. */
+export const evictUnhealthy = { unhealthyPodEvictionPolicy: 'AlwaysAllow' };
+
 export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
   const args = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
   await kube.run(args, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
@@ -68,6 +72,7 @@ export async function preparePod(terminal: Terminal, kube: KubeApi, settings: Po
   const classes = ((await kube.get('/apis/storage.k8s.io/v1/storageclasses'))?.['items'] ?? []) as JsonObject[];
   checkStorageClass(classes, settings.storageClass);
   await applyAll(kube, [namespaceManifest(namespace), ...nodeManifests(settings, undefined)]);
+  await deleteStuckPod(kube, settings, undefined);
   terminal.stderr(`waiting for pod ${namespace}/${org}-0 to create its keys\n`);
   const untilMs = terminal.nowMs() + startMaxMs;
   for (;;) {
@@ -131,9 +136,26 @@ export async function configurePod(kube: KubeApi, settings: PodSettings, duties:
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: { name: 'kubectl-chain', namespace, labels: nodeLabel },
-    spec: { minAvailable: Math.max(0, (nodes as unknown[]).length - 1), selector: { matchLabels: nodeLabel } },
+    spec: {
+      minAvailable: Math.max(0, (nodes as unknown[]).length - 1),
+      selector: { matchLabels: nodeLabel },
+      ...evictUnhealthy,
+    },
   };
   await applyAll(kube, [budget, ...nodeManifests(settings, duties)]);
+  await deleteStuckPod(kube, settings, duties);
+}
+
+/** With the feature MaxUnavailableStatefulSet, Kubernetes never replaces an outdated pod that is not ready, as after a wrong image. */
+async function deleteStuckPod(kube: KubeApi, settings: PodSettings, duties: Duties | undefined): Promise<void> {
+  const { org, namespace } = settings;
+  const pod = (await kube.get(`/api/v1/namespaces/${namespace}/pods/${org}-0`)) as Pod | undefined;
+  if (pod === undefined || pod.status?.containerStatuses?.every(({ ready }) => ready) === true) return;
+  const { annotations, labels, deletionTimestamp } = pod.metadata ?? {};
+  if (deletionTimestamp !== undefined || annotations?.[revisionAnnotation] === revisionOf(settings, duties)) return;
+  // By its revision, because its successor has the same name.
+  const outdated = `--selector=controller-revision-hash=${labels?.['controller-revision-hash']}`;
+  await kube.run(['delete', 'pod', outdated, `--namespace=${namespace}`, '--wait=false', '--ignore-not-found']);
 }
 
 const revisionOf = (settings: PodSettings, duties: Duties | undefined): string =>
@@ -173,7 +195,7 @@ function nodeManifests(settings: PodSettings, duties: Duties | undefined): reado
       // The nodes need each other to become ready.
       publishNotReadyAddresses: true,
       selector: { ...selector, 'statefulset.kubernetes.io/pod-name': `${org}-0` },
-      ports: Object.entries(published).map(([name, port]) => ({ name, port })),
+      ports: Object.entries(published).map(([name, port]) => ({ name, port, targetPort: name })),
     },
   };
   const set: StatefulSet = {
@@ -254,10 +276,11 @@ function keysContainer(settings: PodSettings, hook: string | undefined): Contain
 function nodeContainer(settings: PodSettings, hook: string | undefined): Container {
   const live = { path: '/livez', port: 'metrics' };
   const ready = { path: '/readyz', port: hook === undefined ? 'api' : 'webhook', scheme: 'HTTPS' };
+  const ports = { ...portsOf(settings), ...listenPorts(settings) };
   return {
     ...container('node', settings.image),
     args: ['start', '--config=/config/node.yaml', '--wait-for-genesis'],
-    ports: Object.entries(portsOf(settings)).map(([name, containerPort]) => ({ name, containerPort })),
+    ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
     // Allows time to wait for a genesis, and to open a large store.
     startupProbe: { httpGet: live, periodSeconds: 2, failureThreshold: 1800 },
     livenessProbe: { httpGet: live, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 },

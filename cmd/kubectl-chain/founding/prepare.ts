@@ -14,9 +14,11 @@ import { refuse, requestText } from './exchange.ts';
 import { hostRequest, prepareHost } from './host-node.ts';
 import {
   checkedLabel,
+  cometbftPortFrom,
   defaultImage,
   firstPort,
   namespaceOf,
+  podWebhookPort,
   preparedNode,
   rememberNode,
   writePublicly,
@@ -92,8 +94,10 @@ export async function prepareNode(terminal: Terminal, org: string, options: Prep
         `a node of ${org} already runs in the namespace ${namespace}`,
         'To use its chain, run `kubectl chain join` with its invitation. For another chain, choose another --chain-namespace.',
       );
+    const isPortFree = podWebhookPort < address.port || podWebhookPort > cometbftPortFrom(address.port);
     const settings = {
       ...common,
+      ...(isPortFree && { webhookPort: podWebhookPort }),
       context: kubeContext(terminal.env, options).name,
       namespace,
       image,

@@ -1,5 +1,5 @@
 import { clusterOperators } from '../../../src/change/index.ts';
-import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
 import { userBindingsKey } from '../../../src/machine/state-keys.ts';
 import type { FormerOperators } from '../../../src/modules/committee/former-operators.ts';
 import { formerOperatorsKey } from '../../../src/modules/committee/state-keys.ts';
@@ -13,9 +13,10 @@ import { clusterOf, withReadSession, type Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { describeFinding, findingLine, openFindings } from '../findings/findings.ts';
+import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';
-import type { Layer, LayerJson } from './layer.ts';
+import { listOf, type Layer, type LayerJson } from './layer.ts';
 import { observerLayers } from './observer-layers.ts';
 import { clusterReports, type ClusterReport } from './observer-reports.ts';
 import { rbacLayers } from './rbac-layers.ts';
@@ -93,6 +94,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
     ...observerLayers(record, guard, validators, reports),
+    await driverLayer(list, record, await policiesInForce(session)),
     await templateLayer(list, trusting),
     ...(await rbacLayers(list, record.name, await policiesInForce(session), boundUsers)),
     ...(await guardLayers(kube, record)),
@@ -111,14 +113,4 @@ async function findings({ reader }: Session, { name }: ClusterRecord): Promise<L
   if (open.length === 0) return { ...layer, state: 'ok', found: 'none is open' };
   const found = open.map((finding) => findingLine(describeFinding(finding))).join(' | ');
   return { ...layer, state: 'missing', summary: `${open.length} open`, found };
-}
-
-async function listOf(kube: KubeApi, path: string): Promise<readonly JsonObject[] | undefined> {
-  try {
-    const list = await kube.get(path);
-    return (list?.['items'] ?? []) as JsonObject[];
-  } catch (error) {
-    if (isChainError(error, 'CLI_KUBECTL')) return undefined;
-    throw error;
-  }
 }

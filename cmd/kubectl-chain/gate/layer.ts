@@ -1,4 +1,6 @@
+import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
 
 /** One layer of the protection. `required`: it should exist in every cluster. The others make a bypass more difficult, or its detection more reliable. */
 export interface LayerJson {
@@ -17,3 +19,13 @@ export type Layer = Omit<LayerJson, 'summary'> & Partial<Pick<LayerJson, 'summar
 
 /** All objects of a list; undefined without permission to read them. */
 export type List = (path: string) => Promise<readonly JsonObject[] | undefined>;
+
+export async function listOf(kube: KubeApi, path: string): Promise<readonly JsonObject[] | undefined> {
+  try {
+    const list = await kube.get(path);
+    return (list?.['items'] ?? []) as JsonObject[];
+  } catch (error) {
+    if (isChainError(error, 'CLI_KUBECTL')) return undefined;
+    throw error;
+  }
+}

@@ -12,6 +12,7 @@ import type { StatusJson } from './status-json.ts';
 import { unaskedRow } from './committee-health.ts';
 import { nodeView } from './node-json.ts';
 import { votingView } from './voting-times.ts';
+import { wayOut } from './way-out.ts';
 import { exitCode } from '../terminal/exit-code.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -59,7 +60,8 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       .catch(async (error: unknown) => {
         // With --wait-for, unreachable nodes are not an error until the timeout.
         if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
-        if (isChainError(error, 'CLIENT_UNREACHABLE')) terminal.stderr(await unreachableLine(session));
+        if (isChainError(error, 'CLIENT_UNREACHABLE'))
+          terminal.stderr((await unreachableLine(session)) + (await wayOut(session)));
         throw error;
       })
       .finally(() => session.reader.close());
@@ -70,6 +72,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     }
     const { found } = checked;
     await show(terminal, options, found);
+    if (isTable(options) && found.health === 'unavailable') terminal.stderr(await wayOut(session));
     if (options.waitFor !== undefined && !found.healthy)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { podWebhookPort } from '../founding/layout.ts';
 import { keysFolder, type HomeConfig } from '../terminal/home.ts';
 
 /** Four teams, so that one of them may be dishonest. Each has one node, and one member with the same name. */
@@ -13,7 +14,7 @@ export const hooks: readonly { readonly name: string; readonly orgs: readonly Or
   { name: 'b', orgs: ['security', 'audit'] },
 ];
 
-export const ports = { peer: 7000, api: 7001, webhook: 7003 } as const;
+export const ports = { peer: 7000, api: 7001, webhook: podWebhookPort } as const;
 export const clusterName = 'trial';
 /** Name of its webhook configuration. */
 export const gateName = 'kubectl-chain';

@@ -28,6 +28,16 @@ test('init writes a plan and the values of each node, which agree on the hooks, 
   expect(await world.run('init', 'a', 'a', '--dir', join(world.home, 'new'))).toMatchObject({ code: 1 });
 });
 
+test.each([
+  [[], { failClosed: 'governed', chainNamespace: 'chain' }],
+  [['--fail-closed=all', '--chain-namespace=no'], { failClosed: 'all', chainNamespace: 'no' }],
+])('with %j, the plan has %j', async (flags, cluster) => {
+  const world = newWorld();
+  const { err } = await world.run('init', 'dev', 'ops', '--dir', world.home, ...flags);
+  expect(err).toContain(`failClosed: ${cluster.failClosed}`);
+  expect(parse(readFileSync(join(world.home, 'plan.yaml'), 'utf8'))).toMatchObject({ clusters: [cluster] });
+});
+
 test('the printed command creates the default key', async () => {
   const world = newWorld();
   const { err } = await world.run('init', 'dev', 'ops', '--dir', world.home);

@@ -147,6 +147,7 @@ test.each([
   ['prepare gamma --me ann --address gamma.example --votes-required 2', 'needs 2 voting members, and has 1'],
   ['init', 'give the name of one company, or --request'],
   ['init acme --me ann', 'give --protect NAMESPACE'],
+  ['init acme --protect shop --fail-closed some', 'must be governed or all'],
   ['init acme other --protect shop', 'give the name of one company'],
   ['init acme --protect prod-* --only-protected', 'must be an RFC 1123 label'],
   [`init --request ${alpha.descriptor}`, 'is no NodeRequest'],

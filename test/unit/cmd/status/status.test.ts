@@ -101,6 +101,16 @@ test('in an outage, status names the missing organisations, and counts the nodes
   expect(await json()).toMatchObject({ missing: ['beta', 'gamma'] });
 });
 
+test('P6: status names the way out if there is no quorum, and if it reaches no node', async () => {
+  const wayOut = /kubectl uncordon[^]*kubectl chain uninstall/;
+  expect((await world.run('status')).err).not.toMatch(wayOut);
+  const status = made.node.status.bind(made.node);
+  made.node.status = () => ({ ...status(), quorumReachable: false });
+  expect((await world.run('status')).err).toMatch(wayOut);
+  world.transport = new FakeTransport();
+  expect(await world.run('status')).toMatchObject({ code: 3, err: expect.stringMatching(wayOut) });
+});
+
 describe('status of the votes', () => {
   const HOUR_MS = 3_600_000;
   const day = { configPolicy: { votingMs: 100 * HOUR_MS } };

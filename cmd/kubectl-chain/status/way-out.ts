@@ -1,0 +1,49 @@
+/** What to do while the chain is down. The installed gate decides that, so it is read from the API server: no node may answer. */
+import { hookEntryName, openEntryName } from '../../../src/change/index.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import type { FailClosed } from '../../../src/types/chain.ts';
+import type { Session } from '../chain/session.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+
+const repair = `  find pods that do not run:  kubectl get pods -A -l 'app.kubernetes.io/name in (kubectl-chain,kubectl-chain-failover)'
+  after a drain:              kubectl uncordon NODE
+  after a wrong image:        kubectl chain join INVITATION --image IMAGE, or helm rollback`;
+
+const removal = `a cluster-admin runs \`kubectl chain uninstall\`, repairs, and runs \`kubectl chain install\`; observers report this.
+  For tickets, and for a cluster in the store, see docs/emergencies.md.`;
+
+const advice: Readonly<Record<FailClosed | 'unknown', string>> = {
+  governed: `note: the gate refuses only what a policy can reach (failClosed: governed). The way out is to start the missing nodes:
+${repair}
+`,
+  all: `note: the gate refuses every change that it covers (failClosed: all). Start the missing nodes:
+${repair}
+  The way out if the gate refuses that: ${removal}
+  To prevent it next time: kubectl chain propose cluster --fail-closed governed
+`,
+  unknown: `note: start the missing nodes. If they are pods:
+${repair}
+  The way out if the gate refuses that (failClosed: all): ${removal}
+`,
+};
+
+export async function wayOut(session: Session): Promise<string> {
+  const names = await webhookNames(session);
+  const has = (suffix: string): boolean => names.some((name) => name.endsWith(suffix));
+  if (!has(hookEntryName(''))) return advice.unknown;
+  return has(openEntryName(hookEntryName(''))) ? advice.governed : advice.all;
+}
+
+/** Empty for a member without access to the cluster. */
+async function webhookNames({ terminal, options, context }: Session): Promise<readonly string[]> {
+  if (context.server === '') return [];
+  const kube = new KubeApi(terminal, { requestTimeout: '5s', ...options });
+  try {
+    const list = await kube.get('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations');
+    const items = (list?.['items'] ?? []) as readonly { readonly webhooks?: readonly { readonly name: string }[] }[];
+    return items.flatMap(({ webhooks = [] }) => webhooks.map(({ name }) => name));
+  } catch (error) {
+    if (isChainError(error, 'CLI_KUBECTL')) return [];
+    throw error;
+  }
+}

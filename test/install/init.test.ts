@@ -1,0 +1,142 @@
+/** What `init` and `check` say about drivers, and what `init` writes, on an API server without a node. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
+import { readInvitation } from '../../cmd/kubectl-chain/founding/exchange.ts';
+import { prepareNode, requestOf } from '../../cmd/kubectl-chain/founding/prepare.ts';
+import { driverLayer } from '../../cmd/kubectl-chain/gate/driver-layer.ts';
+import { listOf } from '../../cmd/kubectl-chain/gate/layer.ts';
+import { parsePolicySpec } from '../../src/governance/policy-parse.ts';
+import type { Policy } from '../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
+import type { ClusterRecord } from '../../src/types/chain.ts';
+import { startCluster, type Cluster } from '../../tools/control-plane/cluster.ts';
+import { cleanUp, newWorld, terminalOf } from '../unit/cmd/fake-terminal.ts';
+
+cleanUp();
+
+const world = newWorld();
+const inHome = (name: string): string => join(world.home, name);
+const ORGS = ['alpha', 'beta', 'gamma', 'delta'];
+const requests = ORGS.map((org) => inHome(`${org}.request.json`));
+let cluster: Cluster;
+let kube: KubeApi;
+const kubectl = async (line: string): Promise<string> => Buffer.from(await kube.run(line.split(' '))).toString();
+
+async function deploy(namespace: string, name: string, image: string, volumes: object[] = []): Promise<void> {
+  const labels = { name };
+  const pod = { serviceAccountName: name, containers: [{ name: 'main', image }], volumes };
+  const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } };
+  const items = [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+    { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name, namespace }, spec },
+  ];
+  await kube.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+}
+
+beforeAll(async () => {
+  cluster = await startCluster({ dir: inHome('cluster'), components: ['controller-manager'] });
+  writeFileSync(inHome('passphrase'), 'correct horse');
+  Object.assign(world.env, { KUBECONFIG: cluster.kubeconfig, KUBECTL_CHAIN_PASSPHRASE_FILE: inHome('passphrase') });
+  world.kubectl = (args, input = '') => {
+    const { status, stdout, stderr } = spawnSync(cluster.kubectl, args, { env: world.env, input });
+    return { code: status ?? 1, stdout, stderr: stderr.toString() };
+  };
+  kube = new KubeApi(terminalOf(world), {});
+  for (const org of ORGS) {
+    const options = { me: org, address: `${org}.example`, dir: inHome(org), votesRequired: '1' };
+    writeFileSync(inHome(`${org}.request.json`), requestOf(await prepareNode(terminalOf(world), org, options)));
+  }
+  await deploy('calico-system', 'agent', 'calico/node:v3');
+  await deploy('net', 'unheard-of', 'agent', [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }]);
+  await deploy('storage', 'disks', 'sig-storage/csi-attacher:v4');
+  await deploy('scaling', 'karpenter', 'controller');
+  await deploy('shop', 'web', 'nginx');
+  const csi = { apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: 'disk.example' }, spec: {} };
+  await kube.run(['create', '--filename=-'], JSON.stringify(csi));
+});
+
+afterAll(() => cluster?.stop());
+
+const DRIVERS = ['calico-system/agent', 'net/unheard-of', 'scaling/karpenter', 'storage/disks', 'disk.example'];
+const driversIn = (text: string) =>
+  [...text.matchAll(/(?:driver|provisioner) ([\w-]+[./][\w-]+)/g)].map(([, name]) => name);
+
+test.each([
+  ['one company', ['acme'], 'governed, because the chain runs in the cluster', []],
+  ['one company with all', ['acme', '--fail-closed=all'], 'all: ', DRIVERS],
+  ['a gate for one namespace', ['acme', '--fail-closed=all', '--only-protected'], 'all: ', []],
+  ['three hosts', ['--request', ...requests.slice(1)], 'governed, because one failed node', []],
+  ['four hosts', ['--request', ...requests], 'all, because', DRIVERS],
+])(
+  'P6: for %s, init names the mode and the drivers that can lock the cluster before it asks',
+  async (_what, args, mode, drivers) => {
+    const { code, err } = await world.run('init', ...args, '--protect=shop');
+    expect([code, err]).toEqual([1, expect.stringContaining(`--fail-closed ${mode}`)]);
+    expect(driversIn(err)).toEqual(drivers);
+    expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
+  },
+);
+
+test('P6: check names the drivers that are neither exempt nor outside the closed zone', async () => {
+  const named = async (fields: Partial<ClusterRecord>, namespaces = ['*']) => {
+    const spec = parsePolicySpec(
+      { clusters: ['*'], match: [{ namespaces }], require: { approvals: 1 } },
+      APP_VERSION_NEWEST,
+    );
+    const record = { name: 'main', ...fields } as ClusterRecord;
+    return driversIn((await driverLayer((path) => listOf(kube, path), record, [{ spec } as Policy])).found);
+  };
+  const attacher = {
+    user: 'system:serviceaccount:storage:disks',
+    operations: ['UPDATE'],
+    group: 'storage.k8s.io',
+    resources: ['volumeattachments/status'],
+    reason: 'attaches',
+  } as const;
+  expect(await named({})).toEqual(DRIVERS);
+  expect(await named({ operators: [attacher] })).toEqual(DRIVERS.slice(0, 3));
+  expect(await named({ failClosed: 'governed' }, ['shop'])).toEqual([]);
+  expect(await named({ failClosed: 'governed', driverNamespaces: ['net'] }, ['c*', 'n*'])).toEqual([
+    'calico-system/agent',
+  ]);
+});
+
+test('init writes nothing to kube-system, and a repetition keeps the genesis and the port of the failovers', async () => {
+  const init = (mode: string) =>
+    world.run(
+      'init',
+      '--request',
+      ...requests,
+      '--protect',
+      's*',
+      'scaling',
+      `--fail-closed=${mode}`,
+      `--dir=${world.home}`,
+      '--yes',
+    );
+  const file = inHome('production.invitation.json');
+  const ports = () => kubectl('get deployments -n chain -o jsonpath={..containerPort}');
+  expect(await init('governed')).toMatchObject({ code: 0, err: expect.stringContaining('note: storage has drivers') });
+  expect(readInvitation(file).genesis.clusters).toMatchObject([
+    { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['storage'] },
+  ]);
+  expect(await kubectl('get rolebindings -n kube-system -o name')).not.toContain('kubectl-chain');
+  expect(await ports()).toBe('10250 10250');
+  expect((await world.run('join', file, '--yes')).err).toMatch(
+    /failClosed governed: .*\n.* kube-system, chain, storage\n/,
+  );
+
+  const invitation = readFileSync(file, 'utf8');
+  await deploy('san', 'disks', 'csi-provisioner');
+  // As an earlier release has applied them.
+  const earlier = (await kubectl('get deployments -n chain -o json'))
+    .replaceAll(/(?<=: ?)10250/g, '7003')
+    .replaceAll(/"resourceVersion": "\d*"/g, '"resourceVersion": ""');
+  await kube.run(['apply', '--server-side', '--field-manager=kubectl-chain', '--filename=-'], earlier);
+  expect(await init('governed')).toMatchObject({ code: 0 });
+  expect([readFileSync(file, 'utf8'), await ports()]).toEqual([invitation, '7003 7003']);
+  expect((await init('all')).err).toContain('propose cluster --fail-closed all');
+});
