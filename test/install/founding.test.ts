@@ -1,25 +1,18 @@
 import { execFileSync } from 'node:child_process';
-import {
-  copyFileSync,
-  existsSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { patternOf, stepsOf } from '../transcript.ts';
 import { Machine } from './machine/machine.ts';
 import { localVolumes } from './machine/volumes.ts';
+import { assertRepaired, drain, powerFailureWithDriver, wrongImage, type Site } from './outages.ts';
+import { People } from './people.ts';
 import { compiledPrograms } from './programs.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-founding-'));
-const ORGS = ['alpha', 'beta', 'gamma', 'delta'];
+const ORGS = ['alpha', 'beta', 'gamma', 'delta'] as const;
 let machine: Machine;
 
 beforeAll(async () => {
@@ -59,55 +52,19 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** People who share nothing but the files that the pages let them send. */
-class People {
-  readonly #dir: string;
-  readonly #hasHosts: boolean;
-  readonly #mail = new Map<string, string>();
-
-  constructor(name: string, hasHosts = false) {
-    this.#dir = join(folder, name);
-    this.#hasHosts = hasHosts;
+/** There is no terminal, so `--yes` answers the questions that the page shows. */
+async function play(people: People, section: string): Promise<void> {
+  expect(stepsOf(section)).not.toEqual([]);
+  for (const { who, command, shown } of stepsOf(section)) {
+    const printed = shown.filter((line) => !line.endsWith('[y/N] y'));
+    const { code, out } = await people.run(who, printed.length < shown.length ? `${command} --yes` : command);
+    expect(code, `${who}$ ${command}\n${out}`).toBe(shown.some((line) => line.startsWith('error:')) ? 1 : 0);
+    expect(out, command).toMatch(patternOf(printed));
   }
-
-  read = (who: string, file: string): string => readFileSync(join(this.#dir, who, file), 'utf8');
-
-  async run(who: string, command: string): Promise<{ readonly code: number; readonly out: string }> {
-    const cwd = join(this.#dir, who);
-    mkdirSync(cwd, { recursive: true });
-    for (const [name, file] of this.#mail) if (!existsSync(join(cwd, name))) copyFileSync(file, join(cwd, name));
-    const env = {
-      KUBECONFIG: join(folder, 'kubeconfig'),
-      KUBECTL_CHAIN_HOME: join(cwd, 'home'),
-      KUBECTL_CHAIN_PASSPHRASE_FILE: join(folder, 'passphrase'),
-    };
-    const shell = [...(this.#hasHosts ? ['ip', 'netns', 'exec', who] : []), 'bash', '-c', `exec 2>&1; ${command}`];
-    const { code, out } = await machine.run('env', shell, { env, cwd });
-    for (const file of globSync(['*.{request,invitation}.json', 'home/keys/*.descriptor.json'], { cwd }))
-      if (!this.#mail.has(basename(file))) this.#mail.set(basename(file), join(cwd, file));
-    return { code, out };
-  }
-
-  async must(who: string, command: string): Promise<string> {
-    const { code, out } = await this.run(who, command);
-    expect(code, `${who}$ ${command}\n${out}`).toBe(0);
-    return out;
-  }
-
-  /** There is no terminal, so `--yes` answers the questions that the page shows. */
-  async play(section: string): Promise<void> {
-    expect(stepsOf(section)).not.toEqual([]);
-    for (const { who, command, shown } of stepsOf(section)) {
-      const printed = shown.filter((line) => !line.endsWith('[y/N] y'));
-      const { code, out } = await this.run(who, printed.length < shown.length ? `${command} --yes` : command);
-      expect(code, `${who}$ ${command}\n${out}`).toBe(shown.some((line) => line.startsWith('error:')) ? 1 : 0);
-      expect(out, command).toMatch(patternOf(printed));
-    }
-  }
-
-  soon = (who: string, command: string) =>
-    expect.poll(async () => (await this.run(who, command)).out, { timeout: 120_000, interval: 1_000 });
 }
+
+const soon = (people: People, who: string, command: string) =>
+  expect.poll(async () => (await people.run(who, command)).out, { timeout: 120_000, interval: 1_000 });
 
 function section(page: string, title: string): string {
   const sections = readFileSync(join(root, 'docs', `${page}.md`), 'utf8').split(/^## /m);
@@ -117,48 +74,63 @@ function section(page: string, title: string): string {
 const several = (title: string): string => section('several-companies', title);
 const commandsOf = (who: string, text: string): string[] =>
   stepsOf(text).flatMap((step) => (step.who === who ? [step.command] : []));
+const webhookPorts = (): Promise<string> =>
+  machine.must(
+    'kubectl',
+    'get',
+    'pods',
+    '--namespace=chain',
+    '--output=jsonpath={..ports[?(@.name=="webhook")].containerPort}',
+  );
 
-test('one company guards its cluster in six commands or fewer, nobody decides alone, and another company joins', async () => {
-  const people = new People('one');
+test('one company guards its cluster in six commands or fewer, nobody decides alone, P6: it repairs its chain, and another company joins', async () => {
+  const people = new People(machine, folder, 'one');
   const setUp = section('one-company', 'Set it up');
   expect(stepsOf(setUp).length).toBeLessThanOrEqual(6);
-  await people.play(setUp);
-  await people.play(section('one-company', 'Change something'));
+  await play(people, setUp);
+  await play(people, section('one-company', 'Change something'));
 
   const invitation = people.read('alice', 'production.invitation.json');
   await people.must('alice', `${commandsOf('alice', setUp)[0]} --yes`);
   expect(people.read('alice', 'production.invitation.json')).toBe(invitation);
 
-  await people.play(section('one-company', 'Others can join later'));
+  expect(await webhookPorts()).toBe('10250');
+  expect(await machine.must('kubectl', 'get', 'roles,rolebindings', '--namespace=kube-system')).not.toContain('chain');
+  const site: Site = { machine, dir: folder, people, operators: ['alice'] };
+  for (const step of [assertRepaired, drain, wrongImage, powerFailureWithDriver]) await step(site);
+
+  await play(people, section('one-company', 'Others can join later'));
   expect(await people.must('bob', 'kubectl chain invite beta.request.json --yes')).toContain('already proposed');
-  await people.soon('bob', 'kubectl chain validators -o name').toContain('beta');
+  await soon(people, 'bob', 'kubectl chain validators -o name').toContain('beta');
   await people.must('dave', 'kubectl chain status --wait-for=healthy --timeout=120s');
   expect(await people.must('dave', 'kubectl chain audit deployment/web -n shop')).toContain('ADMITTED');
 });
 
-test('several companies found a chain in pods, in five commands or fewer each', async () => {
-  const people = new People('pods');
+test('several companies found a chain in pods, in five commands or fewer each, and P6: it survives a drain', async () => {
+  const people = new People(machine, folder, 'pods');
   for (const org of ORGS) expect(commandsOf(org, several('As pods')).length).toBeLessThanOrEqual(5);
-  await people.play(several('As pods'));
-  await people.play(several('The first change'));
+  await play(people, several('As pods'));
+  await play(people, several('The first change'));
   await people.must('delta', 'kubectl chain status --wait-for=healthy --timeout=120s');
   expect(await machine.must('kubectl', 'get', 'secrets', '--namespace=chain', '--output=name')).toBe(
     'secret/kubectl-chain-hook-a\nsecret/kubectl-chain-hook-b\n',
   );
 
+  await drain({ machine, dir: folder, people, operators: ORGS });
+
   await people.must('beta', 'kubectl chain join production.invitation.json --cometbft --yes');
-  await people.soon('alpha', 'kubectl chain engine --output=wide').toMatch(/^beta .*@beta\.chain\.svc:7006\b/m);
+  await soon(people, 'alpha', 'kubectl chain engine --output=wide').toMatch(/^beta .*@beta\.chain\.svc:7006\b/m);
   const port = '--output=jsonpath={.spec.ports[?(@.name=="cometbft")].port}';
   expect(await machine.must('kubectl', 'get', 'service/beta', '--namespace=chain', port)).toBe('7006');
 });
 
 test('several companies found a chain on hosts, no secret travels readable, and a fifth joins', async () => {
-  const people = new People('hosts', true);
+  const people = new People(machine, folder, 'hosts', true);
   for (const [i, org] of [...ORGS, 'epsilon'].entries())
     await machine.must(join(import.meta.dirname, 'machine', 'host.sh'), org, `10.77.0.${11 + i}`);
   for (const org of ORGS) expect(commandsOf(org, several('On hosts')).length).toBeLessThanOrEqual(5);
-  await people.play(several('On hosts'));
-  await people.play(several('The first change'));
+  await play(people, several('On hosts'));
+  await play(people, several('The first change'));
 
   const invitation = people.read('alpha', 'production.invitation.json');
   const token = /token: (\S+)/.exec(people.read('beta', 'beta/observer.kubeconfig'))?.[1] ?? '';
@@ -170,6 +142,6 @@ test('several companies found a chain on hosts, no secret travels readable, and 
 
   await people.must('epsilon', commandsOf('epsilon', several('A fifth organisation'))[0] ?? '');
   await people.must('beta', 'kubectl chain invite epsilon.request.json --dry-run && test ! -e epsilon.invitation.json');
-  await people.play(several('A fifth organisation'));
-  await people.soon('delta', 'kubectl chain status').toMatch(/ healthy [^]*chain\.epsilon\.example/);
+  await play(people, several('A fifth organisation'));
+  await soon(people, 'delta', 'kubectl chain status').toMatch(/ healthy [^]*chain\.epsilon\.example/);
 });

@@ -65,7 +65,7 @@ export class Machine {
     const cluster = [process.execPath, join(sources, 'cluster.ts'), ...this.#images];
     const machine = spawn(join(sources, 'machine.sh'), [this.#dir, ...cluster], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, STORE: this.#store },
+      env: { ...process.env, PATH: this.#path, STORE: this.#store },
     });
     this.#process = machine;
     let said = '';
@@ -98,6 +98,7 @@ export class Machine {
     more: { readonly env?: Readonly<Record<string, string>>; readonly cwd?: string } = {},
   ): Promise<Ran> {
     const first = readFileSync(`/proc/${this.#pid}/task/${this.#pid}/children`, 'utf8').trim();
+    if (first === '') throw new Error('the machine is not running');
     const inside = ['-t', first, '--net', '--mount', '--pid', '--uts'];
     const env = {
       ...process.env,

@@ -3,7 +3,8 @@
 # Starts containerd, kubelet, kube-proxy and the cluster's name server, and returns.
 set -eu
 kubelet=$1 proxy=$2 kubelet_config=$3 proxy_config=$4 ca=$5; shift 5
-etc=$DIR/etc; mkdir -p "$etc/cni" "$etc/names" "$DIR/log"
+etc=$DIR/etc; mkdir -p "$etc/cni" "$etc/plugins" "$etc/names" "$DIR/log"
+ln -sf /usr/lib/cni/* "$(dirname "$0")/driver.sh" "$etc/plugins"
 cat > "$etc/cni/10-pods.conflist" <<END
 { "cniVersion": "1.0.0", "name": "pods", "plugins": [
   { "type": "bridge", "bridge": "cni0", "isGateway": true, "hairpinMode": true,
@@ -23,7 +24,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
   [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
     runtime_type = "io.containerd.runc.v2"
   [plugins."io.containerd.grpc.v1.cri".cni]
-    bin_dir = "/usr/lib/cni"
+    bin_dir = "$etc/plugins"
     conf_dir = "$etc/cni"
 END
 : > "$etc/resolv.pods"                       # for dnsPolicy Default
