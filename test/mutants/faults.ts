@@ -3,6 +3,13 @@ import { approvalFaults } from './faults/approvals.ts';
 import { consensusFaults } from './faults/consensus.ts';
 import { logFaults } from './faults/log.ts';
 import { receiptFaults } from './faults/receipts.ts';
+import { zoneFaults } from './faults/zones.ts';
 
 /** `--only N` counts in this list, from 1. */
-export const faults: readonly Fault[] = [...consensusFaults, ...logFaults, ...receiptFaults, ...approvalFaults];
+export const faults: readonly Fault[] = [
+  ...consensusFaults,
+  ...logFaults,
+  ...receiptFaults,
+  ...zoneFaults,
+  ...approvalFaults,
+];
