@@ -37,7 +37,7 @@ export class Gate implements ReviewHook {
 
   /** Throws WEBHOOK_BUSY, WEBHOOK_USER_BUSY, and parse errors if the review has no uid for an answer. */
   async answer(bytes: Uint8Array<ArrayBuffer>, answerByMs: number): Promise<Answered> {
-    const { reviewsMax, measured } = this.#deps;
+    const { reviewsMax, measured, context } = this.#deps;
     const load = this.#inFlight;
     // The bytes of a large review are moved to the thread that reads it, and are gone here.
     const uid = peekUid(bytes);
@@ -54,8 +54,12 @@ export class Gate implements ReviewHook {
       if (user === '') return await this.#handle(bytes, answerByMs, (other, work) => load.ofUser(other, work));
       return await load.ofUser(user, () => this.#handle(bytes, answerByMs, (_user, work) => work()));
     } catch (error) {
-      if (uid === '' || !isChainError(error, 'WEBHOOK_USER_BUSY')) throw error;
-      return { uid, answer: overloadedAnswer('WEBHOOK_USER_BUSY') };
+      if (uid === '' || !isChainError(error)) throw error;
+      // On the open route, the API server would admit the write after an HTTP error.
+      const isRefusal =
+        error.code === 'WEBHOOK_USER_BUSY' || (error.code === 'WEBHOOK_BUSY' && context.route === 'open');
+      if (!isRefusal) throw error;
+      return { uid, answer: overloadedAnswer(error.code) };
     } finally {
       load.reviews--;
     }

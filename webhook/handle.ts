@@ -2,9 +2,10 @@ import { ChainError, isChainError } from '../src/errors/chain-error.ts';
 import type { Answer } from './answer.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
-import { attest } from './steps/attest.ts';
+import { attest, empty } from './steps/attest.ts';
 import { canary } from './steps/canary.ts';
 import { decide } from './steps/decide.ts';
+import { decideOrSpool } from './steps/decide-or-spool.ts';
 import { dryRun } from './steps/dry-run.ts';
 import { exclude } from './steps/exclude.ts';
 import { ticket } from './steps/ticket.ts';
@@ -13,7 +14,8 @@ import { withTimeout } from './with-timeout.ts';
 import { invalidAnswer, silentAnswer } from './messages.ts';
 
 /** In this order; the first answer counts. */
-const STEPS: readonly Step[] = [exclude, canary, ticket, attest, dryRun, decide];
+const FIRST_STEPS: readonly Step[] = [exclude, canary, ticket, empty, dryRun];
+const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, attest, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;
 
@@ -27,15 +29,24 @@ export async function handleReview(
   context: StepContext,
   logger: WebhookLogger,
 ): Promise<Answer> {
+  const { route, openZone } = context;
+  // The installed zone may be older than the policies, so the route alone opens nothing.
+  if (route === 'open' && openZone?.contains(review.subject) === true)
+    return runSteps([...FIRST_STEPS, decideOrSpool(openZone)], { review, deadlineMs: answerByMs }, context, logger);
   const timeoutMs = Math.max(0, answerByMs - Date.now());
   const state: ReviewState = { review, deadlineMs: answerByMs - LEDGER_RESERVE_MS };
-  const answer = await withTimeout(timeoutMs, runSteps(state, context, logger));
+  const answer = await withTimeout(timeoutMs, runSteps(CLOSED_STEPS, state, context, logger));
   return answer ?? silentAnswer(review.change?.attestation, timeoutMs);
 }
 
-async function runSteps(state: ReviewState, context: StepContext, logger: WebhookLogger): Promise<Answer> {
+async function runSteps(
+  steps: readonly Step[],
+  state: ReviewState,
+  context: StepContext,
+  logger: WebhookLogger,
+): Promise<Answer> {
   try {
-    for (const step of STEPS) {
+    for (const step of steps) {
       const answer = await step(state, context);
       if (answer !== undefined) return answer;
     }

@@ -1,6 +1,6 @@
 import { ChainError } from '../src/errors/chain-error.ts';
 import type { AttestContext, ExclusionSettings, ControllerPrecondition } from '../src/change/index.ts';
-import type { AdmissionLedger } from '../src/ports/admission-ledger.ts';
+import type { AdmissionLedger, OpenZoneLedger } from '../src/ports/admission-ledger.ts';
 import type { RecordLedger } from '../src/ports/record-ledger.ts';
 import type { HmacSha256, Sha256 } from '../src/ports/crypto.ts';
 import type { ClusterId } from '../src/types/brand.ts';
@@ -75,6 +75,8 @@ export const LIMITS_DEFAULT: WebhookLimits = {
 
 export interface WebhookOptions {
   readonly ledger: AdmissionLedger;
+  /** Without it, the open route answers like the closed one. */
+  readonly openZone?: OpenZoneLedger;
   readonly records: RecordLedger;
   readonly cluster: ClusterId;
   /** Name of the hook group that this node answers for; only its own canary is refused. */
@@ -97,6 +99,8 @@ export interface WebhookOptions {
   readonly reader?: ReviewReader;
   /** For /readyz, which shows the reasons. */
   readonly ready: () => { readonly ready: boolean; readonly reasons: readonly string[] };
+  /** True for a while after a vote has taken this node out of its hook: callers of the gate are sent to another node. */
+  readonly isLeaving?: () => boolean;
   readonly logger: WebhookLogger;
   readonly metrics?: WebhookMetrics;
   readonly limits?: Partial<WebhookLimits>;

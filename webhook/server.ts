@@ -6,7 +6,7 @@ import { admissionReview, type ReviewHook } from './answer.ts';
 import { BodyBudget, readBody } from './http/body-budget.ts';
 import { isTrusted, refuseCaller, type CallerRule } from './http/caller.ts';
 import { Connections } from './http/connections.ts';
-import { answerTimeoutMs, RECORD_RESERVE_MS } from './http/deadline.ts';
+import { answerTimeoutMs, SHORT_RESERVE_MS } from './http/deadline.ts';
 import { Gate } from './gate.ts';
 import { noMetrics, type Refusal } from './metrics.ts';
 import { UnknownFieldReporter } from './review/unknown-fields.ts';
@@ -49,7 +49,7 @@ const QUIET_CHECK_MS = 50;
 /** The admission server: TLS 1.3 and HTTP/1.1. */
 export function createWebhook(options: WebhookOptions): Webhook {
   const limits = checkOptions(options);
-  const { metrics = noMetrics, logger } = options;
+  const { metrics = noMetrics, logger, ledger, openZone, records, hookName } = options;
   const app = newServer(options.tls, limits, metrics);
   const rule = (): CallerRule => ({
     commonName: asksForCertificate ? (options.clientCommonName ?? CLIENT_COMMON_NAME) : undefined,
@@ -70,7 +70,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
   const reader = new UnknownFieldReporter(new SizedReader(options, limits), metrics, logger);
   const gateOf = (route: ZoneName): Gate =>
     new Gate({
-      context: { ledger: options.ledger, hookName: options.hookName, route },
+      context: { ledger, openZone, records, hookName, route },
       reader,
       reviewsMax,
       logger,
@@ -79,7 +79,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
   const gates = { closed: gateOf('closed'), open: gateOf('open') };
   const measure = (): void => metrics.load(gates.closed.reviews + gates.open.reviews, budget.used);
   const recordHook = new RecordHook({
-    records: options.records,
+    records,
     isForged: options.isForged,
     reader,
     logger,
@@ -115,6 +115,8 @@ export function createWebhook(options: WebhookOptions): Webhook {
           const body = await readBody(request.raw, announcedBytes(request), share, limits).catch((error: unknown) => {
             throw failed(error);
           });
+          // The API server repeats the call on a new connection, which leads to a ready node.
+          if (hook !== recordHook && options.isLeaving?.() === true) throw new ChainError('WEBHOOK_LEFT_HOOK', {});
           return hook.answer(body, receivedMs + timeoutMs);
         });
         metrics.answered(answer.outcome, Date.now() - receivedMs);
@@ -130,12 +132,12 @@ export function createWebhook(options: WebhookOptions): Webhook {
   };
   const admit = answering(gates.closed, (timeout) => answerTimeoutMs(timeout, limits.answerTimeoutMs));
   const admitOpen = answering(gates.open, (timeout) =>
-    answerTimeoutMs(timeout, limits.answerTimeoutMs, RECORD_RESERVE_MS),
+    answerTimeoutMs(timeout, limits.answerTimeoutMs, SHORT_RESERVE_MS),
   );
   // The API server would repeat a call that gets a 429, and the control plane would wait.
   const record = answering(
     recordHook,
-    (timeout) => answerTimeoutMs(timeout, limits.recordTimeoutMs, RECORD_RESERVE_MS),
+    (timeout) => answerTimeoutMs(timeout, limits.recordTimeoutMs, SHORT_RESERVE_MS),
     (error) => recordHook.missed(error),
   );
 

@@ -5,20 +5,15 @@ import type { Logger } from 'pino';
 import type { Webhook, WebhookMetrics, WebhookOptions } from '../../webhook/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import type { AdmissionLedger, Outage } from '../ports/admission-ledger.ts';
+import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
 import { Spool } from '../store/index.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import type { OperatorWrites, Validator } from '../types/chain.ts';
-import { NearApprovals } from './near-approvals.ts';
-import { createAdmissionLedger } from '../../webhook/ledger/admission.ts';
+import { hookLedgers } from './hook-ledgers.ts';
 import type { Bodies } from '../replica/bodies.ts';
-import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
+import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
-import { KnownRefusals } from '../../webhook/ledger/known-refusals.ts';
-import { LoadShedder } from '../../webhook/ledger/load-shedder.ts';
-import { MutationSubmitter, type PutBody } from '../../webhook/ledger/mutation-submitter.ts';
-import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { NodeIdentity } from '../config/identity.ts';
@@ -33,11 +28,12 @@ import { RecordService, SPOOL_BOUNDS_DEFAULT, type SpoolBounds } from '../../web
 import { TicketService } from '../../webhook/ledger/tickets.ts';
 import { RefusalCount, summaryCheckMs } from '../../webhook/ledger/refusals.ts';
 import { ReviewThread } from '../../webhook/review/review-thread.ts';
-import { witnessed } from '../replica/pool/witnesses.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 /** Failovers probe each 500 ms and wait 400 ms for the answer. */
 const unreadySeenMs = 1_200;
+/** An API server keeps an idle connection for 90 s, whatever probes say about its node. */
+const leavingMs = 90_000;
 
 type WebhookTls = NodeIdentity['webhook'];
 
@@ -72,6 +68,7 @@ export class HookService {
   #tickets: TicketService | undefined;
   #summary: NodeJS.Timeout | undefined;
   #askedSinceMs: number | null = null;
+  #leftHookMs: number | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -100,9 +97,14 @@ export class HookService {
     });
     this.#records = await this.#openRecords(name, webhook.spool);
     this.#tickets = this.#openTickets(name);
-    this.#admission = this.#admissionLedger(name, this.#tickets);
+    const refusedAgain = (proposal: number): void => {
+      this.#deps.metrics.refusedAgain.inc();
+      this.#refusals.add(proposal, Date.now());
+    };
+    const ledgers = hookLedgers({ ...this.#deps, cluster: name, tickets: this.#tickets, refusedAgain });
+    this.#admission = ledgers.ledger;
     this.#webhook = ports.createWebhook({
-      ledger: this.#admission,
+      ...ledgers,
       reader: this.#reviews,
       records: this.#records,
       cluster: name,
@@ -116,6 +118,7 @@ export class HookService {
       policies,
       isForged: this.#deps.isForged,
       ready: () => this.ready(),
+      isLeaving: () => this.#isLeaving(name),
       logger: this.#deps.log.child({ part: 'webhook' }),
       metrics: webhookMetrics(this.#deps.metrics, () => (this.#askedSinceMs ??= Date.now())),
     });
@@ -147,7 +150,12 @@ export class HookService {
   ready(): Ready {
     const { readiness, config, clusterKeys } = this.#deps;
     const name = config.cluster?.name as ClusterId | undefined;
-    if (this.#webhook === undefined || name === undefined || clusterKeys.get(name) !== undefined) return readiness.of();
+    if (this.#webhook === undefined || name === undefined) return readiness.of();
+    if (this.#hookOf(name) === null)
+      return readiness.of(
+        `it no longer serves a hook of cluster ${name}: remove \`webhook\` from its configuration, and restart it`,
+      );
+    if (clusterKeys.get(name) !== undefined) return readiness.of();
     return readiness.of(`this node does not have the key of cluster ${name} yet`);
   }
 
@@ -160,77 +168,15 @@ export class HookService {
     };
   }
 
+  #isLeaving(cluster: ClusterId): boolean {
+    this.#leftHookMs = this.#hookOf(cluster) === null ? (this.#leftHookMs ?? performance.now()) : undefined;
+    return this.#leftHookMs !== undefined && performance.now() - this.#leftHookMs < leavingMs;
+  }
+
   /** The hook of this organisation in the chain's record of the cluster. */
   #hookOf(cluster: ClusterId): string | null {
     const { host, self } = this.#deps;
     return host.app.cluster(cluster)?.hooks.find(({ orgs }) => orgs.includes(self.org))?.name ?? null;
-  }
-
-  #missingNodes(cluster: ClusterId): Omit<Outage, 'hasTicket'> {
-    const { host, self } = this.#deps;
-    const present = new Set([self.id, ...host.mesh.connected()]);
-    const missing = host.app.validators().flatMap(({ id, org }) => (present.has(id) ? [] : [org]));
-    const hooks = host.app.cluster(cluster)?.hooks ?? [];
-    return { missing, missingHooks: hooks.filter(({ orgs }) => orgs.every((org) => missing.includes(org))) };
-  }
-
-  #admissionLedger(cluster: ClusterId, tickets: TicketService): AdmissionLedger {
-    const { chain, self, host, own, bodies, commandLines, clusterKeys, metrics, log } = this.#deps;
-    const { app, mempool, submitter } = host;
-    const near = new NearApprovals({
-      reader: app,
-      details: (proposal) => bodies.localDetails(proposal),
-      stored: (hash) => host.store.getBody(hash),
-    });
-    const now = (): number => Date.now();
-    const warn = (message: string, details: object): void => log.warn(details, message);
-    const putBody: PutBody = (hash, bytes, command) => {
-      const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
-      return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster))], undefined, sealed);
-    };
-    return createAdmissionLedger({
-      reader: app,
-      clusterKey: () => clusterKeys.get(cluster),
-      quorum: new QuorumCheck({
-        obstacle: () => host.obstacle(),
-        unobstructed: (limitMs) => host.unobstructed(limitMs),
-        tickets,
-        outage: (user) => ({ ...this.#missingNodes(cluster), hasTicket: tickets.unused(user).length > 0 }),
-        putBody,
-        now,
-      }),
-      knownRefusals: new KnownRefusals({
-        reader: app,
-        settled: (limitMs) => host.settled(limitMs),
-        isBehind: () => host.catchingUpTo !== null,
-        putBody,
-        hasCommand: (hash) => bodies.sealed(hash) !== undefined,
-        refusedAgain: (proposal) => {
-          metrics.refusedAgain.inc();
-          this.#refusals.add(proposal, now());
-        },
-      }),
-      shedder: new LoadShedder({
-        witnessed: (attestation, limitMs) => witnessed({ org: self.org, app, mempool }, cluster, attestation, limitMs),
-        queuedMs: (user) => host.queuedMs(user),
-        now,
-      }),
-      mutations: new MutationSubmitter({
-        chain,
-        node: self.id,
-        reader: app,
-        signed: (payload, submit) => own.signed(payload, submit),
-        submitter,
-        allowedAreRecorded: (limitMs) => host.allowedAreRecorded(limitMs),
-        putBody,
-        now,
-        warn,
-      }),
-      tickets,
-      nearApproval: (attestation, body) => near.of(attestation, body),
-      now,
-      warn,
-    });
   }
 
   #openTickets(cluster: ClusterId): TicketService {

@@ -113,3 +113,19 @@ export interface AdmissionLedger {
   /** Tells a user which tickets this node has, or makes one ready. */
   ticketAnswer?(user: string, use: TicketUse | null): string;
 }
+
+/** The chain cannot decide on a write of the open zone, which is admitted all the same. */
+export interface Undecided {
+  readonly kind: 'undecided';
+  readonly code: ErrorCode;
+}
+
+/** The ledger, as the open route of the webhook uses it. */
+export interface OpenZoneLedger {
+  /** By the state of this node, whichever entry the API server has called. */
+  contains(
+    request: Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name'>,
+  ): boolean;
+  /** As `AdmissionLedger.decide`, but spends no ticket. Undefined if a governed write has no outcome by the deadline. */
+  decide(...change: Parameters<AdmissionLedger['decide']>): Promise<AdmissionOutcome | Undecided | undefined>;
+}

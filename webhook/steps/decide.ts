@@ -7,13 +7,23 @@ import {
   unknownAnswer,
 } from '../messages.ts';
 import { ChainError } from '../../src/errors/chain-error.ts';
+import type { AttestedChange } from '../../src/change/index.ts';
+import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
+import type { Answer } from '../answer.ts';
 import type { Step } from './step.ts';
 
 /** Submits the change and waits. It is allowed only if a block admitted it, a quorum has signed receipts for it, or, without a quorum, a ticket covers it. */
 export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger }) => {
   if (change === undefined) throw new ChainError('WEBHOOK_INTERNAL', {});
-  const { attestation, body, command, passing } = change;
-  const outcome = await ledger.decide(attestation, body, deadlineMs, command);
+  const { attestation, body, command } = change;
+  return answerOf(change, await ledger.decide(attestation, body, deadlineMs, command), ledger);
+};
+
+export function answerOf(
+  { attestation, passing }: AttestedChange,
+  outcome: AdmissionOutcome,
+  ledger: AdmissionLedger,
+): Answer {
   switch (outcome.kind) {
     case 'admitted':
       return admittedAnswer(attestation, outcome, ledger.warnedBy(attestation.attributes));
@@ -28,4 +38,4 @@ export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger 
     case 'ticket':
       return ticketAnswer(attestation, outcome);
   }
-};
+}

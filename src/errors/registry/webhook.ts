@@ -71,6 +71,16 @@ export const webhookErrors = {
     () => 'this node cannot decide: it does not have the cluster key yet',
     'Wait until the node has received the key from another node of the cluster; see kubectl chain status.',
   ),
+  WEBHOOK_HOOK_DOWN: entry<Record<never, never>>(
+    503,
+    () => 'no node of another hook is connected, and a decision needs every hook',
+    'Start the missing nodes; kubectl chain status names them.',
+  ),
+  WEBHOOK_LEFT_HOOK: entry<Record<never, never>>(
+    429,
+    () => 'a vote has taken this node out of its hook',
+    'The API server retries automatically. If the address of the hook leads only to this node, run kubectl chain install with that of another one.',
+  ),
   WEBHOOK_DEADLINE: entry<{ timeoutMs: number }>(
     503,
     (p) => `no decision within ${p.timeoutMs} ms`,

@@ -55,6 +55,7 @@ const recordedChangeSchema: z.ZodType<RecordedChange> = z.strictObject({
   commitment: z.strictObject({ diff: hash, strict: hash }),
   owners: z.array(ownerSchema).max(OWNERS_MAX),
   receivedMs: ms,
+  undecided: z.exactOptional(z.string().regex(/^[A-Z0-9_]{1,64}$/, 'an error code')),
 });
 
 const spoolGapSchema: z.ZodType<SpoolGap> = z.strictObject({

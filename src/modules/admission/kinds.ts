@@ -9,7 +9,7 @@ import { executeObservation } from './observation.ts';
 import { executeRefusals } from './refusals.ts';
 import { executeClusterKey } from './cluster-key.ts';
 import type { Kinds } from '../../machine/kind.ts';
-import type { MutationPayload } from './types.ts';
+import type { MutationPayload, SpooledRecordPayload } from './types.ts';
 
 export const transactions = {
   mutation: {
@@ -27,10 +27,7 @@ export const transactions = {
       p.ticket === undefined ? executeMutation(x, tx, p, leaf) : executeTicketUse(x, tx, p, p.ticket, leaf),
   },
   'spooled-record': {
-    since: ({ entries }) =>
-      entries.some((entry) => 'commitment' in entry && entry.commitment.base !== undefined)
-        ? SINCE_VERSION.reviewedBases
-        : 1,
+    since: firstVersionOfSpool,
     signer: byNode,
     lane: 'normal',
     isSentByAllNodes: false,
@@ -79,4 +76,10 @@ function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload
   if (ticket !== undefined) return SINCE_VERSION.tickets;
   if (attributes.unmet !== undefined) return SINCE_VERSION.conditions;
   return digest.result === undefined && commitment.result === undefined ? 1 : SINCE_VERSION.results;
+}
+
+function firstVersionOfSpool({ entries }: SpooledRecordPayload): number {
+  if (entries.some((entry) => 'undecided' in entry)) return SINCE_VERSION.zones;
+  const hasBase = entries.some((entry) => 'commitment' in entry && entry.commitment.base !== undefined);
+  return hasBase ? SINCE_VERSION.reviewedBases : 1;
 }

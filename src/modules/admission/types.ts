@@ -38,7 +38,7 @@ export interface Owner {
   readonly controller: boolean;
 }
 
-/** A write of the control plane. The digest can be computed from attributes and commitment; its body is not stored. */
+/** A write of the control plane, or an undecided one. The digest can be computed from attributes and commitment; its body is not stored. */
 export interface RecordedChange {
   readonly attributes: ChangeAttributes;
   readonly commitment: Commitments;
@@ -46,6 +46,8 @@ export interface RecordedChange {
   readonly owners: readonly Owner[];
   /** When the node received it, by its own clock. */
   readonly receivedMs: number;
+  /** Marks anybody's write in the open zone that the node admitted without a quorum: the error code that says why. From app version 8 on. */
+  readonly undecided?: string;
 }
 
 /** From `open` to `closed` the spool accepted nothing. The count is null if the node ended meanwhile, so that nobody knows it. */
@@ -59,7 +61,7 @@ export interface SpoolGap {
 export type SpoolEntry = RecordedChange | SpoolGap;
 
 /**
- * Entries of the record hook of one node, in order. They were acknowledged once they were in the spool of the node, so they never expire, and they
+ * Entries of the spool of one node, in order. They were acknowledged once they were in the spool of the node, so they never expire, and they
  * never use an approval. Natural key (node, spool, first): the entries of a spool are recorded without a gap and only once. Signed by the txKey of
  * the node.
  */

@@ -2,7 +2,7 @@ import { hookEntryName, isGated, RECORD_HOOK, type Exclusion } from '../../chang
 import type { Hash } from '../../types/brand.ts';
 import type { FindingKind, FoundObject } from '../../modules/findings/types.ts';
 import { keyOfFound } from '../drift/found-objects.ts';
-import { foundIn, isDryRun, type AuditedUser, type AuditEvent, type NamedWrite } from './audit-event.ts';
+import { entriesOf, foundIn, isDryRun, type AuditedUser, type AuditEvent, type NamedWrite } from './audit-event.ts';
 import { isControlPlaneActor } from '../detectors/control-plane-actor.ts';
 import { problemDefaults, type Detector, type Problem } from '../detectors/detector.ts';
 import type { WatchProgress } from '../health.ts';
@@ -13,6 +13,8 @@ import type { ControllerTokens } from './controller-tokens.ts';
  * value is its name.
  */
 const FAILED_OPEN = 'failed-open.validating.webhook.admission.k8s.io/';
+/** Outcomes of an open entry that admitted a write without a decision. */
+const UNDECIDED = ['spooled', 'lost'];
 const SUBJECT_CHARS_MAX = 512;
 const NUMBER = /^\d{1,15}$/;
 /** Events of one subject that are kept until they are reported; more events are still counted. */
@@ -41,6 +43,8 @@ interface Deps {
    * is none, undefined while the record is not here. The record is named by its leaf or by its transaction.
    */
   readonly escaped: (record: number | Hash, writer: AuditedUser, write: NamedWrite) => string | null | undefined;
+  /** Name of a policy that may match this write if `writer` makes it. */
+  readonly policyFor: (event: AuditEvent, writer: AuditedUser) => string | undefined;
   /**
    * The API server continued without an answer of the record hook. This is allowed, because the control plane never waits, and may happen on a busy
    * machine. So it is counted, and is not a finding.
@@ -63,6 +67,7 @@ export class AuditDetector implements Detector {
   readonly #namespaces: Deps['namespaces'];
   readonly #tokens: ControllerTokens;
   readonly #escaped: Deps['escaped'];
+  readonly #policyFor: Deps['policyFor'];
   readonly #isOperator: (user: string) => boolean;
   readonly #found = new Map<string, Found>();
   readonly #early: AuditEvent[] = [];
@@ -72,6 +77,7 @@ export class AuditDetector implements Detector {
     this.#recordPassed = deps.recordPassed;
     this.#tokens = deps.tokens;
     this.#escaped = deps.escaped;
+    this.#policyFor = deps.policyFor;
     this.#hooks = deps.hooks;
     this.#isOperator = deps.isOperator;
     this.progress = deps.progress;
@@ -121,6 +127,7 @@ export class AuditDetector implements Detector {
       if (hook !== undefined)
         this.#note('failed-open', hook, event, `the API server let changes pass that ${name} did not answer`);
     }
+    this.#reportUndecided(event);
     this.#reportImpersonation(event);
   }
 
@@ -129,14 +136,36 @@ export class AuditDetector implements Detector {
     const { user, impersonatedUser, annotations = {} } = event;
     const taken = impersonatedUser?.username;
     if (taken === undefined || taken === user?.username) return;
-    const noted = (hook: string, key: string): string => annotations[`${hookEntryName(hook)}/${key}`] ?? '';
+    const noted = (entry: string, key: string): string => annotations[`${entry}/${key}`] ?? '';
     // A refusal for a proposal that was there before has no record, and neither has a dry run.
-    const hook = this.#hooks().find(
+    const entry = this.#entries().find(
       (one) => noted(one, 'outcome') === 'refused' && ['leaf', 'proposal'].every((key) => NUMBER.test(noted(one, key))),
     );
-    if (hook === undefined) return;
-    const detail = `${shown(user?.username)} requested proposal/${noted(hook, 'proposal')} as ${shown(taken)}`;
+    if (entry === undefined) return;
+    const detail = `${shown(user?.username)} requested proposal/${noted(entry, 'proposal')} as ${shown(taken)}`;
     this.#note('impersonation', taken.slice(0, SUBJECT_CHARS_MAX), event, detail);
+  }
+
+  /** The open zone may admit writes without a decision, so only governed ones are reported. */
+  #reportUndecided(event: AuditEvent): void {
+    const hooks = this.#undecidedBy(event);
+    const policy = hooks.length === 0 ? undefined : this.#policyFor(event, event.impersonatedUser ?? event.user ?? {});
+    if (policy === undefined) return;
+    const detail = `changes that policy ${policy} governs passed through the open zone without a decision`;
+    for (const hook of hooks) this.#note('failed-open', hook, event, detail);
+  }
+
+  /** The hooks whose open entry did not answer, or answered without the chain. */
+  #undecidedBy({ annotations = {} }: AuditEvent): readonly string[] {
+    const failed = Object.entries(annotations).flatMap(([key, name]) => (key.startsWith(FAILED_OPEN) ? [name] : []));
+    return this.#hooks().filter((hook) => {
+      const [, open] = entriesOf(hook);
+      return failed.includes(open) || UNDECIDED.includes(annotations[`${open}/outcome`] ?? '');
+    });
+  }
+
+  #entries(): readonly string[] {
+    return this.#hooks().flatMap(entriesOf);
   }
 
   /** Reports who wrote under another name, if that name gives other permissions. */
@@ -167,11 +196,14 @@ export class AuditDetector implements Detector {
   /** Each hook names the record of its own answer; one of them may lie. */
   #escapedBy(event: AuditEvent, taken: string): string | null | undefined {
     const { user = {}, annotations = {}, requestReceivedTimestamp = '' } = event;
+    // A write without a decision has no attested record.
+    if (this.#undecidedBy(event).length > 0 && this.#policyFor(event, event.impersonatedUser ?? {}) === undefined)
+      return this.#policyFor(event, user) ?? null;
     const write = { user: taken, atMs: Date.parse(requestReceivedTimestamp) };
-    const answers = this.#hooks().flatMap((hook) => {
-      const leaf = annotations[`${hookEntryName(hook)}/leaf`];
+    const answers = this.#entries().flatMap((entry) => {
+      const leaf = annotations[`${entry}/leaf`];
       // The answer came before the block.
-      const transaction = annotations[`${hookEntryName(hook)}/transaction`];
+      const transaction = annotations[`${entry}/transaction`];
       if (leaf === undefined && transaction !== undefined && /^[0-9a-f]{64}$/.test(transaction))
         return [this.#escaped(transaction as Hash, user, write)];
       return leaf !== undefined && /^\d{1,15}$/.test(leaf) ? [this.#escaped(Number(leaf), user, write)] : [];
@@ -181,8 +213,8 @@ export class AuditDetector implements Detector {
 
   /** The proposal by which one of our hooks admitted it. */
   #approvalOf({ annotations = {} }: AuditEvent): string | undefined {
-    return this.#hooks()
-      .map((hook) => annotations[`${hookEntryName(hook)}/proposal`])
+    return this.#entries()
+      .map((entry) => annotations[`${entry}/proposal`])
       .find((proposal) => proposal !== undefined && /^\d{1,15}$/.test(proposal));
   }
 

@@ -1,3 +1,5 @@
+import { hookEntryName, openEntryName } from '../../change/index.ts';
+import type { ZoneRequest } from '../../governance/zone-rules.ts';
 import type { FoundObject, FoundReason } from '../../modules/findings/types.ts';
 
 /** The user who made the request, or the impersonated user. */
@@ -42,6 +44,33 @@ export interface AuditEvent {
 
 interface DryRunOptions {
   readonly dryRun?: readonly string[] | null;
+}
+
+/** The names under which the API server notes the answers of a hook. It calls at most one of them for an object. */
+export function entriesOf(hook: string): readonly [closed: string, open: string] {
+  return [hookEntryName(hook), openEntryName(hookEntryName(hook))];
+}
+
+/** An admitted write, as admission saw it. */
+export function requestIn(event: AuditEvent): ZoneRequest {
+  const { apiGroup: group = '', resource = '', subresource = '', namespace = '', name = '' } = event.objectRef ?? {};
+  // For admission, a Namespace is in itself.
+  const isNamespace = group === '' && resource === 'namespaces';
+  return {
+    operation: operationOf(event),
+    group,
+    resource,
+    subresource,
+    namespace: isNamespace ? name : namespace,
+    name,
+  };
+}
+
+function operationOf(event: AuditEvent): ZoneRequest['operation'] {
+  if (isConnection(event)) return 'CONNECT';
+  if (DELETIONS.includes(event.verb ?? '')) return 'DELETE';
+  // Server-side apply creates with a patch.
+  return event.verb === 'create' || event.responseStatus?.code === 201 ? 'CREATE' : 'UPDATE';
 }
 
 /** What an event is about, as a finding names it. One event has one name, whichever observer reads it. */

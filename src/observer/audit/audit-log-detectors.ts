@@ -1,5 +1,6 @@
 import { operatorExclusion } from '../../change/index.ts';
 import { escapedPolicy } from '../../governance/match.ts';
+import { possiblePolicy } from '../../governance/open-zone.ts';
 import { readRevision } from '../../kube/consistent-read.ts';
 import { Informer } from '../../kube/informer.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
@@ -12,7 +13,7 @@ import { attestationAt } from '../log/stored-leaf.ts';
 import { leafOfTransaction } from '../log/transaction-leaf.ts';
 import { hasRead, type ResourceWatch } from '../watch/resource-watch.ts';
 import { AuditDetector } from './audit-detector.ts';
-import { admittedWrite, isDryRun, refusedWithProposal } from './audit-event.ts';
+import { admittedWrite, isDryRun, refusedWithProposal, requestIn } from './audit-event.ts';
 import { AuditTail, type AuditPosition } from './audit-tail.ts';
 import { ControllerTokens } from './controller-tokens.ts';
 import { API_SERVICES, isAggregatedApi, UnaskedDetector } from './unasked-detector.ts';
@@ -24,7 +25,7 @@ const tokensName = 'guard/taken-tokens';
 interface Deps {
   /** The audit log of the API server. */
   readonly file: string;
-  readonly log: Pick<RecordSources, 'reader' | 'store'>;
+  readonly log: Pick<RecordSources, 'cluster' | 'reader' | 'store'>;
   /** What it finds in the objects themselves is not reported again. */
   readonly attribution: Pick<Attribution, 'hasJudged' | 'isNamed'>;
   /** Whether the entry of a hook is currently missing or changed. */
@@ -80,7 +81,7 @@ export class AuditLogDetectors {
 
 function auditDetector(
   { local, findings, policies, exclusions }: DetectorContext,
-  { log: { reader, store }, recordPassed }: Deps,
+  { log: { cluster, reader, store }, recordPassed }: Deps,
   progress: () => WatchProgress,
 ): AuditDetector {
   return new AuditDetector({
@@ -103,6 +104,8 @@ function auditDetector(
       const policy = change && escapedPolicy(policies(), change, { user: username, groups });
       return policy?.name ?? null;
     },
+    policyFor: (event, { username = '', groups = [] }) =>
+      possiblePolicy(policies(), { cluster, ...requestIn(event) }, { user: username, groups })?.name,
     recordPassed,
     progress,
   });

@@ -1,7 +1,7 @@
-import { hookEntryName, isGated, isObservedOnly, mayCover, type Exclusion } from '../../change/index.ts';
+import { isGated, isObservedOnly, mayCover, type Exclusion } from '../../change/index.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
-import { foundIn, type AuditEvent } from './audit-event.ts';
+import { entriesOf, foundIn, type AuditEvent } from './audit-event.ts';
 import { problemDefaults, type Detector, type Problem } from '../detectors/detector.ts';
 import type { WatchProgress } from '../health.ts';
 
@@ -173,7 +173,7 @@ export class UnaskedDetector implements Detector {
 
   /** Whether a hook answered, or the API server noted that it continued without an answer, which is a separate finding. */
   #isAnswered({ annotations = {} }: AuditEvent): boolean {
-    const entries = this.#deps.hooks().map(hookEntryName);
+    const entries = this.#deps.hooks().flatMap(entriesOf);
     return Object.entries(annotations).some(([key, value]) =>
       entries.some((entry) => value === entry || (key.startsWith(`${entry}/`) && !isLeftToGate(key, value))),
     );

@@ -40,3 +40,12 @@ export function witnessesOf(
   const isOwn = ({ orgs }: { readonly orgs: readonly OrgId[] }): boolean => orgs.includes(org);
   return { ofOwn: hooks.some(isOwn), ofOthers: !hooks.every(isOwn) };
 }
+
+/** Whether this node's attestation of the change waits in the log for a hook that has none, not even in the mempool. */
+export function lacksWitness({ org, app, mempool }: Deps, attestation: ChangeAttestation): boolean {
+  const pair = app.pairHash(attestation);
+  const waiting = app.waitingOrgs(pair, app.info().timeMs);
+  const found: readonly string[] = [...mempool.witnessesOf(pair), ...waiting];
+  const hooks = app.cluster(attestation.attributes.cluster)?.hooks ?? [];
+  return waiting.includes(org) && hooks.some(({ orgs }) => !orgs.some((one) => found.includes(one)));
+}

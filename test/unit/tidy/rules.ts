@@ -55,7 +55,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   notify: [...plain, 'change', 'governance', 'client', 'kube', 'store', 'config', 'replica'],
   webhook: [...pure, 'change', 'crypto', 'files', 'governance'],
   'webhook/failover': [...pure, 'client', 'config'],
-  'webhook/ledger': [...plain, 'webhook', 'change', 'files', 'store', 'replica', 'replica/pool'],
+  'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'store', 'replica', 'replica/pool'],
   observer: [...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
   broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
   sentry: [...plain, 'client', 'files', 'store', 'config', 'replica/cometbft'],

@@ -54,6 +54,11 @@ function freeChanges(chain: Recorder): void {
   chain.offer(entries, { ...entries, first: 1_000 });
 }
 
+function undecidedWrite(chain: Recorder): void {
+  const head = chain.app.spoolHead('alpha', spooled(0, '', []).spool);
+  chain.send(spooled(head?.next ?? 0, head?.hash ?? '', [{ ...pod(), undecided: 'NO_QUORUM' }]));
+}
+
 function votedChange(chain: Recorder): void {
   const change = chain.change();
   const { proposal } = chain.request(change, 'REFUSED');
@@ -247,4 +252,5 @@ export const CHANGES: readonly Scene[] = [
   { name: 'approved results', since: 3, play: results },
   { name: 'receipts', since: 6, play: receipts },
   { name: 'pages of reviews', since: 7, play: reviewPages },
+  { name: 'a write of the open zone without a quorum', since: 8, play: undecidedWrite },
 ];

@@ -23,6 +23,8 @@ const detector = () =>
       const leaf = typeof record === 'string' ? Number.parseInt(record, 16) : record;
       return leaf >= logSize ? undefined : leaf === 7 && username !== 'ci' ? 'production' : null;
     },
+    policyFor: ({ objectRef }, { username }) =>
+      objectRef?.namespace === 'prod' && username !== 'ci' ? 'production' : undefined,
     isOperator: (user) => user === 'cni',
     recordPassed: () => (recordsPassed += 1),
     progress: () => ({ throughMs: 0, obstacle: '' }),

@@ -1,0 +1,118 @@
+import { createAdmissionLedger } from '../../webhook/ledger/admission.ts';
+import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
+import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
+import { KnownRefusals } from '../../webhook/ledger/known-refusals.ts';
+import { LoadShedder } from '../../webhook/ledger/load-shedder.ts';
+import { MutationSubmitter, type PutBody } from '../../webhook/ledger/mutation-submitter.ts';
+import { OpenZone } from '../../webhook/ledger/open-zone.ts';
+import { OutageDetector } from '../../webhook/ledger/outage-detector.ts';
+import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
+import type { TicketService } from '../../webhook/ledger/tickets.ts';
+import type { ErrorCode } from '../errors/registry.ts';
+import { currentZone } from '../governance/open-zone.ts';
+import { policiesOf } from '../observer/log/current-policies.ts';
+import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
+import type { Bodies } from '../replica/bodies.ts';
+import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
+import type { ClusterId, Hash } from '../types/brand.ts';
+import type { NodeCore } from './core.ts';
+import { NearApprovals } from './near-approvals.ts';
+
+interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
+  readonly chain: Hash;
+  readonly cluster: ClusterId;
+  readonly bodies: Bodies;
+  readonly commandLines: CommandLines;
+  readonly clusterKeys: ClusterKeys;
+  readonly tickets: TicketService;
+  /** Counts another refusal for this open proposal. */
+  readonly refusedAgain: (proposal: number) => void;
+}
+
+/** Connects the ledgers of the two routes of a hook to the replica. They share their limits. */
+export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; readonly openZone: OpenZoneLedger } {
+  const { chain, cluster, self, host, own, bodies, commandLines, clusterKeys, tickets, refusedAgain, log } = deps;
+  const { app, mempool, submitter } = host;
+  const near = new NearApprovals({
+    reader: app,
+    details: (proposal) => bodies.localDetails(proposal),
+    stored: (hash) => host.store.getBody(hash),
+  });
+  const now = (): number => Date.now();
+  const warn = (message: string, details: object): void => log.warn(details, message);
+  const putBody: PutBody = (hash, bytes, command) => {
+    const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
+    return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster))], undefined, sealed);
+  };
+  const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
+    reader: app,
+    clusterKey: () => clusterKeys.get(cluster),
+    knownRefusals: new KnownRefusals({
+      reader: app,
+      settled: (limitMs) => host.settled(limitMs),
+      isBehind: () => host.catchingUpTo !== null,
+      putBody,
+      hasCommand: (hash) => bodies.sealed(hash) !== undefined,
+      refusedAgain,
+    }),
+    shedder: new LoadShedder({
+      witnessed: (attestation, limitMs) => witnessed({ org: self.org, app, mempool }, cluster, attestation, limitMs),
+      queuedMs: (user) => host.queuedMs(user),
+      now,
+    }),
+    mutations: new MutationSubmitter({
+      chain,
+      node: self.id,
+      reader: app,
+      signed: (payload, submit) => own.signed(payload, submit),
+      submitter,
+      allowedAreRecorded: (limitMs) => host.allowedAreRecorded(limitMs),
+      putBody,
+      now,
+      warn,
+    }),
+    nearApproval: (attestation, body) => near.of(attestation, body),
+    now,
+    warn,
+  };
+  const quorum = {
+    obstacle: () => host.obstacle(),
+    unobstructed: (limitMs: number) => host.unobstructed(limitMs),
+    putBody,
+    now,
+  };
+  const outage = (user: string): Outage => ({ ...missingNodes(deps), hasTicket: tickets.unused(user).length > 0 });
+  return {
+    ledger: createAdmissionLedger({ ...stages, tickets, quorum: new QuorumCheck({ ...quorum, tickets, outage }) }),
+    openZone: openZoneOf(deps, createAdmissionLedger({ ...stages, quorum: new QuorumCheck(quorum) })),
+  };
+}
+
+function openZoneOf(deps: Deps, ledger: AdmissionLedger): OpenZoneLedger {
+  const { app, mempool } = deps.host;
+  const now = (): number => Date.now();
+  const outages = new OutageDetector({
+    knownOutage: () => knownOutage(deps),
+    lacksWitness: (attestation) => lacksWitness({ org: deps.self.org, app, mempool }, attestation),
+    height: () => app.info().height,
+    now,
+  });
+  const zone = currentZone(() => app.cluster(deps.cluster), policiesOf(app));
+  return new OpenZone({ ledger, reader: app, zone, outages, now });
+}
+
+/** A node that catches up is no outage: the chain works, and load can cause the lag. */
+function knownOutage(deps: Deps): ErrorCode | undefined {
+  const { host, cluster, self } = deps;
+  if (host.app.cluster(cluster)?.hooks.some(({ orgs }) => orgs.includes(self.org)) !== true) return 'LEDGER_NOT_A_HOOK';
+  if (host.halted !== null) return 'NODE_NOT_READY';
+  if (host.obstacle()?.code === 'NO_QUORUM') return 'NO_QUORUM';
+  return missingNodes(deps).missingHooks.length > 0 ? 'WEBHOOK_HOOK_DOWN' : undefined;
+}
+
+function missingNodes({ host, self, cluster }: Deps): Omit<Outage, 'hasTicket'> {
+  const present = new Set([self.id, ...host.mesh.connected()]);
+  const missing = host.app.validators().flatMap(({ id, org }) => (present.has(id) ? [] : [org]));
+  const hooks = host.app.cluster(cluster)?.hooks ?? [];
+  return { missing, missingHooks: hooks.filter(({ orgs }) => orgs.every((org) => missing.includes(org))) };
+}
