@@ -42,7 +42,7 @@ export function possiblePolicy(
     user: '',
     groups: [],
   };
-  const change = { ...unknown, ...write, ...actor, paths: [''], pathsTruncated: true };
+  const change = { ...unknown, ...write, ...actor, paths: [], pathsTruncated: true };
   const widened = ({ users, groups, names, ...selector }: Selector): Selector => ({
     ...selector,
     ...(actor && users && { users }),

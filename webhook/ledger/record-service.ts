@@ -159,7 +159,7 @@ export class RecordService implements RecordLedger {
     const appending = this.#append(entries).catch((error: unknown) => {
       this.#reopen(closing);
       this.#miss();
-      this.#deps.warn('a write of the control plane could not be spooled', { reason: (error as Error).message });
+      this.#deps.warn('a write could not be spooled', { reason: (error as Error).message });
       return 'refused' as const;
     });
     const appended = await withTimeout(deadlineMs - this.#deps.now(), appending);
@@ -285,7 +285,7 @@ export class RecordService implements RecordLedger {
       if (!isChainError(error, 'LEDGER_TX_TOO_LARGE') || oldest === undefined || 'gap' in oldest) throw error;
       const { user, operation, resource, namespace, name } = oldest.attributes;
       const write = { user, operation, resource, namespace, name };
-      warn('a write of the control plane is too large for the log, which counts it as lost', write);
+      warn('a write is too large for the log, which counts it as lost', write);
       // The same bytes each time, so that a repeated transaction is the same one.
       return sign({ ...batch, entries: [{ gap: 'closed', atMs: oldest.receivedMs, count: 1 }] });
     }

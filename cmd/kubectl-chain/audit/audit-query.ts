@@ -21,7 +21,7 @@ import { checkNamespace, withScope, type ResourceType } from '../cluster/resourc
 import type { ListOptions } from '../output/options.ts';
 import { isTable } from '../output/print.ts';
 import { proposalNumber } from '../proposals/proposal.ts';
-import { BREAK_GLASS, isBookkeeping, shownDecision, WARNED, type RecordJson } from '../records/record.ts';
+import { BREAK_GLASS, isBookkeeping, NO_QUORUM, shownDecision, WARNED, type RecordJson } from '../records/record.ts';
 
 export interface AuditOptions extends ListOptions {
   readonly actor?: string;
@@ -95,8 +95,7 @@ export async function queryOf(session: Session, words: readonly string[], option
     ...(sinceMs === null ? {} : { since: String(sinceMs) }),
     ...(untilMs === null ? {} : { until: String(untilMs) }),
   };
-  // A change that policies in mode `warn` would have refused was admitted.
-  const recorded = decision === WARNED || decision === BREAK_GLASS ? 'ADMITTED' : decision;
+  const recorded = recordedDecision(decision);
   const indexes =
     isOfChain && given?.resource === 'files' ? [filesIndex(name)] : indexesFor(options, actors, operation, recorded);
   return {
@@ -109,6 +108,12 @@ export async function queryOf(session: Session, words: readonly string[], option
     fits,
     isLeftOut: (record) => isShortened && isBookkeeping(record),
   };
+}
+
+/** The decision that the log has for one that `audit` shows. */
+function recordedDecision(shown: string | undefined): string | undefined {
+  if (shown === NO_QUORUM) return 'RECORDED';
+  return shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
 }
 
 const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): boolean =>

@@ -16,6 +16,7 @@ import {
 } from '../records/record.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { mergeUndecided, undecidedNote } from './undecided-lines.ts';
 
 const limitDefault = 50;
 const limitMax = 100_000;
@@ -156,7 +157,8 @@ async function describe(
   witnesses?: Set<number>,
 ): Promise<readonly RecordJson[]> {
   const shown = options.raw === true ? records : decisionRecords(records, witnesses);
-  return asRecorded(await describeRecords(reader, shown, records), options);
+  const lines = asRecorded(await describeRecords(reader, shown, records), options);
+  return options.raw === true ? lines : mergeUndecided(lines, records);
 }
 
 async function show(session: Session, found: SearchResult, options: AuditOptions, isFresh: boolean): Promise<void> {
@@ -167,6 +169,7 @@ async function show(session: Session, found: SearchResult, options: AuditOptions
   const provenComplete = isChained && isFresh && !hasMore && !restsOnReports;
   await printList(terminal, options, recordView, lines, { provenComplete, truncated: hasMore });
   noteAmendments(terminal, lines);
+  terminal.stderr(undecidedNote(lines));
   if (leftOut > 0)
     terminal.stderr(
       `note: ${leftOut} updates of status and metadata by controllers are hidden; use --all to show them\n`,

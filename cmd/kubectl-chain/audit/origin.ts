@@ -5,7 +5,7 @@ import type { Owner } from '../../../src/modules/admission/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { resourceOfKind, withScope } from '../cluster/resource-types.ts';
-import { describeRecords, referenceText, type RecordJson } from '../records/record.ts';
+import { describeRecords, referenceText, shownDecision, type RecordJson } from '../records/record.ts';
 import { printable } from '../terminal/printable.ts';
 
 /** One step from an object that a controller made to the object that it was made for. */
@@ -60,7 +60,7 @@ export async function originOf(
       operation: found?.operation ?? '',
       actor: found?.actor ?? '',
       org: found?.org ?? '',
-      decision: found?.decision ?? '',
+      decision: found?.undecided === undefined ? (found?.decision ?? '') : shownDecision(found),
       proposal: found?.proposal ?? null,
     });
     if (found === undefined) break;

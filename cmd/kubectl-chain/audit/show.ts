@@ -38,6 +38,7 @@ import {
   describeRecords,
   recordView,
   referenceText,
+  shownDecision,
   resourceCell,
   type RecordJson,
 } from '../records/record.ts';
@@ -221,7 +222,7 @@ function recordText(record: RecordJson, emergency: EmergencyUse | null): string 
     ['Operation', record.operation],
     ['Object', [resourceCell(record), record.namespace, record.name].filter((part) => part !== '').join(' ')],
     ['UID', record.uid],
-    ['Decision', `${record.decision} ${record.code}`],
+    ['Decision', record.undecided === undefined ? `${record.decision} ${record.code}` : shownDecision(record)],
     ['Proposal', record.proposal === null ? '' : `proposal/${record.proposal}`],
     ['Incident', emergency?.incident ?? ''],
     ['Ratification', emergency?.ratification ?? ''],

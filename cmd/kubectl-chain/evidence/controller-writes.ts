@@ -4,6 +4,7 @@ import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
+import { controlPlaneWrites } from '../records/latest-change.ts';
 
 /** The API server copies the node and its topology into a pod that the scheduler binds. No hook records that. */
 const BINDING_PATHS = [
@@ -23,8 +24,8 @@ export function writesAfter(
   const key = auditKey.object(object);
   return records
     .filter((record) => record.index > index)
-    .flatMap(({ transaction: { payload } }) => (payload.kind === 'spooled-record' ? payload.entries : []))
-    .flatMap((entry) => ('gap' in entry || auditKey.object(entry.attributes) !== key ? [] : [entry.attributes]))
+    .flatMap(({ transaction: { payload } }) => controlPlaneWrites(payload))
+.filter((attributes) => auditKey.object(attributes) === key)
     .filter(({ operation, paths }) => operation === 'UPDATE' && !paths.includes(''));
 }
 

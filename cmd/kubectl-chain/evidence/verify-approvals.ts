@@ -21,6 +21,7 @@ import { counted } from '../config/change-review.ts';
 import { jsonText } from '../output/json.ts';
 import { isTable, type OutputOptions } from '../output/print.ts';
 import { isSystemFile } from '../terminal/files.ts';
+import { UndecidedWrites } from '../records/undecided-writes.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { approvalText } from './approval-text.ts';
@@ -86,11 +87,14 @@ export async function verifyPeriod(
   const counts = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, unproven: 0 };
   // A change with a ticket is in the cluster from its first record on, even if no other node ever records it.
   const ticketsNotAdmitted = new Set<string>();
+  const undecidedWrites = new UndecidedWrites();
+  let undecided = 0;
   for await (const { block, records } of blocksIn(leaves()))
     for (const record of records) {
       const approval = approvals.of(record);
       if (block.timeMs < sinceMs || block.timeMs > untilMs) continue;
       counts.records += 1;
+      undecided += undecidedWrites.add(record).filter(({ admitted }) => admitted === undefined).length;
       if (approval?.status === 'UNPROVEN') counts.unproven += 1;
       if (record.leaf.result.decision === 'ADMITTED') {
         counts.changes += 1;
@@ -126,14 +130,15 @@ export async function verifyPeriod(
   const unproven = counts.unproven === 0 ? '' : `; ${counts.unproven} unproven`;
   const { size } = ticketsNotAdmitted;
   const tickets = size === 0 ? '' : `; ${counted(size, 'more change')} made with a ticket, without a decision to admit`;
+  const spooled = undecided === 0 ? '' : `; ${counted(undecided, 'more change')} admitted without a quorum`;
   return {
     subject: folder,
     record: null,
     outcome: !isCovered ? 'INCOMPLETE' : counts.unproven > 0 ? 'UNPROVEN' : 'MATCH',
     reason: isOutside
       ? `the export covers nothing of the period: it reaches from ${timeText(period.sinceMs)} to ${timeText(period.untilMs)}`
-      : `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${tickets}${unproven}`,
-    period: { chain: period.genesis.hash, since, until, ...counts, ticketsNotAdmitted: size },
+      : `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${tickets}${spooled}${unproven}`,
+    period: { chain: period.genesis.hash, since, until, ...counts, ticketsNotAdmitted: size, ...(undecided > 0 && { undecided }) },
   };
 }
 

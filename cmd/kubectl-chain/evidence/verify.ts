@@ -34,6 +34,7 @@ import {
   deletionIn,
   latestChange,
   madeByControlPlane,
+  undecidedSince,
   type ObjectName,
 } from '../records/latest-change.ts';
 import { recordByIndex } from '../records/record-reference.ts';
@@ -176,14 +177,15 @@ async function verifyObject(
       record: null,
       reason: `the newest ${historyMax} records about this object do not contain it, and older ones were not read`,
     };
+  const undecided = undecidedSince(records, object, latest?.record.index);
   if (latest === undefined)
-    return { subject, outcome: 'NOT_LOGGED', record: null, reason: 'the log has no admitted change of this object' };
+    return { subject, outcome: 'NOT_LOGGED', record: null, reason: `the log has no admitted change of this object${undecided}` };
   const { record, attributes, attestation } = latest;
   const result = (outcome: Verification['outcome'], why: string): Verification => ({
     subject,
     outcome,
     record: record.index,
-    reason: why,
+    reason: why + undecided,
   });
   const kube = new KubeApi(session.terminal, session.options);
   const live = await liveObject(kube, attributes);

@@ -2,6 +2,7 @@ import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import type { Payload } from '../../../src/types/transaction.ts';
 
 export type ObjectName = Pick<ChangeAttributes, 'cluster' | 'group' | 'resource' | 'namespace' | 'name'>;
 
@@ -27,14 +28,29 @@ export function latestChange(records: readonly VerifiedRecord[], object: ObjectN
       changesObject(payload.attestation.attributes)
     )
       return { record, attributes: payload.attestation.attributes, attestation: payload.attestation };
-    if (payload.kind !== 'spooled-record') continue;
-    for (const entry of payload.entries.toReversed()) {
-      if ('gap' in entry || entry.attributes.subresource !== '' || auditKey.object(entry.attributes) !== key) continue;
-      if (entry.attributes.operation !== 'UPDATE')
-        return { record, attributes: entry.attributes, attestation: undefined };
+    for (const attributes of controlPlaneWrites(payload).toReversed()) {
+      if (attributes.subresource !== '' || auditKey.object(attributes) !== key) continue;
+      if (attributes.operation !== 'UPDATE') return { record, attributes, attestation: undefined };
     }
   }
   return undefined;
+}
+
+/** Without the writes that a node admitted without a quorum: these explain nothing about an object. */
+export function controlPlaneWrites(payload: Payload): readonly ChangeAttributes[] {
+  if (payload.kind !== 'spooled-record') return [];
+  return payload.entries.flatMap((entry) => ('gap' in entry || 'undecided' in entry ? [] : [entry.attributes]));
+}
+
+/** A clause about the newest write without a quorum after the record `after`; empty if there is none. `records`: newest first. */
+export function undecidedSince(records: readonly VerifiedRecord[], object: ObjectName, after = -1): string {
+  const key = auditKey.object(object);
+  for (const { index, transaction: { payload } } of records) {
+    if (index <= after || payload.kind !== 'spooled-record') continue;
+    const entry = payload.entries.findLastIndex((one) => 'undecided' in one && auditKey.object(one.attributes) === key);
+    if (entry >= 0) return `; the node of ${payload.node} says that it admitted a change without a quorum: kubectl chain show ${index}.${entry}`;
+  }
+  return '';
 }
 
 /** A stream or a token does not change its object. An eviction can be refused after its admission; only the deletion shows that it was not. */
@@ -53,9 +69,7 @@ export function deletionIn(records: readonly VerifiedRecord[], object: ObjectNam
     const all =
       payload.kind === 'mutation' && leaf.result.decision === 'ADMITTED'
         ? [payload.attestation.attributes]
-        : payload.kind === 'spooled-record'
-          ? payload.entries.toReversed().flatMap((entry) => ('gap' in entry ? [] : [entry.attributes]))
-          : [];
+        : controlPlaneWrites(payload).toReversed();
     for (const attributes of all.filter((one) => auditKey.object(one) === key)) {
       const { operation, subresource } = attributes;
       if ((operation === 'DELETE' && subresource === '') || subresource === 'eviction') return attributes;

@@ -216,9 +216,10 @@ function hasObserverQuorum(nodes: readonly string[], cluster: string, state: Sta
  * Repeated updates by controllers: of the status of an object, and of its metadata. Other changes by controllers do not count, such as those of an
  * autoscaler, and neither do changes by people or changes that needed votes.
  */
-export function isBookkeeping({ operation, decision, subresource, actor, paths, proposal }: RecordJson): boolean {
+export function isBookkeeping(record: RecordJson): boolean {
+  const { operation, decision, subresource, actor, paths, proposal } = record;
   const isOfController =
-    decision === 'RECORDED' || (decision === 'ADMITTED' && actor.startsWith('system:serviceaccount:'));
+    shownDecision(record) === 'RECORDED' || (decision === 'ADMITTED' && actor.startsWith('system:serviceaccount:'));
   if (operation !== 'UPDATE' || proposal !== null || !isOfController) return false;
   return subresource === 'status' || (paths.length > 0 && paths.every((path) => /^\/(metadata|status)\//.test(path)));
 }
@@ -229,7 +230,11 @@ export const WARNED = 'WARNED';
 /** Decision of a change that needed votes, and was admitted without them by break-glass. */
 export const BREAK_GLASS = 'BREAK-GLASS';
 
-export function shownDecision({ decision, code }: RecordJson): string {
+/** Decision of a write of the open zone that a node admitted because the chain could not decide. */
+export const NO_QUORUM = 'NO-QUORUM';
+
+export function shownDecision({ decision, code, undecided }: RecordJson): string {
+  if (decision === 'RECORDED' && undecided !== undefined) return NO_QUORUM;
   if (code === 'GOVERNANCE_BREAK_GLASS') return BREAK_GLASS;
   return code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? WARNED : decision;
 }

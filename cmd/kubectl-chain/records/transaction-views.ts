@@ -6,6 +6,7 @@ import type { UserBinding } from '../../../src/types/chain.ts';
 import type { ChangeAttributes, PerBinding } from '../../../src/types/change.ts';
 import type { Payload, TxResult } from '../../../src/types/transaction.ts';
 import { documentOf } from '../chain/state-documents.ts';
+import { undecidedText } from './undecided-writes.ts';
 
 /** What a transaction is about, as fields of its record. Strings are empty if there is no value. */
 export interface Subject {
@@ -27,6 +28,8 @@ export interface Subject {
   /** ownerReferences of an object that the control plane wrote. */
   readonly owners: readonly Owner[];
   readonly reason: string;
+  /** Only for a write that a node admitted without a quorum: the error code that says why. */
+  readonly undecided?: string;
 }
 
 const upper = <T extends string>(text: T): Uppercase<T> => text.toUpperCase() as Uppercase<T>;
@@ -199,12 +202,13 @@ function spooledFields(entry: SpoolEntry, state: State): Fields<ChangeOperation 
   if ('gap' in entry) {
     const lost = entry.count === null ? 'an unknown number of' : String(entry.count);
     const reason =
-      entry.gap === 'open' ? 'cannot write to the spool' : `${lost} writes of the control plane are not recorded`;
+      entry.gap === 'open' ? 'cannot write to the spool' : `${lost} writes are not recorded`;
     return { operation: `GAP-${upper(entry.gap)}`, reason };
   }
-  const { attributes, commitment, owners } = entry;
+  const { attributes, commitment, owners, undecided } = entry;
+  const mark = undecided === undefined ? {} : { undecided, reason: undecidedText(undecided) };
   const digests = changeDigests(nativeBackend.sha256, attributes, commitment);
-  return { ...changeFields(attributes, state), digest: digests.diff, digests, owners };
+  return { ...changeFields(attributes, state), digest: digests.diff, digests, owners, ...mark };
 }
 
 function changeFields(attributes: ChangeAttributes, state: State): Fields<ChangeOperation> {

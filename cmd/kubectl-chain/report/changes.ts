@@ -10,6 +10,7 @@ import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/cha
 import type { TxResult } from '../../../src/types/transaction.ts';
 import { when } from '../config/change-review.ts';
 import { amendmentText, resourceCell } from '../records/record.ts';
+import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../records/undecided-writes.ts';
 import { approversOf, authorOf, proposalsById, votesBefore } from './approvals.ts';
 import type { Decisions } from './decisions.ts';
 import { newRow, timeText, type Row } from './row.ts';
@@ -35,6 +36,7 @@ export class Changes {
   readonly #emit: (change: Change) => void;
   /** Each hook's node records the use of a ticket, possibly days apart. */
   readonly #ticketUses = new Set<string>();
+  readonly #undecided = new UndecidedWrites();
   #waiting: Row[] = [];
 
   constructor(reader: ChainReader, scope: Scope, decisions: Decisions, emit: (change: Change) => void) {
@@ -56,12 +58,15 @@ export class Changes {
     }
   }
 
-  add({ index, leaf: { result }, transaction: { payload } }: LoggedRecord, timeMs: number): void {
+  add(record: LoggedRecord, timeMs: number): void {
+    const [{ index }, { result }, { payload }] = [record, record.leaf, record.transaction];
+    for (const write of this.#undecided.add(record))
+      if (this.#covers(write.change.attributes)) this.#addUndecided(write, timeMs);
     if (payload.kind === 'mutation' && this.#covers(payload.attestation.attributes))
       this.#addMutation(index, payload, result, timeMs);
     if (payload.kind !== 'spooled-record' || result.decision !== 'RECORDED') return;
     for (const [entry, write] of payload.entries.entries()) {
-      if ('gap' in write || !this.#covers(write.attributes)) continue;
+      if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes)) continue;
       this.controlPlaneWrites += 1;
       if (!this.#scope.withControlPlane) continue;
       const notes = ['a write of the control plane: recorded without a decision and without its content'];
@@ -97,6 +102,27 @@ export class Changes {
 
   #covers({ cluster, namespace }: ChangeAttributes): boolean {
     return coversCluster(this.#scope, cluster) && (this.#scope.namespace ?? namespace) === namespace;
+  }
+
+  #addUndecided({ change, code, index, entry, witnesses, admitted }: UndecidedWrite, timeMs: number): void {
+    const { attributes, receivedMs } = change;
+    const { configuration } = this.#decisions;
+    const amendment = configuration.amendments.get(index) ?? null;
+    // A write that the chain has admitted too has its row already, and counts once.
+    const row = newRow(admitted === undefined ? 'change' : 'event', timeMs, {
+      ...fieldsOf(attributes),
+      exception: 'no-quorum',
+      record: index,
+      entry,
+      author: configuration.memberAt(attributes.cluster, attributes.user, timeMs) ?? attributes.user,
+      policies: matchedPolicies(configuration.policies.allAt(timeMs), attributes).map(({ name }) => name),
+      notes: [
+        `made at about ${timeText(receivedMs)}, according to the node of ${witnesses[0]?.org}`,
+        admitted === undefined ? undecidedText(code) : `admitted before the decision, which is record ${admitted}`,
+        ...when(amendment !== null, amendmentText({ amendment })),
+      ],
+    });
+    this.#waiting.push(row);
   }
 
   #addMutation(index: number, { attestation, ticket }: MutationPayload, result: TxResult, timeMs: number): void {

@@ -40,7 +40,7 @@ export async function recordingGaps(reader: ChainReader, scope: Scope, progress:
           entry,
           cluster,
           author: `node ${node}`,
-          object: `writes of the control plane were ${isStart ? 'no longer recorded' : 'recorded again'}`,
+          object: `writes without a decision were ${isStart ? 'no longer recorded' : 'recorded again'}`,
           notes: [`from ${timeText(atMs)}`, ...when(!isStart, lost)],
         });
         const gap = [...(open.get(node) ?? []), row];

@@ -3,6 +3,7 @@ export const EXCEPTIONS = [
   'incomplete',
   'break-glass',
   'ticket',
+  'no-quorum',
   'brake',
   'finding',
   'warned',

@@ -116,7 +116,7 @@ export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
       ...(spool === null || spool.gapSince === null
         ? []
         : [
-            `the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes of the control plane are not recorded`,
+            `the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes are not recorded`,
           ]),
     ]),
   ];

@@ -170,7 +170,7 @@ function spoolWarning({ node, gaps, lost, openSinceMs }: SpoolTotals & { readonl
   if (gaps === 0) return [];
   const open = openSinceMs === null ? '' : `, the last one open since ${new Date(openSinceMs).toISOString()}`;
   return [
-    `records of the control plane have ${gaps} ${gaps === 1 ? 'gap' : 'gaps'} at ${node}: ${lost} writes are not in the log${open}; kubectl chain audit --actor=${node}`,
+    `spooled records have ${gaps} ${gaps === 1 ? 'gap' : 'gaps'} at ${node}: ${lost} writes are not in the log${open}; kubectl chain audit --actor=${node}`,
   ];
 }
 

@@ -6,6 +6,7 @@ import type { JsonObject } from '../../types/json.ts';
 import { FoundObjects } from './found-objects.ts';
 import { findingAfter, judge, type JudgeDeps, type Judgement } from './judge.ts';
 import { judgeObserved, type ObservedDeps } from './observed-only.ts';
+import { possibleWrites } from './open-writes.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
@@ -328,6 +329,7 @@ export class Attribution implements ObjectSink {
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
     if (this.#deps.predatesScope?.(tracked.name, version.resourceVersion) === true) return 'derived';
+    if (possibleWrites(tracked, version).every((write) => this.#deps.needsNoRecord?.(write))) return 'derived';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
     return findingAfter(waitedMs, judgement) ?? 'wait';
   }

@@ -14,7 +14,7 @@ import {
   type TrackedObject,
 } from './tracked-object.ts';
 
-export interface DeletionDeps extends Pick<TraceDeps, 'records' | 'exclusions' | 'live'> {
+export interface DeletionDeps extends Pick<TraceDeps, 'records' | 'exclusions' | 'live' | 'needsNoRecord'> {
   readonly writeCheck: Pick<ControllerWriteCheck, 'isForged'>;
 }
 
@@ -37,6 +37,7 @@ export async function deletionOf(
   shown: WatchedObject | undefined,
   previous: string | null = null,
 ): Promise<Deletion> {
+  if (deps.needsNoRecord?.({ ...name, operation: 'DELETE', subresource: '' }) === true) return 'recorded';
   const owners = referencesOf(shown?.object ?? null);
   const { group, resource, namespace } = name;
   const watched = { group, version: '', resource, kind: '', namespaced: namespace !== '' };

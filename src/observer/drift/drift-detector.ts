@@ -15,6 +15,7 @@ import type { ControllerWriteCheck } from './controller-write-check.ts';
 import { LateTickets } from './late-tickets.ts';
 import { MutatingAdmission } from './mutating-admission.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
+import { ungovernedOpenWrites } from './open-writes.ts';
 import { StoredBaselines } from './stored-baselines.ts';
 
 const compareEveryMs = 200;
@@ -130,6 +131,7 @@ function attributionOf(context: DetectorContext, deps: Deps, tickets: LateTicket
     mayBeMutated: async (group, resource) => settings.podsRewritten === true || mutating.mayBeMutated(group, resource),
     caughtUp,
     isLate: (name, seenMs) => tickets.mayCover(name, seenMs),
+    needsNoRecord: ungovernedOpenWrites(log.cluster, () => findings.record(), policies),
     recordedAfterMs: () => (log.reader.epoch() === null ? 0 : recordedAfterMs),
     onFound,
     now,

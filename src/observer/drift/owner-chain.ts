@@ -4,6 +4,7 @@ import { isExcludedWrite } from './excluded-writes.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
+import type { NeedsNoRecord } from './open-writes.ts';
 import type { ObjectName } from './tracked-object.ts';
 
 /** Controllers of a cluster do not nest deeper than Pod, ReplicaSet, Deployment. */
@@ -21,6 +22,7 @@ export interface TraceDeps {
   readonly resourceOf: (apiVersion: string, kind: string) => ApiResource | undefined;
   /** What this observer knows of a watched object, even if it was deleted recently. */
   readonly known: (uid: string) => 'judged' | 'waiting' | undefined;
+  readonly needsNoRecord?: NeedsNoRecord;
   /** The object as it is now; undefined if there is none. */
   readonly live: (resource: ApiResource, name: ObjectName) => Promise<JsonObject | undefined>;
 }
@@ -60,6 +62,7 @@ export async function trace(
     return 'absent';
   const version = revisionOf(textAt(live, 'metadata', 'resourceVersion'));
   if (version !== undefined && version <= (deps.acceptedThrough() ?? 0n)) return 'traced';
+  if (deps.needsNoRecord?.({ ...owner, operation: 'CREATE', subresource: '' }) === true) return 'traced';
   if (!isExcludedWrite(deps.exclusions, 'CREATE', served, live, null)) return 'untraced';
   return trace(deps, owner, served, live, depth + 1);
 }

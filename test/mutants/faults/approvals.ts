@@ -106,4 +106,18 @@ export const approvalFaults: readonly Fault[] = [
     replace: 'approved',
     test: results,
   },
+  {
+    fault: 'The closed route admits a write without a quorum.',
+    file: 'webhook/handle.ts',
+    find: "route === 'open' && ",
+    replace: '',
+    test: 'test/unit/webhook/open-route.test.ts',
+  },
+  {
+    fault: 'A busy chain counts as an outage, so load lets a governed write pass.',
+    file: 'webhook/ledger/outage-detector.ts',
+    find: ' && this.#deps.lacksWitness(attestation)',
+    replace: '',
+    test: 'test/unit/webhook/ledger/open-zone.test.ts',
+  },
 ];

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { writesAfter } from '../../../../cmd/kubectl-chain/evidence/controller-writes.ts';
 import {
   afterDeletion,
   deletionIn,
   madeByControlPlane,
   latestChange,
+  undecidedSince,
 } from '../../../../cmd/kubectl-chain/records/latest-change.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { Decision } from '../../../../src/types/transaction.ts';
@@ -86,4 +88,15 @@ describe('the object in the cluster', () => {
     expect(madeByControlPlane(live({ uid: 'uid-web-1-a' }), pod().attributes)[0]).toBe('BODY_UNAVAILABLE');
     expect(madeByControlPlane(live({ uid: 'uid-other' }), pod().attributes)[0]).toBe('DRIFT');
   });
+});
+
+test('P4 a write without a quorum is named, but explains nothing about an object', () => {
+  const operations = ['CREATE', 'UPDATE', 'DELETE'] as const;
+  const entries = operations.map((operation) => ({ ...written({ ...is, operation }), undecided: 'NO_QUORUM' }));
+  const records = [record(5, ...entries), mutation(2)];
+  expect(latestChange(records, object)?.record.index).toBe(2);
+  expect(deletionIn(records, object)).toBeUndefined();
+  expect(writesAfter(records, 2, pod().attributes)).toEqual([]);
+  expect(undecidedSince(records, object, 2)).toContain('without a quorum: kubectl chain show 5.2');
+  expect(undecidedSince(records, object, 6)).toBe('');
 });

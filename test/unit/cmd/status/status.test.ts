@@ -215,11 +215,11 @@ describe('P6 status of writes that the record hook could not store', () => {
     append(gap('open', 0));
     const since = new Date(START_MS).toISOString();
     expect(await warnings()).toContain(
-      `records of the control plane have 1 gap at alpha: 0 writes are not in the log, the last one open since ${since}; kubectl chain audit --actor=alpha`,
+      `spooled records have 1 gap at alpha: 0 writes are not in the log, the last one open since ${since}; kubectl chain audit --actor=alpha`,
     );
     append(gap('closed', 7), pod(), gap('open', 0), gap('closed', 5));
     expect(await warnings()).toContain(
-      'records of the control plane have 2 gaps at alpha: 12 writes are not in the log; kubectl chain audit --actor=alpha',
+      'spooled records have 2 gaps at alpha: 12 writes are not in the log; kubectl chain audit --actor=alpha',
     );
     expect(await json()).toMatchObject({
       records: [{ node: 'alpha', records: 2, gaps: 2, lost: 12, openSinceMs: null }],
@@ -243,7 +243,7 @@ describe('P6 status of writes that the record hook could not store', () => {
     expect(JSON.stringify(await warnings())).not.toContain('spool');
     says(START_MS);
     expect(await warnings()).toContain(
-      `the spool of alpha has accepted nothing since ${new Date(START_MS).toISOString()}: 2 writes of the control plane are not recorded`,
+      `the spool of alpha has accepted nothing since ${new Date(START_MS).toISOString()}: 2 writes are not recorded`,
     );
     expect((await world.run('status')).out).toMatch(/SPOOL.*\n.* 3 /);
   });

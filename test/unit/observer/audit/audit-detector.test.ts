@@ -302,3 +302,23 @@ test('P1 a proposal that an impersonated request opened is a finding; one that w
     { kind: 'impersonation', subject: 'dave', detail: 'mallory requested proposal/4 as dave' },
   ]);
 });
+
+const OPEN_ENTRY = 'east.open.gate.kubectl-chain.dev';
+const answeredOpen = (key: string, value: string) => ({ annotations: { [`${OPEN_ENTRY}/${key}`]: value } });
+const inDev = { objectRef: { resource: 'configmaps', namespace: 'dev', name: 'x' } };
+const asExcluded = { impersonatedUser: { username: 'ci' } };
+
+test.each<[string, object, string[]]>([
+  ['an ungoverned write without an answer', { ...failedOpen(OPEN_ENTRY), ...inDev }, []],
+  ['an ungoverned spooled write', { ...answeredOpen('outcome', 'spooled'), ...inDev }, []],
+  ['a governed write that the chain admitted', answeredOpen('outcome', 'admitted'), []],
+  ['a governed write without an answer', failedOpen(OPEN_ENTRY), ['failed-open east']],
+  ['a governed spooled write', answeredOpen('outcome', 'spooled'), ['failed-open east']],
+  ['a governed write that a full spool lost', answeredOpen('outcome', 'lost'), ['failed-open east']],
+  ['a spooled write as an excluded user', { ...answeredOpen('outcome', 'spooled'), ...asExcluded }, ['impersonation ci']],
+  ['a decided write as an excluded user', { ...answeredOpen('leaf', '7'), ...asExcluded }, ['impersonation ci']],
+])('P4 in the open zone: %s', (_write, more, expected) => {
+  const audit = detector();
+  read(audit, event(more));
+  expect(audit.problems().map(({ kind, subject }) => `${kind} ${subject}`)).toEqual(expected);
+});

@@ -58,6 +58,7 @@ async function found(unasked: UnaskedDetector): Promise<readonly string[]> {
 test.each<[string, object, string[]]>([
   ['a write that no hook was asked about', {}, ['bare unasked']],
   ['nothing where a hook answered', { annotations: { 'east.gate.kubectl-chain.dev/outcome': 'admitted' } }, []],
+  ['nothing where its open entry answered', { annotations: { 'east.open.gate.kubectl-chain.dev/outcome': 'spooled' } }, []],
   ['a write that only the record hook saw, which left it to the gate', { annotations: { 'record.kubectl-chain.dev/outcome': 'excluded' } }, ['bare unasked']],
   ['nothing of what failed open: that is said of its hook', { annotations: { 'failed-open.validating.webhook.admission.k8s.io/round_0_index_1': 'east.gate.kubectl-chain.dev' } }, []],
   ['a write that only somebody else’s webhook saw', { annotations: { 'east.example.com/outcome': 'admitted' } }, ['bare unasked']],

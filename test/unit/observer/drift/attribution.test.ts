@@ -64,6 +64,8 @@ let isShown = true;
 let held: Promise<void> | undefined;
 let isCaughtUp = true;
 let isLate = false;
+/** Those that are open and ungoverned. */
+let freeOperations: readonly string[] = [];
 let mayBeLate = false;
 let mayBeMutated = false;
 let live: JsonObject[] = [];
@@ -116,6 +118,7 @@ beforeEach(() => {
   held = undefined;
   isCaughtUp = true;
   isLate = false;
+  freeOperations = [];
   mayBeLate = false;
   mayBeMutated = false;
   live = [];
@@ -147,6 +150,7 @@ function withCaughtUp(caughtUp: () => Promise<boolean>): Attribution {
     },
     context: () => context,
     observed: unobserved,
+    needsNoRecord: ({ operation }) => freeOperations.includes(operation),
     exclusions: exclusionsFor(),
     operators: () => operators,
     namespaces: () => namespaces,
@@ -752,3 +756,19 @@ describe('a write that is exempted for operators', () => {
     expect(await plant()).not.toEqual([]);
   });
 }); // prettier-ignore
+
+test.each([
+  [['CREATE', 'UPDATE', 'DELETE'], []],
+  [['UPDATE', 'DELETE'], ['x no-record 20']],
+  [['CREATE', 'DELETE'], ['x no-record 21']],
+  [['CREATE', 'UPDATE'], ['x deleted 23']],
+])('P4 if %j are open and ungoverned, a life without records gives %j', async (operations, expected) => {
+  freeOperations = operations;
+  const data = { key: 'b' };
+  const metadata = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: 30 };
+  changed(configMap(20));
+  changed(configMap(21, { data }));
+  changed(configMap(22, { data, metadata }));
+  changed(configMap(23, { data, metadata }), true);
+  expect(await check()).toEqual(expected);
+});

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import type { ValidatorId } from '../../../../src/types/brand.ts';
+import { changeOf } from '../../app/test-chain.ts';
+import { spooled } from '../../modules/admission/spools.ts';
+import { cleanUp } from '../fake-terminal.ts';
+import { Audited } from './quarter.ts';
+
+cleanUp();
+
+test('a write without a quorum counts once, whichever nodes spooled it, and also if a block admitted it', async () => {
+  const audited = Audited.found({ appVersion: 8 });
+  const { chain } = audited;
+  const { change: late } = audited.written('dev');
+  const exec = changeOf('exec', { operation: 'CONNECT', uid: '', namespace: 'dev', user: 'ann@beta' });
+  const spool = (node: string, ...changes: readonly (typeof exec)[]): void => {
+    const entries = changes.map(({ attributes, commitment: { diff, strict } }) => {
+      return { attributes, commitment: { diff, strict }, owners: [], receivedMs: chain.nowMs, undecided: 'NO_QUORUM' };
+    });
+    expect(chain.verdict(spooled(0, '', entries, { node: node as ValidatorId, keyId: late.keyId }))).toBe('RECORDED OK');
+  };
+  const { leaf } = chain.review(late);
+  spool('gamma', { ...exec, attributes: { ...exec.attributes, user: 'invented' } });
+  spool('alpha', late, exec, exec);
+  spool('beta', exec, late, exec);
+  const row = { type: 'change', exception: 'no-quorum' };
+  expect(await audited.report()).toMatchObject({
+    summary: { changes: 4, controlPlaneWrites: 0 },
+    rows: [
+      { ...row, author: 'invented' },
+      { ...row, type: 'event', notes: [expect.stringContaining('node of alpha'), expect.stringContaining(`record ${leaf}`)] },
+      { ...row, author: 'beta/ann' },
+      { ...row, author: 'beta/ann' },
+      { record: leaf, exception: null },
+    ],
+  });
+});

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { possiblePolicy } from '../../../../src/governance/open-zone.ts';
+import { ungovernedOpenWrites } from '../../../../src/observer/drift/open-writes.ts';
+import { policiesOf } from '../../../../src/observer/log/current-policies.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { alone, attributesOf, CLUSTER } from '../../app/test-chain.ts';
+
+function rulesOf(selector: object, ...exclude: readonly object[]) {
+  const spec = { clusters: ['*'], match: [selector], exclude, require: { approvals: 2 } };
+  const { app } = alone({ appVersion: 8, policies: [{ name: 'one', spec }] }).ready();
+  return { record: app.cluster(CLUSTER) as ClusterRecord, policies: policiesOf(app) };
+}
+
+const everywhere = { namespaces: ['*'] };
+const write = attributesOf({ namespace: 'kube-system' });
+
+test.each<[string, boolean, object, object[]]>([
+  ['of another namespace', true, { namespaces: ['shop'] }, []],
+  ['of another operation', true, { operations: ['CREATE'] }, []],
+  ['that excludes the namespace', true, everywhere, [{ namespaces: ['kube-system'] }]],
+  ['with a wildcard', false, everywhere, []],
+  ['for some users', false, { ...everywhere, users: ['mallory'] }, []],
+  ['for some paths', false, { ...everywhere, paths: ['/data/**'] }, []],
+  ['that excludes some paths', false, everywhere, [{ operations: ['UPDATE'], paths: ['/spec/**'] }]],
+])('P4 under a policy %s, an update in the open zone may lack a record: %s', (_policy, expected, selector, exclude) => {
+  const { record, policies } = rulesOf(selector, ...exclude);
+  expect(ungovernedOpenWrites(CLUSTER, () => ({ ...record, failClosed: 'governed' }), policies)(write)).toBe(expected);
+  expect(ungovernedOpenWrites(CLUSTER, () => record, policies)(write)).toBe(false);
+});
+
+test('P4 an audit event tells the user, but not always the name', () => {
+  const { policies } = rulesOf({ names: ['web-*'] }, { users: ['driver'] });
+  const policyFor = (user: string, name: string) => possiblePolicy(policies(), { ...write, name }, { user, groups: [] })?.name;
+  expect([policyFor('ann', ''), policyFor('ann', 'db'), policyFor('driver', '')]).toEqual(['one', undefined, undefined]);
+});
