@@ -9,8 +9,7 @@ import { OutageDetector } from '../../webhook/ledger/outage-detector.ts';
 import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
 import type { TicketService } from '../../webhook/ledger/tickets.ts';
 import type { ErrorCode } from '../errors/registry.ts';
-import { currentZone } from '../governance/open-zone.ts';
-import { policiesOf } from '../observer/log/current-policies.ts';
+import { ClusterScopes } from '../observer/log/cluster-scopes.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
@@ -97,8 +96,8 @@ function openZoneOf(deps: Deps, ledger: AdmissionLedger): OpenZoneLedger {
     height: () => app.info().height,
     now,
   });
-  const zone = currentZone(() => app.cluster(deps.cluster), policiesOf(app));
-  return new OpenZone({ ledger, reader: app, zone, outages, now });
+  const scopes = new ClusterScopes(app, deps.cluster);
+  return new OpenZone({ ledger, reader: app, zone: () => scopes.current().required.zone, outages, now });
 }
 
 /** A node that catches up is no outage: the chain works, and load can cause the lag. */

@@ -5,7 +5,10 @@ import { UndecidedWrites } from '../records/undecided-writes.ts';
 const isUndecided = (line: RecordJson): boolean => shownDecision(line) === NO_QUORUM;
 
 /** One line for a write that several nodes have spooled in these records, with all of them as witnesses. */
-export function mergeUndecided(lines: readonly RecordJson[], records: readonly VerifiedRecord[]): readonly RecordJson[] {
+export function mergeUndecided(
+  lines: readonly RecordJson[],
+  records: readonly VerifiedRecord[],
+): readonly RecordJson[] {
   if (!lines.some(isUndecided)) return lines;
   const undecided = new UndecidedWrites();
   const writes = records.toSorted((a, b) => a.index - b.index).flatMap((record) => undecided.add(record));

@@ -25,7 +25,7 @@ export function writesAfter(
   return records
     .filter((record) => record.index > index)
     .flatMap(({ transaction: { payload } }) => controlPlaneWrites(payload))
-.filter((attributes) => auditKey.object(attributes) === key)
+    .filter((attributes) => auditKey.object(attributes) === key)
     .filter(({ operation, paths }) => operation === 'UPDATE' && !paths.includes(''));
 }
 

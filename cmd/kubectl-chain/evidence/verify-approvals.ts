@@ -138,7 +138,14 @@ export async function verifyPeriod(
     reason: isOutside
       ? `the export covers nothing of the period: it reaches from ${timeText(period.sinceMs)} to ${timeText(period.untilMs)}`
       : `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${tickets}${spooled}${unproven}`,
-    period: { chain: period.genesis.hash, since, until, ...counts, ticketsNotAdmitted: size, ...(undecided > 0 && { undecided }) },
+    period: {
+      chain: period.genesis.hash,
+      since,
+      until,
+      ...counts,
+      ticketsNotAdmitted: size,
+      ...(undecided > 0 && { undecided }),
+    },
   };
 }
 

@@ -179,7 +179,12 @@ async function verifyObject(
     };
   const undecided = undecidedSince(records, object, latest?.record.index);
   if (latest === undefined)
-    return { subject, outcome: 'NOT_LOGGED', record: null, reason: `the log has no admitted change of this object${undecided}` };
+    return {
+      subject,
+      outcome: 'NOT_LOGGED',
+      record: null,
+      reason: `the log has no admitted change of this object${undecided}`,
+    };
   const { record, attributes, attestation } = latest;
   const result = (outcome: Verification['outcome'], why: string): Verification => ({
     subject,

@@ -45,10 +45,14 @@ export function controlPlaneWrites(payload: Payload): readonly ChangeAttributes[
 /** A clause about the newest write without a quorum after the record `after`; empty if there is none. `records`: newest first. */
 export function undecidedSince(records: readonly VerifiedRecord[], object: ObjectName, after = -1): string {
   const key = auditKey.object(object);
-  for (const { index, transaction: { payload } } of records) {
+  for (const {
+    index,
+    transaction: { payload },
+  } of records) {
     if (index <= after || payload.kind !== 'spooled-record') continue;
     const entry = payload.entries.findLastIndex((one) => 'undecided' in one && auditKey.object(one.attributes) === key);
-    if (entry >= 0) return `; the node of ${payload.node} says that it admitted a change without a quorum: kubectl chain show ${index}.${entry}`;
+    if (entry >= 0)
+      return `; the node of ${payload.node} says that it admitted a change without a quorum: kubectl chain show ${index}.${entry}`;
   }
   return '';
 }

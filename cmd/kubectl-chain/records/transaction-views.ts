@@ -201,8 +201,7 @@ type ChangeOperation = (typeof CHANGE_OPERATIONS)[number];
 function spooledFields(entry: SpoolEntry, state: State): Fields<ChangeOperation | 'GAP-OPEN' | 'GAP-CLOSED'> {
   if ('gap' in entry) {
     const lost = entry.count === null ? 'an unknown number of' : String(entry.count);
-    const reason =
-      entry.gap === 'open' ? 'cannot write to the spool' : `${lost} writes are not recorded`;
+    const reason = entry.gap === 'open' ? 'cannot write to the spool' : `${lost} writes are not recorded`;
     return { operation: `GAP-${upper(entry.gap)}`, reason };
   }
   const { attributes, commitment, owners, undecided } = entry;

@@ -40,7 +40,11 @@ export class UndecidedWrites {
   readonly #admitted = new RecentWrites<number>(ADMITTED_MAX);
 
   /** Takes the records in the order of the log, and returns the writes that no other node has spooled before. */
-  add({ index, leaf: { result }, transaction: { payload } }: Pick<LoggedRecord, 'index' | 'leaf' | 'transaction'>): readonly UndecidedWrite[] {
+  add({
+    index,
+    leaf: { result },
+    transaction: { payload },
+  }: Pick<LoggedRecord, 'index' | 'leaf' | 'transaction'>): readonly UndecidedWrite[] {
     if (payload.kind === 'mutation' && result.decision === 'ADMITTED')
       this.#admitted.add(keyOf(payload.attestation), payload.notAfterMs, index);
     if (payload.kind !== 'spooled-record' || result.decision !== 'RECORDED') return [];

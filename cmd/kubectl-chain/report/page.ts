@@ -27,7 +27,10 @@ const EXPLAINED: Readonly<Record<Exception, readonly [title: string, meaning: st
     'Emergency ticket',
     'While approvals were unavailable, a person made a change with a ticket that was issued in advance. It must be ratified afterwards.',
   ],
-  'no-quorum': ['Without a quorum', 'The chain could not decide, so a node admitted the change alone and recorded it later, without its content.'],
+  'no-quorum': [
+    'Without a quorum',
+    'The chain could not decide, so a node admitted the change alone and recorded it later, without its content.',
+  ],
   brake: ['Brake', 'One organisation stopped approved changes for a time.'],
   finding: ['Finding', 'Observers found a change that bypassed the log, or a control that did not work.'],
   warned: [

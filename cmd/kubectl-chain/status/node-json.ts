@@ -115,9 +115,7 @@ export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
       ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
       ...(spool === null || spool.gapSince === null
         ? []
-        : [
-            `the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes are not recorded`,
-          ]),
+        : [`the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes are not recorded`]),
     ]),
   ];
 }

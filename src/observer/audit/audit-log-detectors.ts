@@ -1,6 +1,6 @@
 import { operatorExclusion } from '../../change/index.ts';
 import { escapedPolicy } from '../../governance/match.ts';
-import { possiblePolicy } from '../../governance/open-zone.ts';
+import { possiblePolicy } from '../../governance/possible-policy.ts';
 import { readRevision } from '../../kube/consistent-read.ts';
 import { Informer } from '../../kube/informer.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';

@@ -131,7 +131,7 @@ function attributionOf(context: DetectorContext, deps: Deps, tickets: LateTicket
     mayBeMutated: async (group, resource) => settings.podsRewritten === true || mutating.mayBeMutated(group, resource),
     caughtUp,
     isLate: (name, seenMs) => tickets.mayCover(name, seenMs),
-    needsNoRecord: ungovernedOpenWrites(log.cluster, () => findings.record(), policies),
+    needsNoRecord: ungovernedOpenWrites(log.cluster, () => findings.scopes.current().required.zone, policies),
     recordedAfterMs: () => (log.reader.epoch() === null ? 0 : recordedAfterMs),
     onFound,
     now,

@@ -1,11 +1,11 @@
 /** In the open zone a write may pass without a record. That is no bypass unless a policy governs it. */
 import { at, isObservedOnly } from '../../change/index.ts';
-import { currentZone, possiblePolicy } from '../../governance/open-zone.ts';
+import { possiblePolicy } from '../../governance/possible-policy.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { ZoneRequest } from '../../governance/zone-rules.ts';
 import { isClosed } from '../../governance/zone.ts';
 import type { ClusterId } from '../../types/brand.ts';
-import type { ClusterRecord } from '../../types/chain.ts';
+import type { Zone } from '../../types/zone.ts';
 import type { ObjectVersion, TrackedObject } from './tracked-object.ts';
 
 export type NeedsNoRecord = (write: ZoneRequest) => boolean;
@@ -13,10 +13,9 @@ export type NeedsNoRecord = (write: ZoneRequest) => boolean;
 /** By the rules in force. A spooled record is one node's word, and plays no part. */
 export function ungovernedOpenWrites(
   cluster: ClusterId,
-  record: () => ClusterRecord | undefined,
+  zone: () => Zone | undefined,
   policies: () => readonly Policy[],
 ): NeedsNoRecord {
-  const zone = currentZone(record, policies);
   return (write) =>
     !isObservedOnly(write.group) &&
     !isClosed(zone(), write) &&

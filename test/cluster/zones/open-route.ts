@@ -36,7 +36,10 @@ describe('the open route', () => {
     // Each hook keeps one node.
     await Promise.all([1, 3].map((node) => playground.stopNode(node)));
     expect(await createConfigMap(playground, 'alice', 'shop', 'held')).toMatchObject({ status: 503 });
-    expect(await create('spooled')).toMatchObject({ code: 0, stderr: expect.stringContaining('admitted without a quorum') });
+    expect(await create('spooled')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('admitted without a quorum'),
+    });
 
     for (const node of [1, 3]) await playground.startNode(node);
     await untilAnchored(playground);

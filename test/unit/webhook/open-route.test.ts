@@ -7,7 +7,10 @@ import { configMapUpdate, review, type Loose } from '../change/reviews.ts';
 import { makeCertificates, send, start, type Certificates, type Running } from './fixture.ts';
 
 const CHANGE = configMapUpdate({ key: 'a' }, { key: 'b' });
-const openZone: OpenZoneLedger = { contains: () => true, decide: async () => ({ kind: 'undecided', code: 'NO_QUORUM' }) };
+const openZone: OpenZoneLedger = {
+  contains: () => true,
+  decide: async () => ({ kind: 'undecided', code: 'NO_QUORUM' }),
+};
 
 let certificates: Certificates;
 let running: Running;
@@ -21,7 +24,8 @@ async function startWithoutQuorum(options: Partial<WebhookOptions> = {}): Promis
   running.ledger.outcome = { kind: 'unavailable', code: 'NO_QUORUM' };
 }
 
-const post = (path: string, body: object = CHANGE) => send(running.port, JSON.stringify(body), { path, client: certificates.apiServer });
+const post = (path: string, body: object = CHANGE) =>
+  send(running.port, JSON.stringify(body), { path, client: certificates.apiServer });
 const ask = async (path = '/admit/open', body?: object): Promise<Loose> => (await post(path, body)).json.response;
 
 test('P6 the open route admits an undecided write from the spool, marked and with a warning', async () => {
@@ -31,7 +35,9 @@ test('P6 the open route admits an undecided write from the spool, marked and wit
     warnings: [expect.stringContaining('admitted without a quorum (NO_QUORUM); the change reaches the log later')],
     auditAnnotations: { outcome: 'spooled' },
   });
-  expect(running.records.given).toMatchObject([{ change: { attributes: { name: 'settings' }, undecided: 'NO_QUORUM' } }]);
+  expect(running.records.given).toMatchObject([
+    { change: { attributes: { name: 'settings' }, undecided: 'NO_QUORUM' } },
+  ]);
   expect(running.records.given[0]?.deadlineMs).toBeLessThanOrEqual(Date.now() + 2_500);
 });
 

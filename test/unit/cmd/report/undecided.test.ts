@@ -16,7 +16,9 @@ test('a write without a quorum counts once, whichever nodes spooled it, and also
     const entries = changes.map(({ attributes, commitment: { diff, strict } }) => {
       return { attributes, commitment: { diff, strict }, owners: [], receivedMs: chain.nowMs, undecided: 'NO_QUORUM' };
     });
-    expect(chain.verdict(spooled(0, '', entries, { node: node as ValidatorId, keyId: late.keyId }))).toBe('RECORDED OK');
+    expect(chain.verdict(spooled(0, '', entries, { node: node as ValidatorId, keyId: late.keyId }))).toBe(
+      'RECORDED OK',
+    );
   };
   const { leaf } = chain.review(late);
   spool('gamma', { ...exec, attributes: { ...exec.attributes, user: 'invented' } });
@@ -27,7 +29,11 @@ test('a write without a quorum counts once, whichever nodes spooled it, and also
     summary: { changes: 4, controlPlaneWrites: 0 },
     rows: [
       { ...row, author: 'invented' },
-      { ...row, type: 'event', notes: [expect.stringContaining('node of alpha'), expect.stringContaining(`record ${leaf}`)] },
+      {
+        ...row,
+        type: 'event',
+        notes: [expect.stringContaining('node of alpha'), expect.stringContaining(`record ${leaf}`)],
+      },
       { ...row, author: 'beta/ann' },
       { ...row, author: 'beta/ann' },
       { record: leaf, exception: null },

@@ -315,7 +315,11 @@ test.each<[string, object, string[]]>([
   ['a governed write without an answer', failedOpen(OPEN_ENTRY), ['failed-open east']],
   ['a governed spooled write', answeredOpen('outcome', 'spooled'), ['failed-open east']],
   ['a governed write that a full spool lost', answeredOpen('outcome', 'lost'), ['failed-open east']],
-  ['a spooled write as an excluded user', { ...answeredOpen('outcome', 'spooled'), ...asExcluded }, ['impersonation ci']],
+  [
+    'a spooled write as an excluded user',
+    { ...answeredOpen('outcome', 'spooled'), ...asExcluded },
+    ['impersonation ci'],
+  ],
   ['a decided write as an excluded user', { ...answeredOpen('leaf', '7'), ...asExcluded }, ['impersonation ci']],
 ])('P4 in the open zone: %s', (_write, more, expected) => {
   const audit = detector();

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { possiblePolicy } from '../../../../src/governance/open-zone.ts';
+import { possiblePolicy } from '../../../../src/governance/possible-policy.ts';
+import { requiredScope } from '../../../../src/governance/zone.ts';
 import { ungovernedOpenWrites } from '../../../../src/observer/drift/open-writes.ts';
 import { policiesOf } from '../../../../src/observer/log/current-policies.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
@@ -24,12 +25,18 @@ test.each<[string, boolean, object, object[]]>([
   ['that excludes some paths', false, everywhere, [{ operations: ['UPDATE'], paths: ['/spec/**'] }]],
 ])('P4 under a policy %s, an update in the open zone may lack a record: %s', (_policy, expected, selector, exclude) => {
   const { record, policies } = rulesOf(selector, ...exclude);
-  expect(ungovernedOpenWrites(CLUSTER, () => ({ ...record, failClosed: 'governed' }), policies)(write)).toBe(expected);
-  expect(ungovernedOpenWrites(CLUSTER, () => record, policies)(write)).toBe(false);
+  const { zone } = requiredScope({ ...record, failClosed: 'governed' }, policies());
+  expect(ungovernedOpenWrites(CLUSTER, () => zone, policies)(write)).toBe(expected);
+  expect(ungovernedOpenWrites(CLUSTER, () => undefined, policies)(write)).toBe(false);
 });
 
 test('P4 an audit event tells the user, but not always the name', () => {
   const { policies } = rulesOf({ names: ['web-*'] }, { users: ['driver'] });
-  const policyFor = (user: string, name: string) => possiblePolicy(policies(), { ...write, name }, { user, groups: [] })?.name;
-  expect([policyFor('ann', ''), policyFor('ann', 'db'), policyFor('driver', '')]).toEqual(['one', undefined, undefined]);
+  const policyFor = (user: string, name: string) =>
+    possiblePolicy(policies(), { ...write, name }, { user, groups: [] })?.name;
+  expect([policyFor('ann', ''), policyFor('ann', 'db'), policyFor('driver', '')]).toEqual([
+    'one',
+    undefined,
+    undefined,
+  ]);
 });

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ErrorCode } from '../../../../src/errors/registry.ts';
-import { currentZone } from '../../../../src/governance/open-zone.ts';
-import { policiesOf } from '../../../../src/observer/log/current-policies.ts';
+import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import { lacksWitness } from '../../../../src/replica/pool/witnesses.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
@@ -12,7 +11,11 @@ import { alone, changeOf, CLUSTER, genesisOf, hashOf } from '../../app/test-chai
 import { pod, spooled } from '../../modules/admission/spools.ts';
 import { ADMITTED } from '../fixture.ts';
 
-const spec = { clusters: ['*'], match: [{ resources: [{ group: 'apps', resource: 'deployments' }] }], require: { approvals: 2 } };
+const spec = {
+  clusters: ['*'],
+  match: [{ resources: [{ group: 'apps', resource: 'deployments' }] }],
+  require: { approvals: 2 },
+};
 const free = changeOf('free', { group: '', resource: 'configmaps', namespace: 'kube-system' });
 const closed = changeOf('closed');
 const recovery = changeOf('driver', { namespace: 'kube-system' });
@@ -36,7 +39,7 @@ function route(failClosed: FailClosed = 'governed') {
       },
     },
     reader: app,
-    zone: currentZone(() => app.cluster(CLUSTER), policiesOf(app)),
+    zone: () => new ClusterScopes(app, CLUSTER).current().required.zone,
     outages: new OutageDetector({
       knownOutage: () => node.outage,
       lacksWitness: (attestation) => lacksWitness({ org: 'alpha' as OrgId, app, mempool }, attestation),
@@ -50,7 +53,7 @@ function route(failClosed: FailClosed = 'governed') {
   /** The outcomes of the governed write, tried for twelve seconds. */
   const retried = async (beforeEach: () => unknown = () => undefined, timeoutMs = 3_000) => {
     const kinds = new Set<string | undefined>();
-    for (const untilMs = now() + 12_000; now() < untilMs; ) {
+    for (const untilMs = now() + 12_000; now() < untilMs;) {
       beforeEach();
       kinds.add(await ask(recovery, timeoutMs));
     }
@@ -127,20 +130,27 @@ test.each([
   ['kube-system', 'kube-system', 'refused'],
   ['*', 'kube-system', 'undecided'],
   ['chain', 'chain', 'undecided'],
-])('in an outage with a brake on %s, a governed write in %s is %s until the brake ends', async (braked, namespace, kind) => {
-  const { chain, node, ask } = route();
-  const brake = { clusters: ['*'], match: [{ namespaces: [braked] }], reason: 'odd', forMs: 600_000 };
-  expect(chain.verdict({ kind: 'brake', org: 'beta' as OrgId, member: 'ann', nonce: 'n', ...brake })).toBe('DONE OK');
-  node.outage = 'NO_QUORUM';
-  const change = changeOf('repair', { namespace });
-  expect([await ask(change), await ask(free)]).toEqual([kind, 'undecided']);
-  chain.nowMs += 2 * brake.forMs;
-  expect(await ask(change)).toBe('undecided');
-});
+])(
+  'in an outage with a brake on %s, a governed write in %s is %s until the brake ends',
+  async (braked, namespace, kind) => {
+    const { chain, node, ask } = route();
+    const brake = { clusters: ['*'], match: [{ namespaces: [braked] }], reason: 'odd', forMs: 600_000 };
+    expect(chain.verdict({ kind: 'brake', org: 'beta' as OrgId, member: 'ann', nonce: 'n', ...brake })).toBe('DONE OK');
+    node.outage = 'NO_QUORUM';
+    const change = changeOf('repair', { namespace });
+    expect([await ask(change), await ask(free)]).toEqual([kind, 'undecided']);
+    chain.nowMs += 2 * brake.forMs;
+    expect(await ask(change)).toBe('undecided');
+  },
+);
 
 test.each([
   [7, 'LEDGER_RULES'],
   [8, 'RECORDED OK'],
 ])('P9 under rules %i, an undecided entry gets %s', (appVersion, verdict) => {
-  expect(alone({ appVersion }).ready().verdict(spooled(0, '', [{ ...pod(), undecided: 'NO_QUORUM' }]))).toBe(verdict);
+  expect(
+    alone({ appVersion })
+      .ready()
+      .verdict(spooled(0, '', [{ ...pod(), undecided: 'NO_QUORUM' }])),
+  ).toBe(verdict);
 });
