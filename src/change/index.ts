@@ -61,4 +61,4 @@ export {
   zoneEntries,
   type ZoneName,
 } from './gate/zone-entries.ts';
-export { installedHook, type InstalledHook } from './gate/installed-hook.ts';
+export { installedHook, NARROWED, type InstalledHook } from './gate/installed-hook.ts';

@@ -1,6 +1,6 @@
 /** Whether one gate covers at least what another does. */
 import type { GateScope, Zone } from '../types/zone.ts';
-import { commonRules, containsRule } from './zone-rules.ts';
+import { containsRule } from './zone-rules.ts';
 
 /** It closes nothing. */
 export const NO_ZONE: Zone = { governed: [], recovery: [], always: [] };
@@ -20,19 +20,4 @@ function coversZone(outer: Zone, inner: Zone): boolean {
     inner.governed.every((rule) => containsRule(outside, rule)) &&
     (inner.governed.length === 0 || outer.recovery.every((rule) => containsRule(inner.recovery, rule)))
   );
-}
-
-/** A scope that both cover. */
-export function commonScope(a: GateScope, b: GateScope): GateScope {
-  const namespaces = a.namespaces?.filter((namespace) => b.namespaces?.includes(namespace) ?? true) ?? b.namespaces;
-  const zone = a.zone && b.zone ? commonZone(a.zone, b.zone) : (a.zone ?? b.zone);
-  return { ...(namespaces && { namespaces }), ...(zone && { zone }) };
-}
-
-function commonZone(a: Zone, b: Zone): Zone {
-  return {
-    governed: commonRules(a.governed, b.governed),
-    recovery: [...a.recovery, ...b.recovery],
-    always: commonRules(a.always, b.always),
-  };
 }

@@ -36,16 +36,6 @@ export function containsRule(rules: readonly ZoneRule[], inner: ZoneRule): boole
   );
 }
 
-/** What both lists match. Two globs that only overlap, such as `a*` and `*z`, contribute nothing. */
-export function commonRules(left: readonly ZoneRule[], right: readonly ZoneRule[]): readonly ZoneRule[] {
-  const common = (a: ZoneRule, b: ZoneRule): ZoneRule =>
-    ruleOf((field) => [
-      ...a[field].filter((glob) => matchesAnyGlob(b[field], glob)),
-      ...b[field].filter((glob) => matchesAnyGlob(a[field], glob)),
-    ]);
-  return left.flatMap((a) => right.map((b) => common(a, b))).filter(canMatch);
-}
-
 /**
  * A short list that matches at least the same requests, whatever the order of the input. With more input, each rule of the result only grows, so
  * that `containsRule` recognises a wider zone.

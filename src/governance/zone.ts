@@ -26,8 +26,8 @@ const POD_STREAMS = ['/pods/exec', '/pods/attach', '/pods/portforward'];
  * As JSON. The API server matches every write against a zone, and observers put it into one transaction. The parts of `always` are shortened one by
  * one, because their union would close the whole recovery set.
  */
-const GOVERNED_CHARS_MAX = 16_000;
-const ALWAYS_CHARS_MAX = 4_000;
+const GOVERNED_CHARS_MAX = 12_000;
+const ALWAYS_CHARS_MAX = 7_000;
 
 type ZonedCluster = Pick<ClusterRecord, 'name' | 'namespaces' | 'failClosed' | 'chainNamespace' | 'driverNamespaces'>;
 
@@ -52,25 +52,35 @@ export function recoveryReach(
   cluster: ZonedCluster,
   spec: PolicySpec,
 ): Readonly<Record<'closed' | 'open', readonly string[]>> {
-  const selectors = isEnforcedIn(spec, cluster.name) ? spec.match : [];
-  const namespaced = selectors
-    .filter((selector) => !isClusterScoped(selector) && resourcesOf(selector).some(([group]) => group !== RBAC_GROUP))
-    .flatMap(({ namespaces = ['*'] }) => namespaces);
-  const clusterScoped = selectors
-    .filter(({ namespaces = ['*'] }) => matchesAnyGlob(namespaces, ''))
-    .flatMap(resourcesOf);
-  const parts = [
-    ...recoveryNamespaces(cluster).map((name) => ({ name, title: `the namespace ${name}`, globs: namespaced })),
-    ...RECOVERY_RESOURCES.map((resource) => {
-      const [group = '', name = '', subresource = ''] = resource.replace('*', '').split('/');
-      const matching = clusterScoped.filter((one) => matchesGlob(one[0], group) && matchesGlob(one[2], subresource));
-      return { name, title: name, globs: matching.map(([, glob]) => glob) };
-    }),
-  ].filter(({ name, globs }) => matchesAnyGlob(globs, name));
+  const parts = (isEnforcedIn(spec, cluster.name) ? spec.match : [])
+    .flatMap((selector) => recoveryParts(cluster, selector))
+    .filter(({ name, globs }) => matchesAnyGlob(globs, name));
   const titles = (isNamed: boolean): readonly string[] => [
     ...new Set(parts.filter(({ name, globs }) => globs.includes(name) === isNamed).map(({ title }) => title)),
   ];
   return { closed: titles(true), open: titles(false) };
+}
+
+/** Each part of the recovery set, with the globs of the selector that could match its name. */
+function recoveryParts(
+  cluster: ZonedCluster,
+  selector: Selector,
+): readonly { readonly name: string; readonly title: string; readonly globs: readonly string[] }[] {
+  const { namespaces = ['*'] } = selector;
+  const resources = resourcesOf(selector);
+  const isNamespaced = !isClusterScoped(selector) && resources.some(([group]) => group !== RBAC_GROUP);
+  return [
+    ...(isNamespaced ? recoveryNamespaces(cluster) : []).map((name) => ({
+      name,
+      title: `the namespace ${name}`,
+      globs: namespaces,
+    })),
+    ...(matchesAnyGlob(namespaces, '') ? RECOVERY_RESOURCES : []).map((resource) => {
+      const [group = '', name = '', subresource = ''] = resource.replace('*', '').split('/');
+      const matching = resources.filter((one) => matchesGlob(one[0], group) && matchesGlob(one[2], subresource));
+      return { name, title: name, globs: matching.map(([, glob]) => glob) };
+    }),
+  ];
 }
 
 function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]): Zone {
@@ -140,7 +150,8 @@ function containerRules(selector: Selector): readonly ZoneRule[] {
 }
 
 function namesRecoveryResource(glob: string): boolean {
-  return RECOVERY_RESOURCES.some((resource) => resource.split('/')[1] === glob.split('/')[1]);
+  const [group = '', name = '*'] = glob.split('/');
+  return !name.includes('*') && RECOVERY_RESOURCES.some((resource) => matchesGlob(`${group}/${name}/*`, resource));
 }
 
 function resourcesOf(selector: Selector): readonly (readonly [group: string, resource: string, subresource: string])[] {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { canaryNamespace } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { recoveryNamespaces, requiredScope } from '../../../src/governance/zone.ts';
 import { clusterKey, userBindingKey } from '../../../src/machine/state-keys.ts';
@@ -46,6 +47,10 @@ export async function reviewCluster(
 export function clusterWeakenings(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
   return [
     ...(before === undefined ? [] : lostProtection(before, after)),
+    ...when(
+      before === undefined && after.namespaces !== undefined,
+      `policies hold only in the namespaces ${after.namespaces?.join(', ')} of this cluster`,
+    ),
     ...openedZone(before, after),
     ...(after.operators ?? []).filter((writes) => !isExempt(writes, before)).map(exemption),
   ];
@@ -68,6 +73,10 @@ function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly s
     ...when(
       after.hooks.length < before.hooks.length,
       `${counted(before.hooks.length, 'hook')} -> ${after.hooks.length}: fewer nodes check each change`,
+    ),
+    ...when(
+      canaryNamespace(before) !== canaryNamespace(after),
+      `canaries move to the namespace ${canaryNamespace(after)}, and prove nothing until kubectl chain install has run`,
     ),
     ...missingIn(after.observers, before.observers).map((org) => `${org} no longer observes the cluster`),
     ...missingIn(serving(before), serving(after)).map((org) => `the node of ${org} may answer for a hook`),

@@ -1,5 +1,5 @@
 /** Separates what votes change in a hook's entries (zone, namespaces, operators) from the rest, whose hash the chain expects. */
-import { commonScope, coversScope } from '../../governance/scope-order.ts';
+import { coversScope } from '../../governance/scope-order.ts';
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { GateScope, GateScopes } from '../../types/zone.ts';
@@ -8,6 +8,9 @@ import { hookEntryName } from './hook-entry.ts';
 import { withoutOperators } from './operator-exemptions.ts';
 import { RECORD_HOOK, selectorOf } from './webhook-configuration.ts';
 import { openEntryName, withoutZone, zoneEntries } from './zone-entries.ts';
+
+/** The only flaw that depends on votes. */
+export const NARROWED = 'it no longer fails closed for all that observers have confirmed';
 
 export interface InstalledHook {
   /** What is compared with the expected entry. With a flaw it wraps the entries as they are, so that only a ratification makes it the expected one. */
@@ -35,8 +38,7 @@ export function installedHook(
   if (!jsonEqual(open, zone === undefined ? null : zoneEntries(single, zone)[1]))
     return flawed(`${openName} ${open === null ? 'is missing' : 'is not its counterpart'}`);
   const { confirmed, required } = scopes;
-  if (!coversScope(scope, required) && !coversScope(scope, commonScope(confirmed, required)))
-    return flawed('it no longer fails closed for all that observers have confirmed');
+  if (!coversScope(scope, required) && !coversScope(scope, confirmed)) return flawed(NARROWED);
   return { entry: withoutOperators(entry, operators).entry, scope };
 }
 

@@ -35,8 +35,16 @@ export function executeScopeSeen(x: Execution, payload: ScopeSeenPayload): Outco
   // The oldest one, so that a liar cannot have later changes accepted.
   const agreed = versions.sort(newestVersionFirst)[observersNeeded(x.validators.length, cluster) - 1];
   if (agreed === undefined) x.docs.put(scopeHistoryKey(cluster.name), { ...history, reports });
-  else beginPeriod(x, cluster.name, { scope, isInstalled, sinceVersion: period === 0 ? '0' : agreed });
+  else
+    beginPeriod(x, cluster.name, { scope, isInstalled, sinceVersion: startOf(x.docs, cluster.name, period, agreed) });
   return done();
+}
+
+/** No period begins before the previous one, and the first one covers all earlier versions. */
+function startOf(docs: ReadDocuments, cluster: string, period: number, agreed: string): string {
+  const previous = docs.get<ScopePeriod>(scopePeriodKey(cluster, period - 1))?.sinceVersion;
+  if (previous === undefined) return '0';
+  return newestVersionFirst(agreed, previous) < 0 ? agreed : previous;
 }
 
 /** Before a vote changes the scope in a cluster's record: the gate that is installed stays valid until observers have seen a wider one. */

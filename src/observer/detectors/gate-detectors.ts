@@ -74,9 +74,9 @@ export class GateDetectors {
   /** Reports hooks that the chain does not expect yet, and a scope that it does not know yet. */
   async reportNewHooks(): Promise<void> {
     const { org, http, findings, publishScope } = this.#deps;
+    await this.#webhooks.verifyNarrowing();
     await this.#newHooks.check();
     if (!this.#webhooks.isReady()) return;
-    await this.#webhooks.verifyFlaws();
     await reportScope({
       org,
       scopes: findings.scopes,

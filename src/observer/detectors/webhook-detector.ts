@@ -8,6 +8,7 @@ import {
   RECORD_HOOK,
   textAt,
   installedHook,
+  NARROWED,
   openEntryName,
   type InstalledHook,
   type ClusterOperators,
@@ -57,7 +58,7 @@ export class WebhookDetector implements Detector {
   /** The hooks of each configuration, while the votes that they were read under stay the same. */
   #read = new WeakMap<JsonObject, Map<string, InstalledHook | undefined>>();
   #readUnder: readonly unknown[] = [];
-  /** The hooks whose flaw `verifyFlaws` has seen. */
+  /** The hooks that `verifyNarrowing` has seen narrowed. */
   #verified: readonly string[] = [];
 
   constructor(deps: Deps) {
@@ -71,20 +72,20 @@ export class WebhookDetector implements Detector {
   readonly problems = (): readonly Problem[] =>
     (this.#deps.expectedGate()?.hooks ?? []).flatMap((expected) => this.#problemOf(expected) ?? []);
 
-  readonly isSettled = ({ subject }: Pick<Finding, 'subject'>): boolean => !this.#flawedHooks().includes(subject);
+  readonly isSettled = ({ subject }: Pick<Finding, 'subject'>): boolean => !this.#narrowedHooks().includes(subject);
 
   /**
-   * A zone and the vote for it arrive by different paths, so a lagging log or watch makes an honest zone look too narrow. A flaw becomes a problem
+   * A zone and the vote for it arrive by different paths, so a lagging log or watch makes an honest zone look too narrow. That becomes a problem
    * only when neither lags.
    */
-  async verifyFlaws(): Promise<void> {
-    const flawed = this.#flawedHooks();
-    this.#verified = this.#verified.filter((name) => flawed.includes(name));
-    if (flawed.length === this.#verified.length) return;
+  async verifyNarrowing(): Promise<void> {
+    const narrowed = this.#narrowedHooks();
+    this.#verified = this.#verified.filter((name) => narrowed.includes(name));
+    if (narrowed.length === this.#verified.length) return;
     const live = await this.#deps.list();
-    const stillFlawed = this.#flawedHooks(live);
+    const stillNarrowed = this.#narrowedHooks(live);
     if (await this.#deps.caughtUp())
-      this.#verified = this.#flawedHooks(live).filter((name) => stillFlawed.includes(name));
+      this.#verified = this.#narrowedHooks(live).filter((name) => stillNarrowed.includes(name));
   }
 
   /** Whether every hook of the gate has a correct entry that covers this scope. */
@@ -171,9 +172,9 @@ export class WebhookDetector implements Detector {
       .sort((a, b) => (a.hash < b.hash ? -1 : 1));
   }
 
-  #flawedHooks(configurations?: readonly JsonObject[]): readonly string[] {
+  #narrowedHooks(configurations?: readonly JsonObject[]): readonly string[] {
     const names = (this.#deps.expectedGate()?.hooks ?? []).map(({ name }) => name);
-    return names.filter((name) => this.#wrongHooks(name, configurations)?.[0]?.flaw !== undefined);
+    return names.filter((name) => this.#wrongHooks(name, configurations)?.[0]?.flaw === NARROWED);
   }
 
   /** This runs twice a second, and checking an entry of another edition takes time. */
@@ -212,7 +213,7 @@ export class WebhookDetector implements Detector {
     const wrong = this.#wrongHooks(name);
     if (wrong === undefined) return undefined;
     const [found] = wrong;
-    if (found?.flaw !== undefined && !this.#verified.includes(name)) return undefined;
+    if (found?.flaw === NARROWED && !this.#verified.includes(name)) return undefined;
     const base = { ...problemDefaults, kind: 'webhook' as const, subject: name };
     if (found === undefined)
       return {

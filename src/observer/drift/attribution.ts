@@ -10,6 +10,7 @@ import { possibleWrites } from './open-writes.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
+import type { ClusterScopes } from '../log/cluster-scopes.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import {
@@ -40,7 +41,7 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
    * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no hook.
    */
   readonly acceptedThrough: () => bigint | undefined;
-  readonly predatesScope?: (name: ObjectName, resourceVersion: bigint) => boolean;
+  readonly scopes?: Pick<ClusterScopes, 'predatesScope' | 'isReported'>;
   /**
    * True once this node has executed everything that was decided before the call; false if the log is unavailable now.
    * Whatever the API server stored was decided before it was seen here. So a version that still has no record then has
@@ -328,8 +329,10 @@ export class Attribution implements ObjectSink {
       this.#deps.observed.attest(judgement.approved);
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
-    if (this.#deps.predatesScope?.(tracked.name, version.resourceVersion) === true) return 'derived';
     if (possibleWrites(tracked, version).every((write) => this.#deps.needsNoRecord?.(write))) return 'derived';
+    const { scopes, observed } = this.#deps;
+    if (scopes?.predatesScope(tracked.name, version.resourceVersion) === true && !observed.isFound(tracked.uid))
+      return scopes.isReported() ? 'derived' : 'wait';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
     return findingAfter(waitedMs, judgement) ?? 'wait';
   }

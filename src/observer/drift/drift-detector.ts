@@ -123,7 +123,7 @@ function attributionOf(context: DetectorContext, deps: Deps, tickets: LateTicket
       const gate = findings.expectedGate();
       return gate === undefined || gate.hooks.length === 0 ? undefined : BigInt(gate.throughVersion);
     },
-    predatesScope: (name, resourceVersion) => findings.scopes.predatesScope(name, resourceVersion),
+    scopes: findings.scopes,
     resourceOf: (apiVersion, kind) => watches().resourceOf(apiVersion, kind),
     writeCheck,
     live: (resource, name) => readObject(http, resource, name),

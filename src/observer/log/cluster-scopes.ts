@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { isGated } from '../../change/index.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { matchesRules } from '../../governance/zone-rules.ts';
@@ -48,6 +49,12 @@ export class ClusterScopes {
 
   history(): ScopeHistory {
     return scopeHistoryOf(this.#docs, this.#cluster);
+  }
+
+  /** False between a vote and the observers' agreement on the version at which it took effect. */
+  isReported(): boolean {
+    const { first, required } = this.current();
+    return isDeepStrictEqual(this.periods().at(-1)?.scope ?? first, required);
   }
 
   /** Oldest first. */

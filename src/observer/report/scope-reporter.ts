@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { nativeBackend } from '../../crypto/index.ts';
 import { scopeReportHash } from '../../modules/findings/scope-periods.ts';
 import type { ScopeSeenPayload } from '../../modules/findings/types.ts';
@@ -18,10 +17,8 @@ interface Deps {
 
 /** Reports the required scope when a vote has changed it, and again when every hook is installed with it. */
 export async function reportScope({ org, scopes, isInstalled, clusterVersion, publish }: Deps): Promise<void> {
-  const { required: scope, first } = scopes.current();
-  const latest = scopes.periods().at(-1) ?? { scope: first, isInstalled: true };
-  const isKnown = isDeepStrictEqual(latest.scope, scope);
-  if (isKnown && latest.isInstalled) return;
+  const [{ required: scope }, isKnown] = [scopes.current(), scopes.isReported()];
+  if (isKnown && scopes.periods().at(-1)?.isInstalled !== false) return;
   const seen = { scope, isInstalled: isInstalled(scope) };
   if (isKnown && !seen.isInstalled) return;
   const { periods: period, reports } = scopes.history();

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { policyMatches } from '../../../src/governance/match.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
-import { commonScope, coversScope } from '../../../src/governance/scope-order.ts';
+import { coversScope } from '../../../src/governance/scope-order.ts';
 import { isClosed, recoveryReach, requiredScope } from '../../../src/governance/zone.ts';
 import type { ChangeAttributes, Operation } from '../../../src/types/change.ts';
 import { change } from './policy-fixtures.ts';
@@ -75,6 +75,7 @@ test.each<[Selector, string, 'closed' | 'open']>([
   [{}, 'CREATE /serviceaccounts/token kube-system/driver', 'open'],
   [{}, 'UPDATE apps/statefulsets/ chain/acme', 'open'],
   [{}, 'DELETE /namespaces/ chain/chain', 'closed'],
+  [{ resources: resources('longhorn.io nodes') }, 'UPDATE longhorn.io/nodes/ kube-system/n', 'open'],
   [{ namespaces: ['kube-*'] }, 'CREATE /pods/ kube-system/p', 'open'],
   [{ namespaces: ['*', 'kube-system'] }, 'CREATE /pods/ kube-system/p', 'closed'],
   [{ resources: resources('* *', 'nodes') }, 'UPDATE /nodes/ /n', 'closed'],
@@ -99,7 +100,6 @@ test('P4 a zone counts as wider after any further policy, and never while it lea
     fc.property(randomSelectors, randomSelectors, (first, second) => {
       const [a, b] = [{ zone: zoneFor(...first) }, { zone: zoneFor(...second) }];
       expect(coversScope({ zone: zoneFor(...second, ...first) }, a)).toBe(true);
-      expect([a, b].map((scope) => coversScope(scope, commonScope(a, b)))).toEqual([true, true]);
       expect(coversScope(a, b) && ALL.some((one) => isClosed(b.zone, one) && !isClosed(a.zone, one))).toBe(false);
     }),
     { numRuns: 300 },
@@ -127,4 +127,6 @@ test('voters learn which parts of the recovery set a policy closes, and which st
     closed: ['the namespace kube-system', 'nodes'],
     open: ['the namespace chain', 'persistentvolumes'],
   });
+  const both = matching({ namespaces: ['chain*'] }, { namespaces: ['chain'], names: ['decoy'] });
+  expect(recoveryReach(zonedCluster, both)).toEqual({ closed: ['the namespace chain'], open: ['the namespace chain'] });
 });

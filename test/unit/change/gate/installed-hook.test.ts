@@ -38,6 +38,7 @@ test.each<[string, boolean, installed: GateScope, confirmed: GateScope, required
   ['narrowed after the vote', true, closing('a'), closing('a', 'b'), closing('a')],
   ['narrowed without a vote', false, closing('a'), closing('a', 'b'), closing('a', 'b')],
   ['narrowed while a wider policy waits', false, closing('c'), closing('a'), closing('a*')],
+  ['emptied while an overlapping policy waits', false, closing('c'), closing('prod-*'), closing('*-eu')],
   ['closed everywhere', true, {}, closing('a'), closing('a')],
   ['opened after the vote for governed', true, closing('a'), {}, closing('a')],
   ['opened further than that vote allows', false, closing('b'), {}, closing('a')],

@@ -75,6 +75,8 @@ test('P4 an object needs a record under failClosed: all, and again from the vote
   decide({ type: 'policy-put', name: 'shop', spec, replaces: null });
   agree(20, false);
   expect(predating(10, 11, 20, 21)).toEqual([11, 20]);
+  agree(1, true);
+  expect(predating(10, 11, 20, 21)).toEqual([11, 20]);
 });
 
 test('an object of an appended namespace needs a record once the gate is installed for it', () => {
@@ -100,5 +102,8 @@ test('P9 a vote that does not name the mode keeps it, and version 7 has no zones
   expect([put({ failClosed: 'governed' }), put({ uid: 'u' })]).toEqual(['DONE OK', 'DONE OK']);
   expect(scopes.current().required.zone).toBeDefined();
   const earlier = newCluster({ appVersion: 7 });
-  expect([earlier.put({ failClosed: 'governed' }), earlier.report('alpha', 1)]).toEqual(['LEDGER_RULES', 'LEDGER_RULES']);
+  expect([earlier.put({ failClosed: 'governed' }), earlier.report('alpha', 1)]).toEqual([
+    'LEDGER_RULES',
+    'LEDGER_RULES',
+  ]);
 });

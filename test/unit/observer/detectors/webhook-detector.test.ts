@@ -196,6 +196,6 @@ test.each([
     false,
     false,
   ]);
-  await detector.verifyFlaws();
+  await detector.verifyNarrowing();
   expect(detector.problems().map(({ kind }) => kind)).toEqual(expected);
 });
