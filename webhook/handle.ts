@@ -14,7 +14,7 @@ import { withTimeout } from './with-timeout.ts';
 import { invalidAnswer, silentAnswer } from './messages.ts';
 
 /** In this order; the first answer counts. */
-const FIRST_STEPS: readonly Step[] = [exclude, canary, ticket, empty, dryRun];
+const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun];
 const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, attest, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;

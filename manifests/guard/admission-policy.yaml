@@ -22,8 +22,8 @@ spec:
     - name: holds-the-gate
       expression: oldObject.?webhooks.orValue([]).exists(w, w.name.endsWith('.gate.kubectl-chain.dev'))
   validations:
-    - expression: request.operation == 'UPDATE' && size(object.?webhooks.orValue([])) == size(oldObject.webhooks) && object.webhooks.all(w, oldObject.webhooks.exists(o, w.name == o.name && w.all(k, k == 'clientConfig' || (k in o && w[k] == o[k])) && o.all(k, k == 'clientConfig' || k in w) && w.clientConfig.all(k, k == 'caBundle' || (k in o.clientConfig && w.clientConfig[k] == o.clientConfig[k])) && o.clientConfig.all(k, k == 'caBundle' || k in w.clientConfig)))
-      message: 'the gate of kubectl-chain is not changed or removed while kubectl-chain-guard is there: remove its binding first; the observers report that'
+    - expression: request.operation == 'UPDATE' && (object.metadata.?annotations[?'kubectl-chain.dev/replaces'].orValue('') == oldObject.metadata.resourceVersion || size(object.?webhooks.orValue([])) == size(oldObject.webhooks) && object.webhooks.all(w, oldObject.webhooks.exists(o, w.name == o.name && w.all(k, k == 'clientConfig' || (k in o && w[k] == o[k])) && o.all(k, k == 'clientConfig' || k in w) && w.clientConfig.all(k, k == 'caBundle' || (k in o.clientConfig && w.clientConfig[k] == o.clientConfig[k])) && o.clientConfig.all(k, k == 'caBundle' || k in w.clientConfig))))
+      message: 'kubectl-chain-guard protects the gate: change it with kubectl chain install, or remove it with kubectl chain uninstall'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

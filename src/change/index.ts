@@ -51,7 +51,14 @@ export { mayBeMutated, MUTATING_CONFIGURATIONS, mutatedResources, TEMPLATED } fr
 export { hookAddress, withUrl, type HookAddress } from './gate/hook-address.ts';
 export { hookClientHash, hookEntryHash, hookEntryName, hookEntryProblems, isHookEntry } from './gate/hook-entry.ts';
 export { canaryNamespace, isGated, soleNamespace } from './gate/gate-scope.ts';
-export { GUARD_NAME, guardManifests } from './gate/guard-manifests.ts';
+export {
+  FORMER_GUARD_VALIDATIONS,
+  GUARD_NAME,
+  GUARD_VALIDATIONS,
+  guardManifests,
+  REPLACES_ANNOTATION,
+} from './gate/guard-manifests.ts';
+export { isProbe, PROBE_LABEL, PROBE_PREFIX, probeEntry, probeEntryName } from './gate/probe.ts';
 export { staticGuardEntryName, staticGuardManifest } from './gate/static-guard.ts';
 export {
   canaryName,

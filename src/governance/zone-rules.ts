@@ -49,7 +49,7 @@ export function compactRules(rules: readonly ZoneRule[], charsMax: number): read
   return [ruleOf((field) => (textOf(all[field]).length > charsMax / RULE_FIELDS.length ? ['*'] : all[field]))];
 }
 
-function withRule(rules: readonly ZoneRule[], rule: ZoneRule): readonly ZoneRule[] {
+export function withRule(rules: readonly ZoneRule[], rule: ZoneRule): readonly ZoneRule[] {
   return containsRule(rules, rule) ? rules : [...rules.filter((other) => !containsRule([rule], other)), rule];
 }
 

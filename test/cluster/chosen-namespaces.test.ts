@@ -100,7 +100,7 @@ test('a gate for one namespace protects it, reports that it protects nothing els
 
 test('a vote extends the gate to a further namespace, in which observers accept what exists and find later bypasses', { timeout: TIMEOUT_MS }, async () => {
   const { playground, committee } = world;
-  const plugin = (...args: readonly string[]) => playground.chain('alice', [...args, '--context=alice']);
+  const plugin = (...args: readonly string[]) => playground.chain(args[0] === 'propose' ? 'alice' : null, [...args, '--context=alice']);
   await changeOutside('shop');
   const { stdout } = await plugin('propose', 'cluster', '--add-namespace=shop', '--yes', '-o=jsonpath={.proposal}');
   await committee.approve(Number(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');

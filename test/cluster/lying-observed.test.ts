@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { faultyNode } from '../faulty-node/program.ts';
-import { installArguments } from '../../tools/playground/hooks.ts';
+import { hookUrl, installArguments } from '../../tools/playground/hooks.ts';
 import { reviewsAnswered } from '../../tools/playground/node-process.ts';
 import { openFindings } from './harness/findings.ts';
 import { call, createConfigMap, createNamespace, getConfigMap, proposalOf, type ApiResult } from './harness/objects.ts';
@@ -84,6 +84,10 @@ describe('P4 no silent bypass if a single node answers', () => {
     // The API server needs a moment to load the file.
     const dryRun = ['delete', 'validatingadmissionpolicybinding/kubectl-chain-guard', '--dry-run=server'];
     await expect.poll(async () => (await playground.kubectl('alice', dryRun)).stderr, { timeout: 90_000, interval: 500 }).toContain('needs 2 approvals');
+    // The probe of `install` needs no votes: it gets as far as the wrong path.
+    const moved = await playground.kubectl('alice', ['chain', 'install', `--hook=a=${hookUrl(playground.state.hooks[HOOK]!)}/wrong`, '--probe-timeout=1s', '--yes']);
+    expect(moved.stderr).toContain('[CLI_HOOK_UNREACHABLE]');
+    expect((await playground.kubectl('alice', ['get', 'validatingwebhookconfigurations', '-o=name'])).stdout).not.toContain('probe');
     const ofBinding = await refused(BINDING);
     expect((await remove(HOOKS)).status).toBeGreaterThanOrEqual(400);
     expect((await call(playground, 'admin', BINDING)).status).toBe(200);

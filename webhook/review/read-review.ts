@@ -4,6 +4,8 @@ import {
   decodeReview,
   classOf,
   exclusionsFor,
+  isObservedOnly,
+  isProbe,
   ownersOf,
   preconditionOf,
   type AttestContext,
@@ -80,7 +82,9 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     const review = decodeReview(bytes);
     const { admissionUid, operation, group, resource, subresource, namespace, name, user, dryRun } = review;
     uid = admissionUid;
-    const class_ = classOf(review, context.exclusions);
+    // Only the static guard sends writes of a probe.
+    const isOfProbe = isObservedOnly(group) && isProbe(review.oldObject, review.object);
+    const class_ = isOfProbe ? 'none' : classOf(review, context.exclusions);
     const isOther = class_ !== (context.hook ?? 'gate');
     const isRecorded = !isOther && class_ === 'record';
     // Nobody votes on a change that is only recorded, so it needs no result, and no policy applies.

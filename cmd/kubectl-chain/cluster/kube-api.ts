@@ -86,8 +86,8 @@ export class KubeApi {
   }
 
   /** The warnings of the API server. Throws CLI_KUBECTL. */
-  async warnings(args: readonly string[]): Promise<readonly string[]> {
-    const { code, stderr } = await this.#kubectl(args);
+  async warnings(args: readonly string[], stdin?: string): Promise<readonly string[]> {
+    const { code, stderr } = await this.#kubectl(args, stdin);
     if (code !== 0) throw new ChainError('CLI_KUBECTL', { command: args[0] ?? '', reason: refusalIn(stderr) });
     return stderr.split('\n').filter((line) => line.startsWith('Warning: '));
   }

@@ -9,6 +9,7 @@ import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/i
 import { withSession, type Session } from '../chain/session.ts';
 import { reviewConfig } from './change-views.ts';
 import { configText } from './review-text.ts';
+import { widen, wideningsOf } from '../installed-gate/widen.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
@@ -48,7 +49,13 @@ export async function proposeConfig(
         'proposal',
         `for ${what} would be created as ${org}/${member.name} (dry run)`,
       );
-    await confirm(terminal, options, `propose ${what} as ${org}/${member.name}`);
+    const widenings = await wideningsOf(session, config);
+    const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
+    await confirm(
+      terminal,
+      options,
+      `propose ${what} as ${org}/${member.name}${widens ? ', and widen the closed zone' : ''}`,
+    );
     const { index, result } = await signAndSubmit(
       session,
       identity,
@@ -60,6 +67,7 @@ export async function proposeConfig(
       member: member.name,
       record: index,
     });
+    for (const widening of widenings) await widen(session, widening, config);
   });
 }
 

@@ -9,7 +9,7 @@ import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { hookGroups } from '../committee/genesis-plan.ts';
 import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
-import { installedGates } from '../gate/install.ts';
+import { installedGates } from '../installed-gate/configurations.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { createClusterSide, observerAccess } from './cluster-side.ts';

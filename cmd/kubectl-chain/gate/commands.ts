@@ -4,9 +4,9 @@ import { collect, outputFlags, proposalFlags } from '../terminal/flags.ts';
 export const gateCommands: readonly CommandDefinition[] = [
   {
     usage: 'install',
-    description: "install the webhook configuration and the observers' RBAC in the current cluster",
+    description: "install or update the webhook configuration and the observers' RBAC",
     examples: [
-      ['After `init --request`: wait for all nodes, and install the gate', 'install'],
+      ['Bring the installed gate up to date; after `init --request`, wait for all nodes and install it', 'install'],
       [
         'Print the manifests for two hooks',
         'install --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca descriptors.json --dry-run',
@@ -20,28 +20,31 @@ export const gateCommands: readonly CommandDefinition[] = [
       outputFlags(command)
         .option(
           '--hook <name=url>',
-          'name and address of each hook, https://NAME.NAMESPACE.svc/PATH for a Service (default: those that `init` made)',
+          'name and address of each hook, https://NAME.NAMESPACE.svc/PATH for a Service (default: as installed, or as `init` made them)',
           collect,
         )
         .option(
           '--webhook-ca <file>',
-          'with --hook: PEM file with the CA certificates of the webhooks, or the descriptors of all nodes in one file',
+          'PEM file with the CA certificates of the webhooks, or the descriptors of all nodes in one file (default: as installed)',
         )
-        .option('--name <name>', 'name of the webhook configuration', 'kubectl-chain')
+        .option('--name <name>', 'name of the webhook configuration (default: as installed, or kubectl-chain)')
         .option(
           '--node-agent <user>',
-          'user that acts for nodes, exempt from the gate like the kubelets; repeat for several',
+          'user that acts for nodes, exempt from the gate like the kubelets; repeat for several (default: as installed)',
           collect,
         )
-        .option('--failure-policy <policy>', 'failurePolicy of the gate: Fail or Ignore', 'Fail')
+        .option('--no-node-agent', 'remove the node agents')
+        .option(
+          '--failure-policy <policy>',
+          'failurePolicy of the gate: Fail or Ignore (default: Fail; without --hook, as installed)',
+        )
         .option(
           '--profile <profile>',
-          'standard: writes of the control plane continue while the record hook is down; strict: they fail',
-          'standard',
+          'standard: writes of the control plane continue while the record hook is down; strict: they fail (default: as installed, or standard)',
         )
         .option(
           '--record-hook <url>',
-          'address of the record hook (default: that of the first hook, with /record instead of /admit)',
+          'address of the record hook (default: as installed, or that of the first hook, with /record instead of /admit)',
         )
         .option('--platform <name>', 'aks, eks, gke, k3s, kops, kubeadm, openshift or none (default: detected)')
         .option('--mirrors', 'also show proposals and findings to `kubectl get`, k9s and Headlamp (default: unchanged)')
@@ -51,6 +54,7 @@ export const gateCommands: readonly CommandDefinition[] = [
           '--static-guard <file>',
           'write the static webhook configuration that protects the guard itself (Kubernetes 1.37, or 1.36 with a feature gate)',
         )
+        .option('--probe-timeout <duration>', 'how long the API server may take to reach a new address (default: 45s)')
         .option('--dry-run', 'print the manifests without changing anything')
         .option('-y, --yes', 'do not ask for confirmation'),
     run: async (terminal, _words, options) => (await import('./install.ts')).install(terminal, options),
@@ -67,7 +71,7 @@ export const gateCommands: readonly CommandDefinition[] = [
         .option('--name <name>', 'name of the webhook configuration', 'kubectl-chain')
         .option('--dry-run', 'list what would be removed without changing anything')
         .option('-y, --yes', 'do not ask for confirmation'),
-    run: async (terminal, _words, options) => (await import('./install.ts')).uninstall(terminal, options),
+    run: async (terminal, _words, options) => (await import('./uninstall.ts')).uninstall(terminal, options),
   },
   {
     usage: 'check [layer...]',

@@ -1,11 +1,11 @@
-/** The gate of a chain that `init` founded on this machine: `install` needs no flags for it, and checks that it works. */
+/** The gate of a chain that `init` founded on this machine: the first `install` needs no flags for it, and waits for its nodes. */
 import { join } from 'node:path';
 import { textAt } from '../../../src/change/json.ts';
-import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { nodeStatuses } from '../chain/committee-nodes.ts';
 import { isUnavailable } from '../chain/poll.ts';
-import { caBundleOf, withSession, type Session } from '../chain/session.ts';
+import { withSession, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { readIfExists, writePrivately } from '../terminal/home.ts';
@@ -20,7 +20,6 @@ export interface FoundedGate {
 }
 
 const nodesMaxMs = 180_000;
-const gateMaxMs = 60_000;
 
 const gateFile = (home: string, genesisHash: string): string => join(home, 'founding', `${genesisHash}.gate.json`);
 
@@ -35,8 +34,7 @@ export function foundedGate(home: string, genesisHash: string): FoundedGate | un
 /** So that a later `install` without flags does not bring back authorities that were replaced. */
 export function rememberAuthorities({ home, chain }: Session, webhookCa: string): void {
   const gate = foundedGate(home, chain.genesisHash);
-  if (gate !== undefined)
-    rememberGate(home, chain.genesisHash, { ...gate, webhookCa: caBundleOf(webhookCa, 'webhookCa') });
+  if (gate !== undefined) rememberGate(home, chain.genesisHash, { ...gate, webhookCa });
 }
 
 /** A gate without its nodes would refuse every change. Throws CLI_FOUNDING. */
@@ -78,37 +76,4 @@ function nodesNotReady(terminal: Terminal, options: GlobalOptions): Promise<stri
     if (isUnavailable(error)) return 'a quorum of the nodes';
     throw error;
   });
-}
-
-/**
- * The API server needs a moment to see the hooks, and until then lets everything pass. Each hook refuses one special name, which shows that it is
- * active. Returns the problem if one does not within a minute.
- */
-export async function inactiveHook(
-  terminal: Terminal,
-  kube: KubeApi,
-  hooks: readonly { readonly name: string }[],
-  namespace: string,
-): Promise<string | undefined> {
-  const untilMs = terminal.nowMs() + gateMaxMs;
-  for (const { name } of hooks) {
-    for (;;) {
-      const answer = await canaryResponse(kube, name, namespace);
-      if (answer.includes(`canary answered by the hook ${name}:`)) break;
-      if (terminal.nowMs() > untilMs)
-        return `the API server does not call hook ${name}: ${answer || 'changes are admitted'}`;
-      await terminal.sleep(250);
-    }
-  }
-  return undefined;
-}
-
-async function canaryResponse(kube: KubeApi, hook: string, namespace: string): Promise<string> {
-  try {
-    await kube.run(['create', 'configmap', `kubectl-chain-canary-${hook}`, '--dry-run=server', `-n=${namespace}`]);
-    return '';
-  } catch (error) {
-    if (isChainError(error, 'CLI_KUBECTL')) return error.payload.reason;
-    throw error;
-  }
 }

@@ -1,11 +1,10 @@
-import { GUARD_NAME, staticGuardEntryName } from '../../../src/change/index.ts';
+import { canaryName, staticGuardEntryName } from '../../../src/change/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ValidatingWebhookConfiguration } from '../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { installedGuard } from '../installed-gate/gate-update.ts';
 import type { Layer } from './layer.ts';
-
-const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 
 /** The protection of the hooks against removal. */
 export async function guardLayers(kube: KubeApi, record: ClusterRecord): Promise<readonly Layer[]> {
@@ -13,19 +12,16 @@ export async function guardLayers(kube: KubeApi, record: ClusterRecord): Promise
 }
 
 async function guardPolicy(kube: KubeApi): Promise<Layer> {
-  const parts = ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'].map((resource) =>
-    kube.get(`${ADMISSION}/${resource}/${GUARD_NAME}`).catch(() => undefined),
-  );
-  const isInstalled = (await Promise.all(parts)).every((part) => part !== undefined);
+  const isInstalled = (await installedGuard(kube)) !== 'none';
   return {
     layer: 'guard policy',
     state: isInstalled ? 'ok' : 'missing',
     required: false,
     found: isInstalled
-      ? 'blocks changes to the webhook configuration, except CA rotation'
+      ? 'blocks accidental changes to the webhook configuration'
       : 'not installed: kubectl chain install --guard',
     notCovered:
-      "somebody who removes the policy's binding first; the API server does not prevent this, but observers find it",
+      "somebody who announces a change as install does, or removes the policy's binding first; the API server does not prevent this, but observers find it",
   };
 }
 
@@ -64,7 +60,7 @@ async function askStatic(kube: KubeApi, hook: string): Promise<'refused' | 'pass
   const canary: ValidatingWebhookConfiguration = {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
-    metadata: { name: `kubectl-chain-canary-${hook}` },
+    metadata: { name: canaryName(hook) },
     webhooks: [],
   };
   try {

@@ -9,7 +9,7 @@ import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { caBundleOf, clusterOf } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { proposeConfig, requireVersion } from '../config/propose-config.ts';
-import { addressOf, hookUrls, recordUrl } from './webhook-configuration.ts';
+import { addressOf, hookUrls, recordUrl } from './gate-flags.ts';
 import type { SigningOptions } from '../output/options.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 

@@ -1,8 +1,8 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 /** For a flag that may be repeated. */
-export const collect = (value: string, before: readonly string[] | undefined): readonly string[] => [
-  ...(before ?? []),
+export const collect = (value: string, before: readonly string[] | false = []): readonly string[] => [
+  ...(before === false ? [] : before),
   value,
 ];
 

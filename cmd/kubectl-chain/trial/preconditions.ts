@@ -4,7 +4,7 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { SelfSubjectAccessReview } from '../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { installedGates } from '../gate/install.ts';
+import { installedGates } from '../installed-gate/configurations.ts';
 import { readHomeConfig } from '../terminal/home.ts';
 import { keyFiles, pinnedAs, type Trial } from './layout.ts';
 import { itemsOf } from './readiness.ts';

@@ -3,9 +3,8 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { version } from '../../../src/version.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { inactiveHook } from '../gate/founded-gate.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { hooks, organisations, ports, type Trial } from './layout.ts';
+import { organisations, type Trial } from './layout.ts';
 
 const pollEveryMs = 1_000;
 const startMaxMs = 240_000;
@@ -96,13 +95,4 @@ async function warningsIn(kube: KubeApi, { namespace }: Trial): Promise<string> 
     .filter((event) => textAt(event, 'type') === 'Warning')
     .map((event) => `${textAt(event, 'involvedObject', 'name')}: ${textAt(event, 'message')}`);
   return [...new Set(lines)].slice(-5).join('\n');
-}
-
-export async function untilGuarded(terminal: Terminal, kube: KubeApi, namespace: string): Promise<void> {
-  const problem = await inactiveHook(terminal, kube, hooks, namespace);
-  if (problem !== undefined)
-    throw new ChainError('CLI_TRIAL', {
-      problem,
-      remedy: `Allow the control plane to connect to port ${ports.webhook} of the pods: the firewall of a managed cluster may block it.`,
-    });
 }

@@ -4,7 +4,8 @@ import { textAt } from '../../../src/change/json.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { installedGates, uninstall } from '../gate/install.ts';
+import { uninstall } from '../gate/uninstall.ts';
+import { installedGates } from '../installed-gate/configurations.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import {
   configFile,
@@ -44,7 +45,7 @@ export async function removeFromCluster(
   if (gate !== undefined || (own !== undefined && (await installedGates(kube)).length === 0)) {
     const quiet = { ...terminal, stdout: (text: string) => void removed.push(text) };
     const name = gate === undefined ? gateName : textAt(gate, 'metadata', 'name');
-    await uninstall(quiet, { ...options, name, failurePolicy: 'Fail', profile: 'standard', yes: true });
+    await uninstall(quiet, { ...options, name, yes: true });
   }
   const volumes = await retained(kube, namespace);
   const made = ['namespace,clusterrolebinding,rolebinding', '--all-namespaces', `--selector=${label}=${namespace}`];

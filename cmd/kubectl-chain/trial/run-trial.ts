@@ -17,7 +17,7 @@ import { createKeysAndGenesis } from './keys-and-genesis.ts';
 import { gateName, hookHost, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
 import { namespaceManifest, networkManifests, nodeManifests, observerManifests } from './manifests.ts';
 import { checkCluster } from './preconditions.ts';
-import { itemsOf, untilGuarded, untilNodesReady } from './readiness.ts';
+import { itemsOf, untilNodesReady } from './readiness.ts';
 import { removeFromCluster, removeFromHome } from './removal.ts';
 
 export interface TrialOptions extends GlobalOptions {
@@ -171,7 +171,6 @@ async function createTrial(
     mirrors: true,
     yes: true,
   });
-  await untilGuarded(terminal, kube, first);
   step('ready');
 }
 

@@ -155,6 +155,16 @@ export const cliErrors = {
     (p) => p.problem,
     'Correct the problem and run `kubectl chain trial` again.',
   ),
+  CLI_INSTALL: entry<{ problem: string; remedy: string }>(
+    409,
+    (p) => p.problem,
+    'Correct the problem and run `kubectl chain install` again.',
+  ),
+  CLI_HOOK_UNREACHABLE: entry<{ hook: string; target: string; reason: string; remedy: string }>(
+    502,
+    (p) => `the API server does not reach hook ${p.hook} at ${p.target}: ${p.reason}`,
+    'Nothing was changed. Check the address and the CA, and open this port for the control plane in the firewall.',
+  ),
   CLI_FOUNDING: entry<{ problem: string; remedy: string }>(
     409,
     (p) => p.problem,

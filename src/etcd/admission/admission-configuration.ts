@@ -8,6 +8,7 @@ import {
   isHookEntry,
   isList,
   isObject,
+  isProbe,
   jsonEqual,
   textAt,
   type AttestContext,
@@ -38,6 +39,7 @@ export function isPermittedConfiguration(
   context: AttestContext,
 ): boolean {
   if (isGuardPolicy(write.after ?? write.before ?? {}) || isGateAlone(write, governance)) return true;
+  if (isProbe(write.before, write.after)) return true;
   if (write.operation === 'UPDATE') {
     // A webhook's own controller renews its certificate authority.
     const [after, before] = normalSides(write).map((side) => approvedContent(side, new Set()));

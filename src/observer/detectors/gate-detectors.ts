@@ -1,4 +1,4 @@
-import { canaryNamespace, RECORD_HOOK } from '../../change/index.ts';
+import { canaryNamespace, isProbe, RECORD_HOOK } from '../../change/index.ts';
 import { CanaryDetector } from './canary-detector.ts';
 import type { Detector } from './detector.ts';
 import { GuardPolicyDetector, isGuardPolicy } from './guard-policy-detector.ts';
@@ -93,7 +93,7 @@ export class GateDetectors {
 
   /** Whether an object is part of the gate. The gate's own detectors check these. */
   isPartOfGate(object: JsonObject): boolean {
-    return this.#webhooks.isPartOfGate(object) || isGuardPolicy(object);
+    return this.#webhooks.isPartOfGate(object) || isGuardPolicy(object) || isProbe(object);
   }
 
   status(): Pick<ObserverStatus, 'hooks' | 'operatorsInstalled' | 'authoritiesEndMs'> {

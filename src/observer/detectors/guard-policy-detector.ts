@@ -1,5 +1,5 @@
 import { canonicalJson, toHex } from '../../codec/index.ts';
-import { GUARD_NAME, textAt } from '../../change/index.ts';
+import { at, FORMER_GUARD_VALIDATIONS, GUARD_NAME, GUARD_VALIDATIONS, jsonEqual, textAt } from '../../change/index.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Finding } from '../../modules/findings/types.ts';
 import type { OrgId } from '../../types/brand.ts';
@@ -9,6 +9,8 @@ import { progressOf, type WatchProgress } from '../health.ts';
 import type { Informer } from '../../kube/informer.ts';
 
 const SUBJECT = 'policy';
+/** `install` replaces the guard of an earlier release, which is no finding. */
+const EDITIONS = [GUARD_VALIDATIONS, FORMER_GUARD_VALIDATIONS];
 
 /** Whether this detector is responsible for the object. */
 export function isGuardPolicy(object: JsonObject): boolean {
@@ -47,7 +49,7 @@ export class GuardPolicyDetector implements Detector {
   readonly isSettled = (): boolean => this.#deps.expected() !== '';
 
   readonly problems = (): readonly Problem[] => {
-    const present = this.#present();
+    const [present = '', ...equivalent] = this.#hashes();
     const latest = this.#deps.latest();
     const ratified =
       latest?.state === 'RATIFIED' ? latest.reports.find(({ org }) => org === this.#deps.org) : undefined;
@@ -55,7 +57,7 @@ export class GuardPolicyDetector implements Detector {
       this.#deps.expect(present);
     if (this.#deps.expected() === '' && present !== '') this.#deps.expect(present);
     const expected = this.#deps.expected();
-    if (expected === present) return [];
+    if (expected === present || equivalent.includes(expected)) return [];
     const detail =
       present === ''
         ? `the admission policy ${GUARD_NAME}, or its binding, is gone: nothing stops a deletion of the webhook configuration`
@@ -63,13 +65,15 @@ export class GuardPolicyDetector implements Detector {
     return [{ ...problemDefaults, kind: 'guard', subject: SUBJECT, value: present, detail }];
   };
 
-  /** Hash of both specs; empty unless both exist. */
-  #present(): string {
+  /** Hash of both specs, followed by those that they would have in each edition; none unless both exist. */
+  #hashes(): readonly string[] {
     const [policy, binding] = [this.#deps.policies, this.#deps.bindings].map((watch) =>
       watch.objects.find((object) => textAt(object, 'metadata', 'name') === GUARD_NAME),
     );
-    if (policy === undefined || binding === undefined) return '';
-    const spec = (object: JsonObject) => object['spec'] ?? null;
-    return toHex(this.#deps.sha256(canonicalJson([spec(policy), spec(binding)])));
+    if (policy === undefined || binding === undefined) return [];
+    const spec = (policy['spec'] ?? {}) as JsonObject;
+    const isEdition = EDITIONS.some((validations) => jsonEqual(at(spec, 'validations'), validations));
+    const specs = [spec, ...(isEdition ? EDITIONS.map((validations) => ({ ...spec, validations })) : [])];
+    return specs.map((one) => toHex(this.#deps.sha256(canonicalJson([one, binding['spec'] ?? null]))));
   }
 }

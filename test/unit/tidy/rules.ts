@@ -73,7 +73,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
 const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'app'];
 /** Folders of the plugin: each may import those before it. The files directly in the plugin's folder come last. */
 const pluginFolders = [
-  ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'config', 'prediction'],
+  ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],
   ...['policies', 'parameters', 'committee', 'keys', 'emergency', 'findings', 'cluster-records', 'gate', 'votes'],
   ...[
     'changes',

@@ -22,6 +22,22 @@ function asked(path: string): { code: number; stdout: Buffer; stderr: string } {
     : { code: 0, stdout: Buffer.from(JSON.stringify(found)), stderr: '' };
 }
 
+/** Lets the probe succeed; test/cluster/install.test.ts tests it. */
+function probing(): (args: readonly string[], stdin?: string) => ReturnType<typeof asked> {
+  let exists = false;
+  return (args, stdin = '') => {
+    const [, name = '', label] = /"name":"([^"]*)","labels":\{"kubectl-chain.dev\/probe":"([^"]*)"/.exec(stdin) ?? [];
+    if (label === undefined) exists = args.includes('create');
+    const hook = name.replace('kubectl-chain-canary-', '');
+    const code = exists && label !== undefined && hook !== 'record' ? 1 : 0;
+    return {
+      code,
+      stdout: Buffer.from(''),
+      stderr: `${label}.probe.kubectl-chain.dev: canary answered by the hook ${hook}:`,
+    };
+  };
+}
+
 beforeEach(() => {
   world = newWorld();
   world.transport = new FakeTransport().add(endpoint, made.node);
@@ -29,7 +45,9 @@ beforeEach(() => {
   pin(world, made.chain, [endpoint]);
   applied = [];
   there = new Map();
+  const probe = probing();
   world.kubectl = (args, stdin) => {
+    if ([...args, stdin].join().includes('kubectl-chain-probe-')) return probe(args, stdin);
     if (args.includes('--raw')) return asked(args.at(-1) ?? '');
     applied.push({ args, stdin });
     return { code: 0, stdout: Buffer.from('done\n'), stderr: '' };
@@ -48,7 +66,12 @@ describe('install', () => {
     there.set(path('clusterrolebindings'), { ...binding, subjects: [] });
     const { err } = await world.run('install', ...hooks, '--webhook-ca', ca, '--yes');
     expect(err).toMatch(/kubectl chain status --wait-for healthy\n {2}kubectl chain propose policy -f policy.yaml\n$/);
-    const kinds = [...(applied[0]?.stdin ?? '').matchAll(/^kind: (\w+)$/gm)].map(([, kind]) => kind);
+    const kinds = [
+      ...applied
+        .map(({ stdin }) => stdin)
+        .join('')
+        .matchAll(/^kind: (\w+)$/gm),
+    ].map(([, kind]) => kind);
     expect(kinds).toEqual(['ClusterRoleBinding', 'Role', 'RoleBinding', 'ValidatingWebhookConfiguration']);
   });
 
@@ -179,8 +202,8 @@ describe('install', () => {
       expect((await dryRun()).labels).toEqual({ 'app.kubernetes.io/name': 'kubectl-chain' });
       expect((await dryRun('--platform=aks')).labels).toMatchObject({ 'admissions.enforcer/disabled': 'true' });
       await world.run('install', ...hooks, '--webhook-ca', ca, '--yes', '--platform=aks');
-      expect(applied[0]?.stdin).toContain('admissions.enforcer/disabled: "true"');
-      expect(applied[0]?.stdin?.match(/namespaceSelector: \{\}/g)).toHaveLength(3);
+      expect(applied[1]?.stdin).toContain('admissions.enforcer/disabled: "true"');
+      expect(applied[1]?.stdin?.match(/namespaceSelector: \{\}/g)).toHaveLength(3);
     });
 
     test('it refuses an unknown one', async () => {
@@ -234,6 +257,7 @@ describe('install', () => {
     world.transport = new FakeTransport();
     await world.run('uninstall', '--yes');
     expect(applied.at(-1)?.args).toEqual(expect.arrayContaining(['delete', 'role/kubectl-chain-observer', '--namespace=trial']));
+    expect(applied.flatMap(({ args }) => args)).not.toContain('--namespace=kube-system');
   }); // prettier-ignore
 
   test('with --guard it creates the admission policy that prevents changes of the hooks', async () => {
@@ -245,51 +269,25 @@ describe('install', () => {
     ]);
   });
 
-  test('--guard is removed for a change that it refuses, such as new operators after a vote, and then restored', async () => {
-    let refusals = 2;
+  test('removes the roles that it has created if the gate cannot be written', async () => {
+    const { out } = await world.run('install', ...hooks, '--webhook-ca', ca, '--dry-run', '-o=json');
+    const [role = {}] = (JSON.parse(out) as { items: object[] }).items;
+    const { kubectl } = world;
     world.kubectl = (args, stdin) => {
-      if (args.includes('--raw')) return asked(args.at(-1) ?? '');
-      applied.push({ args, stdin });
-      const isRefused = stdin?.includes('kind: ValidatingWebhookConfiguration') === true && refusals-- > 0;
-      return isRefused
-        ? {
-            code: 1,
-            stdout: new Uint8Array(),
-            stderr: "ValidatingAdmissionPolicy 'kubectl-chain-guard' denied request",
-          }
-        : { code: 0, stdout: Buffer.from('done\n'), stderr: '' };
+      if (stdin?.includes('kind: ValidatingWebhookConfiguration') !== true) return kubectl(args, stdin);
+      there.set('/apis/rbac.authorization.k8s.io/v1/clusterroles/kubectl-chain-observer', role);
+      return { code: 1, stdout: new Uint8Array(), stderr: 'permission denied' };
     };
-    const install = [...hooks, '--webhook-ca', ca, '--yes'];
-    expect((await world.run('install', ...install)).code).toBe(1);
-    refusals = 2;
-    applied = [];
-    const { code, err } = await world.run('install', ...install, '--guard');
-    expect(code).toBe(0);
-    expect(err).toContain('kubectl-chain-guard is removed for this change');
-    expect(applied.map(({ args }) => args[0])).toEqual(['apply', 'delete', 'apply', 'apply', 'apply']);
-    expect(applied.at(-1)?.stdin).toContain('kind: ValidatingAdmissionPolicyBinding');
-    expect(applied.slice(0, -1).some(({ stdin }) => stdin?.includes('ValidatingAdmissionPolicy'))).toBe(false);
-  });
-
-  test('--guard is also restored if the change then fails for another reason', async () => {
-    const failures = ["ValidatingAdmissionPolicy 'kubectl-chain-guard' denied request", 'connection refused'];
-    world.kubectl = (args, stdin) => {
-      if (args.includes('--raw')) return asked(args.at(-1) ?? '');
-      applied.push({ args, stdin });
-      const failure = stdin?.includes('kind: ValidatingWebhookConfiguration') === true ? failures.shift() : undefined;
-      return { code: failure === undefined ? 0 : 1, stdout: new Uint8Array(), stderr: failure ?? '' };
-    };
-    const { code, err } = await world.run('install', ...hooks, '--webhook-ca', ca, '--yes', '--guard');
-    expect([code, err]).toEqual([1, expect.stringContaining('connection refused')]);
-    expect(applied.map(({ args }) => args[0])).toEqual(['apply', 'delete', 'apply', 'apply']);
-    expect(applied.at(-1)?.stdin).toContain('kind: ValidatingAdmissionPolicyBinding');
+    const { code, err } = await world.run('install', ...hooks, '--webhook-ca', ca, '--yes');
+    expect([code, err]).toEqual([1, expect.stringContaining('permission denied')]);
+    expect(applied.at(-1)?.args.join(' ')).toMatch(/^delete .* ClusterRole\/kubectl-chain-observer$/);
   });
 
   test('applies them with kubectl, in the given kube context', async () => {
     const { out } = await world.run('install', ...hooks, '--webhook-ca', ca, '--yes', '--context=admin');
-    expect(out).toBe('done\n');
+    expect(out).toBe('done\ndone\n');
     expect(applied[0]?.args.slice(0, 3)).toEqual(['--context=admin', 'apply', '--server-side']);
-    expect(applied[0]?.stdin).toContain('kind: ValidatingWebhookConfiguration');
+    expect(applied[1]?.stdin).toContain('kind: ValidatingWebhookConfiguration');
   });
 
   test.each([

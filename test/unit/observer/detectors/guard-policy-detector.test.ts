@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { guardManifests } from '../../../../src/change/index.ts';
 import { GuardPolicyDetector } from '../../../../src/observer/detectors/guard-policy-detector.ts';
 import type { Informer } from '../../../../src/kube/informer.ts';
@@ -67,6 +69,17 @@ describe('the guard of the webhook configuration (P4)', () => {
     guard.problems();
     remove();
     expect(guard.problems()).toMatchObject([{ value: '', detail: expect.stringContaining('is gone') as string }]);
+  });
+
+  test('P9 of release 0.2 may be replaced by the current one, but not by a weaker one', () => {
+    const released = readFileSync(new URL('../../../cluster/fixtures/guard-0.2.yaml', import.meta.url), 'utf8');
+    [policy, binding] = parseAllDocuments(released).map((document) => document.toJS() as JsonObject);
+    const guard = detector();
+    guard.problems();
+    [policy, binding] = installed;
+    expect(guard.problems()).toEqual([]);
+    policy = { ...installed[0], spec: { ...policySpec, failurePolicy: 'Ignore' } };
+    expect(guard.problems()).toHaveLength(1);
   });
 
   test('that only got another label counts as unchanged', () => {
