@@ -56,6 +56,16 @@ export class KubeHttp {
     return parseJson(bytes, { bytesMax: responseBytesMax });
   }
 
+  /** For an answer that is not JSON. Throws CLUSTER_REQUEST unless it has one of these statuses. */
+  async getText(
+    path: string,
+    statuses: readonly number[],
+  ): Promise<{ readonly status: number; readonly text: string }> {
+    const { status, bytes } = await this.#fetch({ method: 'GET', path, headers: { accept: '*/*' } }, idleMaxMs);
+    if (!statuses.includes(status)) throw new ChainError('CLUSTER_REQUEST', { path, reason: refusalOf(status, bytes) });
+    return { status, text: new TextDecoder().decode(bytes) };
+  }
+
   /** Sends a request with a body; any status counts as an answer, and that of an error has a `message`. Throws CLUSTER_REQUEST if there is none. */
   async send(
     method: string,

@@ -1,5 +1,6 @@
 import { canaryName, canaryNamespace, soleNamespace } from '../../../src/change/index.ts';
 import { MIRROR_GROUP, MIRROR_RESOURCES } from '../../../src/change/mirror-resources.ts';
+import { START_TIME_PATH } from '../../../src/kube/api-server-process.ts';
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../../../src/kube/objects.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 
@@ -46,6 +47,7 @@ export function observerAccess(record: ClusterRecord, hasMirrors: boolean): read
       rules: [
         ...(isOfOne ? OUTSIDE : [EVERYTHING]),
         { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create'] },
+        { nonResourceURLs: [START_TIME_PATH], verbs: ['get'] },
         ...(hasMirrors ? [MIRRORS] : []),
       ],
     },

@@ -3,6 +3,8 @@ import { isChainError } from '../../errors/chain-error.ts';
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
+import type { StartVerdict } from './api-server-starts.ts';
+import { isBootstrapVersion } from './bootstrap-versions.ts';
 import { FoundObjects } from './found-objects.ts';
 import { findingAfter, judge, type JudgeDeps, type Judgement } from './judge.ts';
 import { judgeObserved, type ObservedDeps } from './observed-only.ts';
@@ -52,6 +54,8 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
   readonly isLate?: (name: ObjectName, seenMs: number) => boolean;
   /** How long after a change was stored its record usually arrives; 0 unless given. */
   readonly recordedAfterMs?: () => number;
+  /** Whether the start of an API server explains a write of its built-in objects; never, unless given. */
+  readonly startVerdict?: (found: FoundAt) => StartVerdict;
   /** There is something to report. */
   readonly onFound?: () => void;
   /** Milliseconds of a clock that never jumps. */
@@ -91,7 +95,7 @@ export class Attribution implements ObjectSink {
   constructor(deps: Deps) {
     const lastJudged = (uid: string): WatchedObject | undefined => this.#uids.get(uid)?.base?.values().next().value;
     this.#deps = { ...deps, known: (uid) => this.#known(uid), lastJudged };
-    this.#found = new FoundObjects(() => deps.acceptedThrough() ?? 0n);
+    this.#found = new FoundObjects(() => deps.acceptedThrough() ?? 0n, deps.startVerdict);
   }
 
   #known(uid: string): 'judged' | 'waiting' | undefined {
@@ -142,7 +146,8 @@ export class Attribution implements ObjectSink {
     const named = revisionOf(resourceVersion);
     if (named === undefined) return true;
     const isRead = followed > 0 && this.#progress.isReadTo({ group, resource }, named);
-    return isRead && (this.#uids.get(uid)?.waiting.length ?? 0) === 0;
+    const tracked = this.#uids.get(uid);
+    return isRead && (tracked?.waiting.length ?? 0) === 0 && !this.#found.isPending(tracked?.problem);
   }
 
   /** Whether a recent finding names an object with this name. */
@@ -210,6 +215,7 @@ export class Attribution implements ObjectSink {
   stopped(resource: ApiResource): void {
     this.#progress.stopped(resource);
     for (const [key, tracked] of this.#objects) if (isOf(resource, tracked.name)) this.#forget(key, tracked);
+    this.#found.dropPending(resource);
   }
 
   isReported(resource: ApiResource): boolean {
@@ -355,7 +361,10 @@ export class Attribution implements ObjectSink {
     const isFound = judgement !== 'recorded' && judgement !== 'derived' && judgement !== 'uncompared';
     // A version that follows from a wrong one is wrong too, but is not reported again.
     const stays = judgement === 'derived' && !version.isDeleted && !this.#isAccepted(tracked.problem, version);
-    const found = isFound ? tracked.found(version, judgement, this.#deps.now()) : stays ? tracked.problem : undefined;
+    const kept = stays ? tracked.problem : undefined;
+    const found = isFound
+      ? tracked.found(version, judgement, this.#deps.now(), isBootstrapVersion(tracked, version))
+      : kept;
     if (tracked.problem !== undefined && tracked.problem !== found) this.#found.keepPast(tracked.problem);
     tracked.problem = found;
     this.#found.setPresent(key, found);

@@ -1,5 +1,6 @@
 import { textAt, type AttestContext } from '../../change/index.ts';
 import { holdsForAnybody } from '../../governance/match.ts';
+import { apiServerProcess } from '../../kube/api-server-process.ts';
 import { readObject } from '../../kube/consistent-read.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
@@ -10,6 +11,7 @@ import type { Detector } from '../detectors/detector.ts';
 import { UnattributedDetector } from '../detectors/unattributed-detector.ts';
 import { RecordReader, type RecordSources } from '../log/record-reader.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
+import { ApiServerStarts } from './api-server-starts.ts';
 import { Attribution } from './attribution.ts';
 import type { ControllerWriteCheck } from './controller-write-check.ts';
 import { LateTickets } from './late-tickets.ts';
@@ -19,6 +21,8 @@ import { ungovernedOpenWrites } from './open-writes.ts';
 import { StoredBaselines } from './stored-baselines.ts';
 
 const compareEveryMs = 200;
+/** A start also explains an imitation that follows within this time. */
+const pollStartsEveryMs = 5_000;
 /** A receipted change waits for its block. */
 const recordedAfterMs = batchDelayMs + 50;
 
@@ -58,13 +62,15 @@ export class DriftDetector {
   readonly detector: Detector;
   readonly #context: DetectorContext;
   readonly #tickets: LateTickets;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #starts: ApiServerStarts;
+  #timers: readonly NodeJS.Timeout[] = [];
 
   constructor(context: DetectorContext, deps: Deps) {
     const { findings, watches, now } = context;
     this.#context = context;
     this.#tickets = new LateTickets({ ...deps.log, now });
-    this.attribution = attributionOf(context, deps, this.#tickets);
+    this.#starts = startsOf(context);
+    this.attribution = attributionOf(context, deps, this.#tickets, this.#starts);
     this.detector = new UnattributedDetector({
       attribution: this.attribution,
       coverage: () => watches().coverage,
@@ -75,11 +81,17 @@ export class DriftDetector {
 
   start(): void {
     const warn = ({ message }: Error): void => this.#context.warn('objects could not be compared', { reason: message });
-    this.#timer = setInterval(() => void this.#compare().catch(warn), compareEveryMs);
+    // The watches report an API server that does not answer, and a pending write becomes a finding without any answer.
+    const poll = (): void => void this.#starts.poll().catch(() => undefined);
+    poll();
+    this.#timers = [
+      setInterval(() => void this.#compare().catch(warn), compareEveryMs),
+      setInterval(poll, pollStartsEveryMs),
+    ];
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    for (const timer of this.#timers) clearInterval(timer);
   }
 
   /** For an object whose report was sent at `sentMs`, and is on the log now; undefined if it is forgotten. */
@@ -98,7 +110,19 @@ export class DriftDetector {
   }
 }
 
-function attributionOf(context: DetectorContext, deps: Deps, tickets: LateTickets): Attribution {
+function startsOf({ http, local, findings, org, now }: DetectorContext): ApiServerStarts {
+  const isTrusted = (by: readonly string[]): boolean => by.includes(org) || by.length >= findings.needed();
+  const isReported = (uid: string): boolean =>
+    findings.open().some(({ objects }) => objects.some((object) => object.uid === uid && isTrusted(object.by)));
+  return new ApiServerStarts({ server: apiServerProcess(http), local, isReported, now });
+}
+
+function attributionOf(
+  context: DetectorContext,
+  deps: Deps,
+  tickets: LateTickets,
+  starts: ApiServerStarts,
+): Attribution {
   const { settings, http, watches, local, findings, policies, exclusions, now } = context;
   const { log, caughtUp, attestContext, approvals, writeCheck, stored, isPartOfGate, onFound } = deps;
   const records = new RecordReader(log);
@@ -133,6 +157,7 @@ function attributionOf(context: DetectorContext, deps: Deps, tickets: LateTicket
     isLate: (name, seenMs) => tickets.mayCover(name, seenMs),
     needsNoRecord: ungovernedOpenWrites(log.cluster, () => findings.scopes.current().required.zone, policies),
     recordedAfterMs: () => (log.reader.epoch() === null ? 0 : recordedAfterMs),
+    startVerdict: (found) => starts.verdict(found),
     onFound,
     now,
   });

@@ -1,4 +1,5 @@
 import type { FoundObject } from '../../modules/findings/types.ts';
+import type { StartVerdict } from './api-server-starts.ts';
 import type { FoundAt } from './tracked-object.ts';
 
 /** Problems of objects, until they are on the log or accepted by a vote. */
@@ -8,15 +9,32 @@ export class FoundObjects {
   /** Problems of objects that have changed or been deleted since. */
   readonly #past = new Map<string, FoundAt>();
   readonly #acceptedThrough: () => bigint;
+  readonly #verdict: (found: FoundAt) => StartVerdict;
 
-  constructor(acceptedThrough: () => bigint) {
+  constructor(acceptedThrough: () => bigint, startVerdict?: (found: FoundAt) => StartVerdict) {
+    this.#verdict = (found) => (found.isBootstrap && startVerdict ? startVerdict(found) : 'unexplained');
     this.#acceptedThrough = acceptedThrough;
   }
 
-  /** Oldest first, without problems that a vote has accepted. */
+  /** Oldest first, without problems that a vote has accepted, or that the start of an API server may explain. */
   all(): readonly FoundAt[] {
     const accepted = this.#acceptedThrough();
-    return [...this.#past.values(), ...this.#present.values()].filter(({ at }) => at > accepted);
+    for (const [key, found] of this.#past) if (this.#verdict(found) === 'explained') this.#past.delete(key);
+    return [...this.#past.values(), ...this.#present.values()].filter(
+      (found) => found.at > accepted && this.#verdict(found) === 'unexplained',
+    );
+  }
+
+  /** Whether it still waits for the start of an API server. */
+  isPending(found: FoundAt | undefined): boolean {
+    return found !== undefined && this.#verdict(found) === 'pending';
+  }
+
+  /** No policy governs the resource any more. */
+  dropPending({ group, resource }: Pick<FoundObject, 'group' | 'resource'>): void {
+    for (const [key, found] of this.#past)
+      if (found.object.group === group && found.object.resource === resource && this.isPending(found))
+        this.#past.delete(key);
   }
 
   get(object: FoundObject): FoundAt | undefined {

@@ -3,6 +3,7 @@ import { textAt, type Exclusion } from '../../change/index.ts';
 import type { FoundReason } from '../../modules/findings/types.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
+import { isBootstrapRole } from './bootstrap-versions.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
 import { isExcludedWrite } from './excluded-writes.ts';
 import { contentText } from '../watch/normalised-object.ts';
@@ -73,7 +74,8 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
   // It was there before this observer watched, so its owner may be gone, and its content may be older than the log.
   const isUnseen = base === undefined && !version.isNew;
   if (base === undefined && isExcludedWrite(deps.operators, 'CREATE', resource, object, null)) return 'derived';
-  if (base === undefined && isExcludedWrite(deps.exclusions, 'CREATE', resource, object, null)) {
+  const isExcluded = base === undefined && isExcludedWrite(deps.exclusions, 'CREATE', resource, object, null);
+  if (isExcluded && !isBootstrapRole(tracked, version)) {
     const found = await trace(deps, tracked.name, resource, object);
     if (isUnseen && isDeleting && (found === 'absent' || found === 'untraced')) return 'uncompared';
     if (found === 'untraced') return 'unjustified';

@@ -47,6 +47,8 @@ export interface FoundAt {
   readonly seenMs: number;
   readonly behindMs: number;
   readonly foundMs: number;
+  /** A starting API server makes such writes. */
+  readonly isBootstrap: boolean;
 }
 
 /** The state of one object: the last judged version, and the waiting ones. */
@@ -132,10 +134,11 @@ export class TrackedObject {
   }
 
   /** A deletion is reported at the last version that was seen, because each observer sees the deletion at another version. */
-  found(version: ObjectVersion, reason: FoundObject['reason'], foundMs: number): FoundAt {
+  found(version: ObjectVersion, reason: FoundObject['reason'], foundMs: number, isBootstrap: boolean): FoundAt {
     const { resourceVersion: at, isDeleted, seenMs, behindMs = foundMs } = version;
     const resourceVersion = String(isDeleted ? this.last : at);
-    return { at, object: { ...this.name, uid: this.uid, resourceVersion, reason }, seenMs, behindMs, foundMs };
+    const object = { ...this.name, uid: this.uid, resourceVersion, reason };
+    return { at, object, seenMs, behindMs, foundMs, isBootstrap };
   }
 }
 

@@ -243,7 +243,7 @@ function auditEvents({ cluster }: Playground): readonly AuditEvent[] {
 }
 
 /** Oldest first, verified. */
-async function spooledRecords(playground: Playground): Promise<readonly SpooledRecordPayload[]> {
+export async function spooledRecords(playground: Playground): Promise<readonly SpooledRecordPayload[]> {
   const reader = readerOf(playground, 0);
   try {
     const found: SpooledRecordPayload[] = [];

@@ -116,6 +116,7 @@ describe('install', () => {
     expect(items[0]?.rules).toEqual([
       { apiGroups: ['*'], resources: ['*'], verbs: ['list', 'watch'] },
       { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create'] },
+      { nonResourceURLs: ['/metrics/slis'], verbs: ['get'] },
     ]);
     // The canaries are the only writes, and they are never stored.
     expect(items[2]?.rules).toMatchObject([
