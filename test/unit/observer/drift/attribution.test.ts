@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { attestRequest, deriveClusterKeys, exclusionsFor, type AttestContext } from '../../../../src/change/index.ts';
+import type { StartVerdict } from '../../../../src/observer/drift/api-server-starts.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
 import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
@@ -66,6 +67,7 @@ let isCaughtUp = true;
 let isLate = false;
 /** Those that are open and ungoverned. */
 let freeOperations: readonly string[] = [];
+let startVerdict: StartVerdict;
 let mayBeLate = false;
 let mayBeMutated = false;
 let live: JsonObject[] = [];
@@ -159,6 +161,7 @@ function withCaughtUp(caughtUp: () => Promise<boolean>): Attribution {
     mayBeMutated: async () => mayBeMutated,
     caughtUp,
     isLate: () => isLate,
+    startVerdict: () => startVerdict,
   });
 }
 
@@ -771,4 +774,31 @@ test.each([
   changed(configMap(22, { data, metadata }));
   changed(configMap(23, { data, metadata }), true);
   expect(await check()).toEqual(expected);
+});
+
+describe('P4 a built-in role without a record', () => {
+  const roles: ApiResource = { group: 'rbac.authorization.k8s.io', version: 'v1', resource: 'clusterroles', kind: 'ClusterRole', namespaced: false };
+  const role = (resourceVersion: string, ...verbs: string[]): JsonObject => ({
+    metadata: { name: 'system:node', uid: 'role', resourceVersion, labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } },
+    rules: verbs.map((verb) => ({ verbs: [verb] })),
+  });
+
+  test.each([
+    ['explained', []],
+    ['pending', []],
+    ['unexplained', ['system:node no-record 12']],
+  ] as const)('that changed while the observer was down, %s by a start: found %j', async (verdict, found) => {
+    startVerdict = verdict;
+    attribution.listed(roles, [role('12', 'get', '*')], 12n);
+    expect(await check()).toEqual(found);
+  });
+
+  test('may gain a rule during a start, but not lose one', async () => {
+    startVerdict = 'explained';
+    attribution.listed(roles, [role('9', 'get')], 10n);
+    attribution.changed(roles, role('12', 'get', 'list'), false, null);
+    expect(await check()).toEqual([]);
+    attribution.changed(roles, role('13', 'list'), false, null);
+    expect(await check()).toEqual(['system:node no-record 13']);
+  });
 });
