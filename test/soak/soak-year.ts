@@ -3,6 +3,7 @@ import { drain, driver, powerFailure, recompilation } from '../cluster/year/outa
 import { imitation, upgrade } from '../cluster/year/upgrades.ts';
 import { governEverything, governProduction, release } from '../cluster/year/votes.ts';
 import { playYear, type YearEvent } from '../cluster/year/year.ts';
+import { soak as repair } from './soak-repair.ts';
 
 const EVENTS: readonly YearEvent[] = [
   governProduction,
@@ -26,6 +27,11 @@ const log = (line: string): void => void process.stderr.write(`${new Date().toIS
 const CLUSTERS: Readonly<Record<string, () => Promise<Readonly<Record<string, readonly string[]>>>>> = {
   governed: () => playYear({ failClosed: 'governed', hasAuditLog: false }, EVENTS, log),
   all: () => playYear({ failClosed: 'all', hasAuditLog: true }, EVENTS, log),
+  // Here the chain runs in the cluster that it guards. The part needs root, and ends at its first fault.
+  'real-node': async () => {
+    await repair();
+    return {};
+  },
 };
 
 export async function soak(): Promise<Readonly<Record<string, number>>> {
@@ -35,10 +41,8 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
   const counts: Record<string, number> = {};
   for (const [name, play] of Object.entries(CLUSTERS).filter(([one]) => names.includes(one))) {
     log(`cluster ${name}`);
-    for (const [kind, faults] of Object.entries(await play())) {
-      counts[kind] = (counts[kind] ?? 0) + faults.length;
-      for (const fault of faults) log(`${kind}: ${fault}`);
-    }
+    for (const [kind, { length }] of Object.entries(await play())) counts[kind] = (counts[kind] ?? 0) + length;
+    log(JSON.stringify(counts));
   }
   if (Object.values(counts).some((count) => count > 0))
     throw new Error(`${JSON.stringify(counts)}; the faults are above`);

@@ -44,7 +44,7 @@ export function release(image: string): YearEvent {
       proposals.add(proposalOf(other));
       const { status, message } = await setImage(year, image);
       if (status !== 200) return fault('needlessVotes', message);
-      await committee.until(proposalOf(asked), ({ state }) => state === 'EXECUTED');
+      await committee.until(proposalOf(asked), ({ changes }) => changes[0]?.state === 'EXECUTED');
     },
   };
 }

@@ -36,7 +36,7 @@ export interface YearEvent {
 export async function playYear(
   setting: Setting,
   events: readonly YearEvent[],
-  onEvent?: (name: string) => void,
+  onProgress?: (line: string) => void,
 ): Promise<Faults> {
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-year-'));
   const cluster = { release: RELEASES[0], leaderElection: true };
@@ -52,14 +52,16 @@ export async function playYear(
   const counted = new Set<string>();
   let during = '';
   const fault: Year['fault'] = (kind, what) => {
-    if (!counted.has(what)) faults[kind].push(`${during}: ${what}`);
+    if (counted.has(what)) return;
+    faults[kind].push(`${during}: ${what}`);
+    onProgress?.(`${kind}: ${what}`);
     counted.add(what);
   };
   const year: Year = { ...setting, playground, committee, proposals: new Set(), bypassed: new Set(), fault };
   try {
     for (const { name, play } of events) {
       during = name;
-      onEvent?.(name);
+      onProgress?.(name);
       await play(year);
       await inspect(year);
     }
@@ -88,6 +90,6 @@ async function inspect({ playground, committee, proposals, bypassed, fault }: Ye
   for (const id of await committee.liveProposals()) {
     if (proposals.has(id) || (await committee.proposal(id)).state !== 'OPEN') continue;
     proposals.add(id);
-    fault('needlessVotes', (await playground.chain(null, ['show', String(id)])).stdout);
+    fault('needlessVotes', (await playground.chain(null, ['show', `proposal/${id}`])).stdout);
   }
 }
