@@ -3,6 +3,7 @@ import type { Answer } from './answer.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
 import { attest, empty } from './steps/attest.ts';
+import { bootstrap } from './steps/bootstrap.ts';
 import { canary } from './steps/canary.ts';
 import { decide } from './steps/decide.ts';
 import { decideOrSpool } from './steps/decide-or-spool.ts';
@@ -15,7 +16,7 @@ import { invalidAnswer, silentAnswer } from './messages.ts';
 
 /** In this order; the first answer counts. */
 const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun];
-const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, attest, decide];
+const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, attest, bootstrap, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;
 

@@ -1,3 +1,4 @@
+import type { AttestedChange } from '../src/change/index.ts';
 import { ChainError, isChainError } from '../src/errors/chain-error.ts';
 import type { RecordLedger } from '../src/ports/record-ledger.ts';
 import type { Answer, Answered, ReviewHook } from './answer.ts';
@@ -95,12 +96,22 @@ async function recordReview(
     records.missed();
     throw new ChainError('WEBHOOK_NOT_RECORDED', { reason: 'this node does not have the key of the cluster yet' });
   }
-  const { attestation, empty, dryRun } = change;
-  if (dryRun) return { outcome: 'dry-run' };
-  if (empty) return { outcome: 'empty' };
-  const { attributes, commitment, keyId } = attestation;
-  const recorded = { attributes, commitment, owners, receivedMs: Date.now() };
-  const outcome = await records.record(recorded, keyId, answerByMs - LEDGER_RESERVE_MS);
+  if (change.dryRun) return { outcome: 'dry-run' };
+  if (change.empty) return { outcome: 'empty' };
+  return recordChange(change, owners, answerByMs - LEDGER_RESERVE_MS, records);
+}
+
+/** Spools a change without the parts that only a decision needs, and allows it. Throws WEBHOOK_NOT_RECORDED. */
+export async function recordChange(
+  { attestation }: AttestedChange,
+  owners: ReadReview['owners'],
+  deadlineMs: number,
+  records: RecordLedger,
+): Promise<Answer> {
+  const { unmet: _, ...attributes } = attestation.attributes;
+  const { diff, strict } = attestation.commitment;
+  const recorded = { attributes, commitment: { diff, strict }, owners, receivedMs: Date.now() };
+  const outcome = await records.record(recorded, attestation.keyId, deadlineMs);
   switch (outcome.kind) {
     case 'spooled':
       return { outcome: 'spooled', auditAnnotations: { digest: attestation.digest.diff, spooled: 'true' } };

@@ -1,6 +1,7 @@
 import {
   admissionUidOf,
   attest,
+  BOOTSTRAP_WRITES,
   decodeReview,
   classOf,
   exclusionsFor,
@@ -38,6 +39,8 @@ export interface ReadReview {
   readonly owners: readonly Owner[];
   /** Also for a recorded write: what must be true in the cluster if it really comes from the controller that it names. */
   readonly precondition: ControllerPrecondition | undefined;
+  /** A starting API server makes such writes. */
+  readonly isBootstrap?: true;
   /** Paths of fields that this version does not know, if there are any. */
   readonly unknown?: readonly string[];
 }
@@ -95,7 +98,8 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     const precondition = isRecorded ? preconditionOf(review, context.exclusions) : undefined;
     const subject = { admissionUid, operation, group, resource, subresource, namespace, name, user, dryRun };
     const unknown = review.unknown === undefined ? {} : { unknown: Object.keys(review.unknown) };
-    return { ok: true, review: { subject, class: class_, change, owners, precondition, ...unknown } };
+    const bootstrap = classOf(review, BOOTSTRAP_WRITES) === 'record' ? { isBootstrap: true as const } : {};
+    return { ok: true, review: { subject, class: class_, change, owners, precondition, ...bootstrap, ...unknown } };
   } catch (error) {
     return { ok: false, uid: uid === '' ? uidOfRefused(bytes, error) : uid, error };
   }

@@ -214,3 +214,29 @@ test('only the API server can record', async () => {
   expect((await send(running.port, POD, { path: '/record', client: certificates.somebody })).status).toBe(403);
   expect(running.records.given).toEqual([]);
 });
+
+test.each([
+  ['system:apiserver', 'needs-votes', { recorded: 1, decided: 0 }],
+  ['system:apiserver', 'unmatched', { recorded: 0, decided: 1 }],
+  ['alice', 'needs-votes', { recorded: 0, decided: 1 }],
+] as const)(
+  'P6 an older configuration sends a built-in role of %s to the gate, %s: %j',
+  async (username, kind, expected) => {
+    running = await start(certificates);
+    running.ledger.evaluation =
+      kind === 'unmatched' ? { kind } : { kind, policies: ['rbac'], approvals: 2, proposal: null };
+    const name = 'system:controller:next';
+    const target = {
+      group: 'rbac.authorization.k8s.io',
+      resource: 'clusterroles',
+      kind: 'ClusterRole',
+      namespace: '',
+      name,
+    };
+    const object = { metadata: { name, labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } } };
+    const body = JSON.stringify(review('CREATE', target, { userInfo: { username }, object }));
+    const { json } = await send(running.port, body, { client: certificates.apiServer });
+    expect(json.response).toMatchObject({ allowed: true });
+    expect({ recorded: running.records.given.length, decided: running.ledger.asked.length }).toEqual(expected);
+  },
+);

@@ -16,7 +16,11 @@ const role = (verbs: readonly string[], metadata: Plain = {}): Plain => ({
   metadata: { ...builtIn, ...metadata },
   rules: verbs.length === 0 ? null : verbs.map((verb) => ({ verbs: [verb] })),
 });
-const binding = (subjects: readonly Plain[], name = builtIn.name): Plain => ({ metadata: builtIn, roleRef: { name }, subjects });
+const binding = (subjects: readonly Plain[], name = builtIn.name): Plain => ({
+  metadata: builtIn,
+  roleRef: { name },
+  subjects,
+});
 const schema = (isAutoUpdated: boolean): Plain => ({
   metadata: { name: 'next', annotations: { 'apf.kubernetes.io/autoupdate-spec': String(isAutoUpdated) } },
 });

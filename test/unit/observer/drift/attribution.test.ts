@@ -777,9 +777,20 @@ test.each([
 });
 
 describe('P4 a built-in role without a record', () => {
-  const roles: ApiResource = { group: 'rbac.authorization.k8s.io', version: 'v1', resource: 'clusterroles', kind: 'ClusterRole', namespaced: false };
+  const roles: ApiResource = {
+    group: 'rbac.authorization.k8s.io',
+    version: 'v1',
+    resource: 'clusterroles',
+    kind: 'ClusterRole',
+    namespaced: false,
+  };
   const role = (resourceVersion: string, ...verbs: string[]): JsonObject => ({
-    metadata: { name: 'system:node', uid: 'role', resourceVersion, labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } },
+    metadata: {
+      name: 'system:node',
+      uid: 'role',
+      resourceVersion,
+      labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' },
+    },
     rules: verbs.map((verb) => ({ verbs: [verb] })),
   });
 
