@@ -1,8 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { createReadStream, createWriteStream, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, createWriteStream, globSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress } from 'node:zlib';
+import { withLock } from '../../tools/control-plane/lock.ts';
 import { createAuthority, issue } from '../../tools/control-plane/pki.ts';
 import { NodeRun } from '../fault/harness/node-run.ts';
 import type { CommandResult } from '../../tools/playground/run-command.ts';
@@ -17,15 +20,20 @@ export class StoredState {
     this.folder = folder;
   }
 
-  static async unpack(archive: string, folder: string): Promise<StoredState> {
-    // Through a file: tar may stop reading a pipe at the end mark of the archive, before the padding after it.
-    const tar = join(folder, 'state.tar');
-    await pipeline(createReadStream(archive), createBrotliDecompress(), createWriteStream(tar));
-    execFileSync('tar', ['-x', '-f', tar, '-C', folder]);
-    rmSync(tar);
-    const state = new StoredState(folder);
-    await state.#renewApiCertificates();
-    return state;
+  /** Runs `body` on a copy of the named state. The addresses of the nodes are in the genesis, so a machine runs one state at a time. */
+  static use(name: string, body: (state: StoredState) => Promise<void>): Promise<void> {
+    return withLock(join(tmpdir(), 'kubectl-chain-released.lock'), async () => {
+      const state = new StoredState(mkdtempSync(join(tmpdir(), 'kubectl-chain-released-')));
+      try {
+        await state.#unpack(join(import.meta.dirname, name, 'state.tar.br'));
+        await state.#renewApiCertificates();
+        await body(state);
+      } finally {
+        await Promise.all(state.#nodes.map((node) => node.kill()));
+        // The CometBFT of a killed node writes for a moment longer.
+        await rm(state.folder, { recursive: true, force: true, maxRetries: 10 });
+      }
+    });
   }
 
   /** Configuration files of the nodes. */
@@ -35,10 +43,6 @@ export class StoredState {
 
   async start(): Promise<void> {
     for (const config of this.configs) this.#nodes.push(await NodeRun.start(config, join(dirname(config), 'node.log')));
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.#nodes.map((node) => node.kill()));
   }
 
   /** The last lines of the logs of the nodes, to explain a failure. */
@@ -62,12 +66,27 @@ export class StoredState {
     });
   }
 
+  /** The output of a command that must succeed. */
+  async output(...words: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.chain(...words);
+    if (code !== 0) throw new Error(`kubectl chain ${words.join(' ')} exited with ${code}: ${stderr}\n${this.logs}`);
+    return stdout;
+  }
+
   /** The output of a command at that time, without parts that depend on the current length of the log. */
   expected(command: string): readonly Readonly<Record<string, unknown>>[] {
     const text = readFileSync(join(this.folder, `expected-${command}.json`), 'utf8');
     return (JSON.parse(text) as { items: Record<string, unknown>[] }).items.map(
       ({ proof: _proof, provenComplete: _provenComplete, ...item }) => item,
     );
+  }
+
+  async #unpack(archive: string): Promise<void> {
+    // Through a file: tar may stop reading a pipe at the end mark of the archive, before the padding after it.
+    const tar = join(this.folder, 'state.tar');
+    await pipeline(createReadStream(archive), createBrotliDecompress(), createWriteStream(tar));
+    execFileSync('tar', ['-x', '-f', tar, '-C', this.folder]);
+    await rm(tar);
   }
 
   get #authorityFile(): string {

@@ -23,16 +23,10 @@ export function pluginSurface(): Surface {
 }
 
 /** As the help shows them, because the program cannot be loaded without running it. */
-export async function nodeSurface(): Promise<Surface> {
-  const program = await shippedNode();
-  const help = async (...words: string[]): Promise<string> =>
-    (await mustRun(NODE, [program, ...words, '--help'])).stdout;
-  const flags = (text: string): readonly string[] =>
-    [...text.matchAll(/^ +(?:-\w, )?(--[a-z][a-z-]+)/gm)].map(([, flag = '']) => flag);
-  const all = await help();
-  const commands = [...(all.split(/^Commands:$/m)[1] ?? '').matchAll(/^ {2}([a-z][a-z-]*)/gm)].map(
-    ([, name = '']) => name,
-  );
-  const each = commands.filter((name) => name !== 'help').map(async (name) => [name, flags(await help(name))] as const);
-  return { '': flags(all), ...Object.fromEntries(await Promise.all(each)) };
+export async function nodeSurface(...words: readonly string[]): Promise<Surface> {
+  const help = (await mustRun(NODE, [await shippedNode(), ...words, '--help'])).stdout;
+  const names = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = '']) => name);
+  const commands = names(help.split(/^Commands:\n/m)[1]?.split('\n\n')[0] ?? '', /^ {2}(?!help\b)([a-z][a-z-]*)/gm);
+  const below = await Promise.all(commands.map((name) => nodeSurface(...words, name)));
+  return Object.assign({ [words.join(' ')]: names(help, /^ +(?:-\w, )?(--[a-z][a-z\d-]+)/gm) }, ...below) as Surface;
 }

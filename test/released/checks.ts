@@ -1,0 +1,87 @@
+/** What must hold for the state of every release. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import type { StatusJson } from '../../cmd/kubectl-chain/status/status-json.ts';
+import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
+import { SINCE_VERSION } from '../../src/types/rules.ts';
+import { runChainNode } from '../fault/harness/node-run.ts';
+import type { StoredState } from './state.ts';
+
+export const WAIT = { timeout: 120_000, interval: 500 };
+
+const POLICY = `apiVersion: kubectl-chain.dev/v1alpha1
+kind: ChangePolicy
+metadata: {name: later}
+spec:
+  clusters: ["*"]
+  match: [{operations: [DELETE], resources: [{group: "", resource: configmaps}]}]
+  require: {approvals: 1, excludeAuthor: org}
+  deadlines: {voting: 1h, execution: 1h}
+`;
+
+/** The data passes `fsck`, the nodes start on it, and the client reads what the release printed. */
+export async function expectOpens(state: StoredState): Promise<void> {
+  const checked = await Promise.all(state.configs.map((config) => runChainNode(['fsck', '--config', config])));
+  expect(checked.filter(({ code }) => code !== 0)).toEqual([]);
+  await state.start();
+  await expectOfEveryNode(state, { ready: true, notReady: [] });
+  await expectRecords(state);
+  expect(await listed(state, 'policies')).toMatchObject(state.expected('policies'));
+}
+
+/** The bundle that the release exported into this directory still verifies. */
+export async function expectVerifies(state: StoredState, bundle: string): Promise<void> {
+  const dir = join(state.folder, bundle);
+  const pinned = ['--offline', `--genesis=${readFileSync(`${dir}.genesis`, 'utf8').trim()}`];
+  expect(await state.output('verify', `--bundle=${dir}`, ...pinned, '-o=jsonpath={.outcome}'), bundle).toBe('MATCH');
+}
+
+/** The committee decides under the rules of the release, votes for the newest ones, and decides under those, with receipts. */
+export async function expectUpgrades(state: StoredState): Promise<void> {
+  const file = join(state.folder, 'policy.yaml');
+  writeFileSync(file, POLICY);
+  await decide(state, 'policy', '-f', file);
+
+  // That version always has receipts, and no upgrade takes them away.
+  const hadReceipts = (await status(state)).appVersion === SINCE_VERSION.epochs;
+  await decide(state, 'upgrade');
+  expect((await status(state)).appVersion).toBe(APP_VERSION_NEWEST);
+  expect(await state.output('params')).toMatch(new RegExp(`receipts +${hadReceipts}`));
+  if (!hadReceipts) await decide(state, 'receipts');
+  expect(await state.output('params')).toMatch(/receipts +true/);
+  writeFileSync(file, `${POLICY}  mode: warn\n`);
+  await decide(state, 'policy', '-f', file);
+
+  // Three nodes are a quorum, so the votes do not show that the fourth has followed.
+  await expectOfEveryNode(state, { ready: true, rules: { inForce: APP_VERSION_NEWEST } });
+  await expectRecords(state);
+}
+
+/** Whatever the exit code, which tells the health. */
+async function status(state: StoredState): Promise<StatusJson> {
+  const { stdout, stderr } = await state.chain('status', '-o=json');
+  if (stdout === '') throw new Error(`${stderr}\n${state.logs}`);
+  return JSON.parse(stdout) as StatusJson;
+}
+
+async function expectOfEveryNode(state: StoredState, expected: object): Promise<void> {
+  await expect.poll(async () => (await status(state)).nodes, WAIT).toMatchObject(state.configs.map(() => expected));
+}
+
+async function expectRecords(state: StoredState): Promise<void> {
+  const records = await listed(state, 'audit', '-A', '--raw', '--limit=1000');
+  for (const record of state.expected('audit'))
+    expect(records.find(({ index }) => index === record['index'])).toMatchObject(record);
+}
+
+async function listed(state: StoredState, ...words: readonly string[]): Promise<readonly Record<string, unknown>[]> {
+  return (JSON.parse(await state.output(...words, '-o=json')) as { items: Record<string, unknown>[] }).items;
+}
+
+async function decide(state: StoredState, ...what: readonly string[]): Promise<void> {
+  const [proposal = ''] = (await state.output('propose', ...what, '--key=alice', '--yes')).split(' ');
+  for (const member of ['alice', 'bob', 'carol'])
+    await state.output('vote', proposal, '--approve', `--key=${member}`, '--yes');
+  await state.output('wait', proposal, '--for=executed', '--timeout=60s');
+}
