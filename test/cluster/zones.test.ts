@@ -2,3 +2,4 @@
 
 import './zones/shared-playground.ts';
 import './zones/open-route.ts';
+import './zones/votes.ts';

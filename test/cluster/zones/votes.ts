@@ -9,7 +9,8 @@ const eventually = { timeout: 90_000, interval: 250 };
 
 const entries = async () =>
   (await asAdmin(world.playground, 'GET', GATE))['webhooks'] as readonly { readonly name: string }[];
-const plugin = (...args: readonly string[]) => world.playground.chain('alice', [...args, '--context=alice']);
+const plugin = (...args: readonly string[]) =>
+  world.playground.chain(args[0] === 'propose' ? 'alice' : null, [...args, '--context=alice']);
 const findingCount = async (): Promise<number> => (await allFindings(world.committee.reader)).length;
 
 async function install(): Promise<void> {
