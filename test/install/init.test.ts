@@ -98,6 +98,7 @@ test('P6: check names the drivers that are neither exempt nor outside the closed
   } as const;
   expect(await named({})).toEqual(DRIVERS);
   expect(await named({ operators: [attacher] })).toEqual(DRIVERS.slice(0, 3));
+  expect(await named({ failClosed: 'governed', driverNamespaces: ['net'] })).toEqual(DRIVERS.slice(0, 3));
   expect(await named({ failClosed: 'governed' }, ['shop'])).toEqual([]);
   expect(await named({ failClosed: 'governed', driverNamespaces: ['net'] }, ['c*', 'n*'])).toEqual([
     'calico-system/agent',

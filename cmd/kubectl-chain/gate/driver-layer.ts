@@ -8,6 +8,8 @@ import type { Layer, List } from './layer.ts';
 
 /** So that the table fits a terminal. */
 const summaryCharsMax = 80;
+/** Network drivers keep addresses and identities in custom resources without a namespace. */
+const anyClusterObject = { group: '*', resource: '*', subresource: '', namespace: '', name: '*' };
 
 /** Whether the chain's pods could start again without the chain. Optional, because nodes outside the cluster need no driver. */
 export async function driverLayer(list: List, record: ClusterRecord, policies: readonly Policy[]): Promise<Layer> {
@@ -24,7 +26,7 @@ export async function driverLayer(list: List, record: ClusterRecord, policies: r
   const names = blocked.map(({ name }) => name).join(', ');
   const remedy =
     record.failClosed === 'governed'
-      ? 'Narrow the policy that reaches them, or: kubectl chain propose cluster --driver-namespace NAMESPACE'
+      ? 'Narrow the policy that reaches them, or exempt their writes. For those in their own namespace: kubectl chain propose cluster --driver-namespace NAMESPACE'
       : 'Exempt them (docs/install.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
   return {
     ...layer,
@@ -40,7 +42,10 @@ export function blockedDrivers(
   { namespaces, zone }: GateScope,
   operators: ClusterRecord['operators'] = [],
 ): readonly Driver[] {
-  return drivers.filter(({ write, workload }) => {
+  const isRefused = (request: typeof anyClusterObject): boolean =>
+    isGated(namespaces, request) &&
+    (['CREATE', 'UPDATE'] as const).some((operation) => isClosed(zone, { ...request, operation }));
+  return drivers.filter(({ role, write, workload }) => {
     const [resource = '', subresource = ''] = write.resource.split('/');
     const namespace = write.isNamespaced ? (workload?.namespace ?? 'kube-system') : '';
     const request = { group: write.group, resource, subresource, namespace, name: '*' };
@@ -49,8 +54,7 @@ export function blockedDrivers(
         (workload === undefined || user === workload.user) &&
         (resource === '*' || (group === write.group && resources.includes(write.resource))),
     );
-    const isRefused = (['CREATE', 'UPDATE'] as const).some((operation) => isClosed(zone, { ...request, operation }));
-    return isGated(namespaces, request) && isRefused && !isExempt;
+    return !isExempt && (isRefused(request) || (role === 'network driver' && isRefused(anyClusterObject)));
   });
 }
 
