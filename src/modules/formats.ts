@@ -6,6 +6,7 @@ export * as committee from './committee/formats.ts';
 export * as emergency from './emergency/formats.ts';
 export * as engine from './engine/formats.ts';
 export * as findings from './findings/formats.ts';
+export * as gaps from './gaps/formats.ts';
 export * as metering from './metering/formats.ts';
 export * as notary from './notary/formats.ts';
 export * as proposals from './proposals/formats.ts';

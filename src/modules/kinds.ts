@@ -6,6 +6,7 @@ export * as committee from './committee/kinds.ts';
 export * as emergency from './emergency/kinds.ts';
 export * as engine from './engine/kinds.ts';
 export * as findings from './findings/kinds.ts';
+export * as gaps from './gaps/kinds.ts';
 export * as metering from './metering/kinds.ts';
 export * as notary from './notary/kinds.ts';
 export * as proposals from './proposals/kinds.ts';

@@ -176,6 +176,7 @@ export class ObserverService {
   #observerDeps(cluster: ClusterId, access: () => ClusterConfig): ObserverDeps {
     const { config, cluster: settings, self, host, own, bodies, admission, metrics, log } = this.#deps;
     const warn = (message: string, details: object): void => log.warn(details, message);
+    const isCurrent = (): boolean => host.obstacle() === null && host.catchingUpTo === null;
     return {
       config: { ...config, cluster: settings },
       cluster,
@@ -198,7 +199,7 @@ export class ObserverService {
       }),
       connected: () => host.mesh.connected(),
       caughtUp: () => this.#catchUp(cluster),
-      isCurrent: () => host.obstacle() === null && host.catchingUpTo === null,
+      isCurrent,
       publish: async (results) => {
         const outcome = await this.#publish(cluster, results);
         if (outcome.kind === 'rejected' && outcome.code === 'NODE_NOT_READY') throw new Error(outcome.message);
@@ -215,11 +216,12 @@ export class ObserverService {
         if (isOnLog) metrics.findingsReported.inc({ kind: report.finding });
         return isOnLog;
       },
-      publishReading: async (reading) => {
-        const outcome = await own.submit({ kind: 'meter-reading', cluster, ...reading });
-        if (outcome.kind === 'rejected') throw new Error(outcome.message);
-        if (outcome.kind !== 'committed' || outcome.result.decision !== 'DONE')
-          throw new Error('a reading did not reach the log');
+      publishReading: async (reading) =>
+        checkLogged(await own.submit({ kind: 'meter-reading', cluster, ...reading }), 'a reading'),
+      publishCanaries: async (report) => {
+        // Each attempt is a new transaction, and would wait in the mempool.
+        if (!isCurrent()) throw new Error('the results of its canaries wait for a quorum');
+        checkLogged(await own.submit({ kind: 'canary-report', cluster, ...report }), 'the results of its canaries');
       },
       publishResult: async (proposal, result, secret) =>
         void (await own.submit({ kind: 'task-result', proposal, result, secret })),
@@ -288,28 +290,16 @@ export class ObserverService {
   }
 }
 
+function checkLogged(outcome: SubmitOutcome, what: string): void {
+  if (outcome.kind === 'rejected') throw new Error(outcome.message);
+  if (outcome.kind !== 'committed' || outcome.result.decision !== 'DONE')
+    throw new Error(`${what} did not reach the log`);
+}
+
 /** Where this node stores what it knows about a cluster. */
 function localOf({ local }: Pick<Store, 'local'>, cluster: ClusterSettings | undefined): Store['local'] {
   if (cluster === undefined || !isObserving(cluster)) return local;
   const first = local.text(firstName);
   if (first === undefined) local.save(firstName, cluster.name);
   return (first ?? cluster.name) === cluster.name ? local : local.within(`cluster/${cluster.name}/`);
-}
-
-/** Computed on request: with a stored value, a loop that hangs would still show the last one. */
-export function registerObserverGauges(
-  { detectorAges, meteredObjects }: NodeMetrics,
-  observers: readonly ObserverService[],
-): void {
-  meteredObjects.onScrape((gauge) => {
-    gauge.reset();
-    for (const { meteredObjects: count, metricLabels } of observers)
-      if (count !== undefined) gauge.set(metricLabels, count);
-  });
-  detectorAges.onScrape((gauge) => {
-    gauge.reset();
-    for (const observer of observers)
-      for (const { name, secondsAgo } of observer.status()?.looks ?? [])
-        gauge.set({ detector: name, ...observer.metricLabels }, secondsAgo ?? Math.round(process.uptime()));
-  });
 }

@@ -5,6 +5,8 @@ import type { DetectorContext } from './context.ts';
 import { GateDetectors } from './detectors/gate-detectors.ts';
 import type { Attribution } from './drift/attribution.ts';
 import { DriftDetector, type DriftDeps, type FindingDelay } from './drift/drift-detector.ts';
+import { GapReporter } from './gaps/gap-reporter.ts';
+import type { CanaryReportDraft } from './gaps/local-timeline.ts';
 import type { DetectorHealth } from './health.ts';
 import type { FindingReportDraft } from './report/finding-reporter.ts';
 import { ReportLoop } from './report/report-loop.ts';
@@ -17,6 +19,8 @@ export interface BypassOutputs {
   readonly publishHooks: (hooks: readonly SeenHook[], throughVersion: string) => Promise<void>;
   readonly publishScope: (report: ScopeReport) => Promise<void>;
   readonly eventWritten: () => void;
+  /** Rejects unless it is on the log. */
+  readonly publishCanaries: (report: CanaryReportDraft) => Promise<void>;
   /** The API server admitted a write of the control plane although the record hook did not answer. */
   readonly recordPassed: () => void;
   readonly measured: (open: readonly Finding[], compared: number) => void;
@@ -29,6 +33,7 @@ export class BypassDetector {
   /** Receives the watched objects. */
   readonly attribution: Attribution;
   readonly #gate: GateDetectors;
+  readonly #gaps: GapReporter;
   readonly #parts: readonly { start(): void; stop(): void }[];
   readonly #comparesTemplates: boolean;
 
@@ -36,7 +41,20 @@ export class BypassDetector {
     const { auditLog: file, podsRewritten } = context.settings;
     const { publishHooks, publishScope, recordPassed } = outputs;
     const onChange = (): void => reports.runSoon();
-    const gate = new GateDetectors({ ...context, publishHooks, publishScope, caughtUp: deps.caughtUp, onChange });
+    const gate = new GateDetectors({
+      ...context,
+      publishHooks,
+      publishScope,
+      caughtUp: deps.caughtUp,
+      onChange,
+      onRound: (round) => this.#gaps.add(round),
+    });
+    this.#gaps = new GapReporter(context, {
+      health,
+      publish: outputs.publishCanaries,
+      connected: deps.log.connected,
+      sendCanaries: () => gate.sendCanaries(),
+    });
     const isPartOfGate = gate.isPartOfGate.bind(gate);
     const drift = new DriftDetector(context, { ...deps, isPartOfGate, onFound: onChange });
     const { attribution } = drift;
@@ -59,7 +77,7 @@ export class BypassDetector {
     });
     this.attribution = attribution;
     this.#gate = gate;
-    this.#parts = [gate, ...(audit === undefined ? [] : [audit]), reports, drift];
+    this.#parts = [gate, this.#gaps, ...(audit === undefined ? [] : [audit]), reports, drift];
     this.#comparesTemplates = podsRewritten !== true;
   }
 
@@ -72,6 +90,6 @@ export class BypassDetector {
   }
 
   status(): Omit<ObserverStatus, 'looks' | 'coverage'> {
-    return { ...this.#gate.status(), templatesCompared: this.#comparesTemplates };
+    return { ...this.#gate.status(), ...this.#gaps.status(), templatesCompared: this.#comparesTemplates };
   }
 }

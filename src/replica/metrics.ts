@@ -161,6 +161,11 @@ export function createMetrics() {
       'Time since each detector, watch and loop last saw everything that it must see, or since the node started; absent if the node does not observe. Only clusters in `observe` have the label `cluster`',
       ['detector', 'cluster'] as const,
     ),
+    openZoneGap: computed(
+      'open_zone_gap',
+      "1 while this observer's canaries do not prove that all hooks receive the writes of the open zone; absent without an open zone. Only clusters in `observe` have the label `cluster`",
+      ['cluster'] as const,
+    ),
     accountCost: computed(
       'account_cost',
       'What each account of a tariff has cost in the open period, before subsidies and fees; 0 again with each period',

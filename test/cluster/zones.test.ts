@@ -2,4 +2,5 @@
 
 import './zones/shared-playground.ts';
 import './zones/open-route.ts';
+import './zones/gaps.ts';
 import './zones/votes.ts';

@@ -59,6 +59,7 @@ const metrics: Readonly<Record<string, readonly [labels: string, good: string, b
   admission_reviews_total: ['outcome="unavailable"', '7x30', '0+1x30'],
   findings_open: ['kind="unrecorded", state="OPEN"', '0x30', '1x30'],
   observer_look_age_seconds: ['detector="gate"', '60x30', '61x30'],
+  open_zone_gap: ['', '0x30', '1x30'],
   spool_records: ['', '10000x30', '10001x30'],
   data_free_bytes: ['', '1073741824x30', '1073741823x30'],
   owed_lost_total: ['', '0x30', '1x30'],
@@ -88,7 +89,7 @@ test('every alert fires with the label namespace, by which an AlertmanagerConfig
   const { true: ofNoNode = [], false: ofNode = [] } = Object.groupBy(all, (alert) =>
     String(alert.includes('NotScraped')),
   );
-  expect([ofNoNode.length, ofNode.length]).toEqual([1, 12]);
+  expect([ofNoNode.length, ofNode.length]).toEqual([1, 13]);
   expect(mismatches(node(false), 'namespace', { '20m': ofNode })).toBe('');
   const elsewhere = { 'up{job="kubectl-chain", namespace="other", pod="alpha-0"}': '1x30' };
   expect(mismatches(elsewhere, 'namespace', { '10m': [], '20m': ofNoNode })).toBe('');

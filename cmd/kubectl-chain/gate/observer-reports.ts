@@ -84,6 +84,7 @@ function observerStatus(reported: JsonObject): ObserverStatus {
     hooks: objectsOf(reported['hooks']).map(({ name, proven }) => ({ name: textOf(name), proven: proven === true })),
     operatorsInstalled: reported['operatorsInstalled'] !== false,
     templatesCompared: reported['templatesCompared'] !== false,
+    ...('openZoneProven' in reported && { openZoneProven: reported['openZoneProven'] === true }),
     ...(Array.isArray(reported['notApplied']) && {
       notApplied: (reported['notApplied'] as readonly Json[]).map(textOf),
     }),

@@ -6,6 +6,7 @@ import { Changes, type Change } from './changes.ts';
 import { readDecisions, type Decisions } from './decisions.ts';
 import { eventsIn, Findings } from './events.ts';
 import { Observers } from './observers.ts';
+import { openZoneGaps } from './open-zones.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeOf, timeText, type Exception, type Row } from './row.ts';
@@ -25,8 +26,11 @@ export interface Summary {
   readonly clusters: readonly string[];
   /** Clusters whose gate covers only these namespaces. */
   readonly gates: Readonly<Record<string, readonly string[]>>;
+  /** Clusters that had an open zone in the period: the log may lack writes of that zone. */
+  readonly openZones: readonly string[];
   /** Null for all. */
   readonly namespace: string | null;
+  /** Of the log, not of the clusters. */
   readonly provenComplete: boolean;
   /** Why it is not. */
   readonly problems: readonly string[];
@@ -148,6 +152,7 @@ export class Report {
       for await (const row of findings.rows(reader, cluster, scope)) this.#others.push(row);
     }
     this.#others.push(...(await recordingGaps(reader, scope, progress)));
+    const openZones = await this.#collectGaps();
     const problems = this.#problems();
     for (const problem of problems) {
       const fields = {
@@ -167,6 +172,7 @@ export class Report {
       asOf: timeOf(scope.asOfMs),
       clusters: clusters.map(({ name }) => name),
       gates: Object.fromEntries(clusters.flatMap(({ name, namespaces }) => (namespaces ? [[name, namespaces]] : []))),
+      openZones,
       namespace: scope.namespace,
       provenComplete: problems.length === 0,
       problems,
@@ -176,6 +182,19 @@ export class Report {
       controlPlaneWrites: changes.controlPlaneWrites,
       version,
     };
+  }
+
+  /** Returns the clusters with an open zone. */
+  async #collectGaps(): Promise<readonly string[]> {
+    const openZones: string[] = [];
+    for (const cluster of this.#observers.keys()) {
+      const records = this.#decisions.configuration.clusters.of(cluster);
+      const gaps = await openZoneGaps(this.#reader, this.scope, cluster, records);
+      if (gaps === undefined) continue;
+      openZones.push(cluster);
+      this.#others.push(...gaps);
+    }
+    return openZones;
   }
 
   #problems(): readonly string[] {

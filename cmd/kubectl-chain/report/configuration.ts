@@ -3,10 +3,10 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
+import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { ChainParams, ClusterRecord, ConfigPolicy, Genesis } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import { clusterWeakenings } from '../cluster-records/review-cluster.ts';
 import { when, yamlDiff } from '../config/change-review.ts';
 import { reviewTickets } from '../emergency/review-emergency.ts';
@@ -19,9 +19,14 @@ import { approversOf, authorOf } from './approvals.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
 
+export interface Version<T> {
+  readonly fromMs: number;
+  readonly value: T | undefined;
+}
+
 /** The versions of named documents over time. */
 class Versions<T> {
-  readonly #byName = new Map<string, { readonly fromMs: number; readonly value: T | undefined }[]>();
+  readonly #byName = new Map<string, Version<T>[]>();
 
   /** Returns the version that it replaces. Calls must be in the order of time. */
   put(name: string, fromMs: number, value: T | undefined): T | undefined {
@@ -33,6 +38,11 @@ class Versions<T> {
 
   at(name: string, timeMs: number): T | undefined {
     return this.#byName.get(name)?.findLast(({ fromMs }) => fromMs <= timeMs)?.value;
+  }
+
+  /** Oldest first. */
+  of(name: string): readonly Version<T>[] {
+    return this.#byName.get(name) ?? [];
   }
 
   allAt(timeMs: number): readonly T[] {

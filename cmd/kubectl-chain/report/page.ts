@@ -5,6 +5,7 @@ import { jsonText } from '../output/json.ts';
 import { chartOf } from './chart.ts';
 import type { Report, Summary } from './collect.ts';
 import { hasContent } from './diffs.ts';
+import { openZoneLimit } from './open-zones.ts';
 import { SCRIPT } from './page-script.ts';
 import { STYLE } from './page-style.ts';
 import { numberText } from './progress.ts';
@@ -38,6 +39,10 @@ const EXPLAINED: Readonly<Record<Exception, readonly [title: string, meaning: st
     'A policy asked for approval, but was set to warn only, so the change went through without it.',
   ],
   weakened: ['Weakened policy', 'A vote changed the rules so that they demand less than before.'],
+  gap: [
+    'Gap',
+    'Too few observers saw the gate answer, so changes that need no approval could be made without a record.',
+  ],
   unobserved: [
     'Not observed',
     'The log shows that the cluster was not watched, so a bypass could have gone unnoticed.',
@@ -79,7 +84,8 @@ export function* pagePieces(report: Report): Generator<Piece> {
   const period = `${shortTime(summary.since)} to ${shortTime(summary.until)} UTC`;
   const where = summary.namespace === null ? 'All namespaces' : `Namespace ${summary.namespace}`;
   const kinds = EXCEPTIONS.filter((kind) => summary.exceptions[kind] > 0);
-  const absent = EXCEPTIONS.filter((kind) => kind !== 'incomplete' && !kinds.includes(kind));
+  const unnamed = ['incomplete', ...(summary.openZones.length === 0 ? ['gap'] : []), ...kinds];
+  const absent = EXCEPTIONS.filter((kind) => !unnamed.includes(kind));
   yield `<!doctype html>
 <html lang="en"><head><meta charset="utf-8">
 <meta name="generator" content="kubectl-chain ${summary.version}">
@@ -117,13 +123,14 @@ ${verifySection(report)}
 }
 
 function summarySection(summary: Summary): string {
-  const { changes, approved, exceptional, exceptions, provenComplete, problems, gates } = summary;
+  const { changes, approved, exceptional, exceptions, provenComplete, problems, gates, openZones } = summary;
   const total = Object.values(exceptions).reduce((sum, count) => sum + count);
   const figure = (count: number, words: string, style = ''): string =>
     `<li class="${style}"><b>${numberText(count)}</b>${words}</li>`;
+  const caveats = html(openZones.map((cluster) => ` The gate of ${openZoneLimit(cluster)}.`).join(''));
   const verdict = provenComplete
-    ? '<p class="verdict"><b>Proven complete.</b> Every record of the log in this period was read and checked against the signatures of the organisations. None is missing.</p>'
-    : `<p class="verdict bad"><b>Not proven complete:</b> ${html(problems.join('; '))}.</p>`;
+    ? `<p class="verdict"><b>Proven complete${caveats === '' ? '' : ' for the log only'}.</b> Every record of the log in this period was read and checked against the signatures of the organisations. None is missing.${caveats}</p>`
+    : `<p class="verdict bad"><b>Not proven complete:</b> ${html(problems.join('; '))}.${caveats}</p>`;
   const limits = Object.entries(gates).map(
     ([cluster, namespaces]) => ` In cluster ${cluster}, the log covers only the namespaces ${namespaces.join(', ')}.`,
   );

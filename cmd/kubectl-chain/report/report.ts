@@ -8,6 +8,7 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
+import { openZoneLimit } from './open-zones.ts';
 import { diffLine, pagePieces, type Piece } from './page.ts';
 import { Progress } from './progress.ts';
 import type { Row } from './row.ts';
@@ -55,6 +56,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
       } else if (!(await verify(session, identity, pieces, file))) return exitCode.refused;
+      for (const cluster of made.summary.openZones) terminal.stderr(`note: ${openZoneLimit(cluster)}\n`);
       for (const problem of made.summary.problems) terminal.stderr(`warning: NOT PROVEN COMPLETE: ${problem}\n`);
       return made.summary.provenComplete ? exitCode.ok : exitCode.couldNot;
     });
@@ -114,8 +116,9 @@ function summaryNote({ summary }: Report): string {
   const gates = Object.entries(summary.gates).map(
     ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
   );
+  const verdict = summary.openZones.length === 0 ? ': proven complete' : ': proven complete for the log only';
   return [
-    `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? ': proven complete' : ''}\n`,
+    `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
     controlPlaneWrites === 0
       ? ''
       : `note: the control plane wrote ${counted(controlPlaneWrites, 'time')}; only --all lists that\n`,

@@ -8,6 +8,7 @@ export const EXCEPTIONS = [
   'finding',
   'warned',
   'weakened',
+  'gap',
   'unobserved',
   'frozen-key',
 ] as const;
@@ -40,6 +41,8 @@ export interface Row {
   readonly exception: Exception | null;
   /** Block time, RFC 3339. */
   readonly time: string;
+  /** Only of a gap, which begins at `time`; null if it has not ended. Both are by the observers' clocks. */
+  readonly until?: string | null;
   readonly record: number | null;
   /** Position in a record with several entries. */
   readonly entry: number | null;

@@ -30,7 +30,7 @@ export async function checkHealth(
     session.options.endpoint ?? chain.endpoints,
   );
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
-  const { isSettling, ...proven } = await provenPart(session, validators, reports, nowMs);
+  const { isSettling, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
   const reasons = [...committee.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;

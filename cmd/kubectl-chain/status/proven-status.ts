@@ -19,6 +19,7 @@ import { releasesNow } from '../releases/releases.ts';
 import { RECENT_PROPOSALS, votingTimes, votingWarnings, type VotingJson } from './voting-times.ts';
 import { tasksIn, taskWarnings } from '../tasks/tasks.ts';
 import { assessCluster, clusterJson, clustersWithHooks, clusterWarnings } from './cluster-health.ts';
+import { clusterGaps, currentGapLines, pastGapLines } from './gaps.ts';
 import type { StatusJson } from './status-json.ts';
 
 const weekMs = 7 * 86_400_000;
@@ -34,6 +35,7 @@ type Proven = { readonly isSettling: boolean } & Pick<
   | 'freshReason'
   | 'openProposals'
   | 'findings'
+  | 'gaps'
   | 'tasks'
   | 'voting'
   | 'releases'
@@ -57,6 +59,7 @@ const emptyChain: Proven = {
   freshReason: 'the chain has no block yet',
   openProposals: 0,
   findings: [],
+  gaps: [],
   tasks: [],
   voting: [],
   releases: [],
@@ -72,11 +75,11 @@ const emptyChain: Proven = {
   warnings: [],
 };
 
-/** What the state at a verified head shows. Only `reports` is the word of the nodes. */
+/** What the state at a verified head shows. Only `reports` and `missing` are the word of the nodes. */
 export async function provenPart(
   { reader }: Session,
   validators: readonly Validator[],
-  reports: readonly ClusterReport[],
+  { reports, missing }: { readonly reports: readonly ClusterReport[]; readonly missing: readonly string[] },
   nowMs: number,
 ): Promise<Proven> {
   if ((await reader.head()) === undefined) return emptyChain;
@@ -98,6 +101,9 @@ export async function provenPart(
   const clusters = guarded.map((cluster) =>
     assessCluster(cluster, findings, reports, { validators: validators.length, nowMs }),
   );
+  const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
+  const known = { validators: validators.length, provenMs, reports, missing };
+  const gaps = (await Promise.all(guarded.map(({ record }) => clusterGaps(reader, record, known)))).flat();
   const records = await recordsIn(reader, validators);
   const tasks = (await tasksIn(reader, documentOf<number[]>(values, TASKS_KEY) ?? [])).filter(
     ({ proposed }) => nowMs - Date.parse(proposed) < weekMs,
@@ -117,6 +123,7 @@ export async function provenPart(
     freshReason: freshness.reason,
     openProposals: live.filter(({ proposal }) => proposal.state === 'OPEN').length,
     findings,
+    gaps,
     tasks,
     voting,
     releases: values.get(RELEASES_KEY) === undefined ? [] : await releasesNow(reader, nowMs),
@@ -125,13 +132,14 @@ export async function provenPart(
     clusters: clusters.map(clusterJson),
     ...exceptions,
     alarms: clusters.flatMap(({ alarms }) => alarms),
-    reasons: clusters.flatMap(({ assessment }) => assessment.reasons),
+    reasons: [...clusters.flatMap(({ assessment }) => assessment.reasons), ...currentGapLines(gaps)],
     warnings: [
       ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
       ...(documentOf<string[]>(values, JOINERS_KEY) ?? []).map(joinerLine),
       ...exceptions.ratifications.map(ratificationLine),
       ...brokenTicketLines(exceptions),
       ...findings.map(findingLine),
+      ...pastGapLines(gaps, nowMs),
       ...records.flatMap(spoolWarning),
       ...doubleSigners.map(doubleSignerLine),
       ...clusters.flatMap(({ record }) => clusterWarnings(record, validators.length)),

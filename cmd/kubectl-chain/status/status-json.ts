@@ -5,6 +5,7 @@ import type { EngineJson } from '../engine/engine-state.ts';
 import type { FindingJson } from '../findings/findings.ts';
 import type { ReleaseJson } from '../releases/releases.ts';
 import type { UnaskedJson } from './committee-health.ts';
+import type { GapJson } from './gaps.ts';
 import type { NodeJson } from './node-json.ts';
 import type { VotingJson } from './voting-times.ts';
 import type { TaskJson } from '../tasks/tasks.ts';
@@ -32,6 +33,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly openProposals: number;
   /** Changes around the log that are neither repaired nor ratified. */
   readonly findings: readonly FindingJson[];
+  /** The last times in which writes of an open zone may have been admitted without a record; for each cluster newest first. */
+  readonly gaps: readonly GapJson[];
   /** Tasks of the last week, newest first. */
   readonly tasks: readonly TaskJson[];
   /** How fast each organisation votes, by the newest proposals. */

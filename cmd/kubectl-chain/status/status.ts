@@ -10,9 +10,10 @@ import { releaseView } from '../releases/releases.ts';
 import { checkHealth } from './chain-health.ts';
 import type { StatusJson } from './status-json.ts';
 import { unaskedRow } from './committee-health.ts';
+import { unreachableGapLines } from './gaps.ts';
 import { nodeView } from './node-json.ts';
 import { votingView } from './voting-times.ts';
-import { wayOut } from './way-out.ts';
+import { installedGate, wayOut } from './way-out.ts';
 import { exitCode } from '../terminal/exit-code.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -60,8 +61,10 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       .catch(async (error: unknown) => {
         // With --wait-for, unreachable nodes are not an error until the timeout.
         if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
-        if (isChainError(error, 'CLIENT_UNREACHABLE'))
-          terminal.stderr((await unreachableLine(session)) + (await wayOut(session)));
+        if (isChainError(error, 'CLIENT_UNREACHABLE')) {
+          const gate = await installedGate(session);
+          terminal.stderr((await unreachableLine(session)) + (await unreachableGapLines(session, gate)) + wayOut(gate));
+        }
         throw error;
       })
       .finally(() => session.reader.close());
@@ -72,7 +75,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     }
     const { found } = checked;
     await show(terminal, options, found);
-    if (isTable(options) && found.health === 'unavailable') terminal.stderr(await wayOut(session));
+    if (isTable(options) && found.health === 'unavailable') terminal.stderr(wayOut(await installedGate(session)));
     if (options.waitFor !== undefined && !found.healthy)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',

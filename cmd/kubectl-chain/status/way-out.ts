@@ -5,6 +5,8 @@ import type { FailClosed } from '../../../src/types/chain.ts';
 import type { Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 
+export type InstalledGate = FailClosed | 'unknown';
+
 const repair = `  find pods that do not run:  kubectl get pods -A -l 'app.kubernetes.io/name in (kubectl-chain,kubectl-chain-failover)'
   after a drain:              kubectl uncordon NODE
   after a wrong image:        kubectl chain join INVITATION --image IMAGE, or helm rollback`;
@@ -12,7 +14,7 @@ const repair = `  find pods that do not run:  kubectl get pods -A -l 'app.kubern
 const removal = `a cluster-admin runs \`kubectl chain uninstall\`, repairs, and runs \`kubectl chain install\`; observers report this.
   For tickets, and for a cluster in the store, see docs/emergencies.md.`;
 
-const advice: Readonly<Record<FailClosed | 'unknown', string>> = {
+const advice: Readonly<Record<InstalledGate, string>> = {
   governed: `note: the gate refuses only what a policy can reach (failClosed: governed). The way out is to start the missing nodes:
 ${repair}
 `,
@@ -27,11 +29,13 @@ ${repair}
 `,
 };
 
-export async function wayOut(session: Session): Promise<string> {
+export const wayOut = (gate: InstalledGate): string => advice[gate];
+
+export async function installedGate(session: Session): Promise<InstalledGate> {
   const names = await webhookNames(session);
   const has = (suffix: string): boolean => names.some((name) => name.endsWith(suffix));
-  if (!has(hookEntryName(''))) return advice.unknown;
-  return has(openEntryName(hookEntryName(''))) ? advice.governed : advice.all;
+  if (!has(hookEntryName(''))) return 'unknown';
+  return has(openEntryName(hookEntryName(''))) ? 'governed' : 'all';
 }
 
 /** Empty for a member without access to the cluster. */

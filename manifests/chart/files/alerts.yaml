@@ -42,6 +42,13 @@
   annotations:
     summary: 'The observer of {{ $labels.pod }} cannot see all of the cluster ({{ $labels.detector }}{{ with $labels.cluster }}, cluster {{ . }}{{ end }})'
     description: 'For the reason, see `kubectl chain status`.'
+- alert: KubectlChainGap
+  expr: max by (namespace, pod, cluster) (kubectl_chain_open_zone_gap) > 0
+  for: 1m
+  labels: { severity: warning }
+  annotations:
+    summary: 'The observer of {{ $labels.pod }} does not see all hooks answer{{ with $labels.cluster }} (cluster {{ . }}){{ end }}'
+    description: 'Writes outside the closed zone may be admitted without a record. See `kubectl chain status`.'
 - alert: KubectlChainSpoolFills
   expr: kubectl_chain_spool_records > 10000
   for: 5m

@@ -1,9 +1,8 @@
-import { hookEntryName } from '../../change/index.ts';
+import { canaryName, hookEntryName } from '../../change/index.ts';
 import type { Finding } from '../../modules/findings/types.ts';
-import type { KubeHttp } from '../../kube/kube-http.ts';
+import { sendCanary, type Canary, type Outcome, type SenderDeps } from './canary-sender.ts';
 import { problemDefaults, type Detector, type Problem } from './detector.ts';
 import type { WatchProgress } from '../health.ts';
-import type { ConfigMap } from '../../kube/objects.ts';
 
 const everyMsDefault = 30_000;
 /** Maximum delay of an answer on a busy machine. */
@@ -21,18 +20,25 @@ const retryMs = 1_500;
 const passedMin = 3;
 /**
  * A silent hook is a finding only after this long. It refuses everything, so nothing gets through meanwhile, and the
- * reason may be a restart or a busy machine.
+ * reason may be a restart or a busy machine. With an open zone it is never a finding, but a gap.
  */
 const silentAfterMsDefault = 60_000;
-/** The API server waits at most 10 s for a hook. */
-const timeoutMs = 15_000;
 
-interface Deps {
-  readonly http: Pick<KubeHttp, 'send'>;
+/** What the canaries say about the entries that receive ungoverned writes: the open ones, if hooks have two. */
+export interface CanaryRound {
+  readonly hasOpenZone: boolean;
+  /** An entry let its last canary pass, or was silent. */
+  readonly hasFailed: boolean;
+  /** Each entry has refused a canary that was sent within this time; Infinity if one never has. */
+  readonly proofAgeMs: number;
+}
+
+interface Deps extends SenderDeps {
   /** Hooks that must be installed. */
   readonly hooks: () => readonly string[];
-  /** Where the canaries are sent. */
-  readonly namespace: () => string;
+  /** Those that are installed with two zones; undefined while that is unknown. */
+  readonly zonedHooks: () => readonly string[] | undefined;
+  readonly onRound: (round: CanaryRound) => void;
   readonly everyMs?: number | undefined;
   readonly silentAfterMs?: number | undefined;
   readonly onChange: () => void;
@@ -40,26 +46,27 @@ interface Deps {
   readonly now: () => number;
 }
 
-/** `obstacle`: why the answer proves nothing about the hook. */
-type Outcome = 'refused' | 'passed' | 'silent' | { readonly obstacle: string };
+const nameOf = ({ hook, zone }: Canary): string => canaryName(hook, zone);
 
 /**
- * Sends canaries: for each hook a dry run of a ConfigMap that only this hook refuses. It does so at the start, each half
- * minute, and after each change of a webhook configuration. The ConfigMap is applied, not created, so that RBAC can
- * bind the permission to its exact name.
+ * Sends canaries: for each entry of a hook, a dry run of a ConfigMap that only this entry refuses. It does so at the start, each half minute, and
+ * after each change of a webhook configuration. Only closed entries cause findings: an open one is meant to admit while its hook is down.
  */
 export class CanaryDetector implements Detector {
   readonly name = 'canaries';
   readonly kinds = ['canary'] as const;
   readonly #deps: Deps;
+  /** By the name of the canary. */
   readonly #failed = new Map<string, { passed: number; readonly sinceMs: number; outcome: Outcome }>();
-  /** When each hook last refused its canary. */
-  readonly #provenMs = new Map<string, number>();
+  /** The last refusal of each canary. */
+  readonly #proofs = new Map<string, { readonly sentMs: number; readonly refusedMs: number }>();
+  #zoned: readonly string[] | undefined;
   #progress: WatchProgress = { throughMs: undefined, obstacle: '' };
   #timer: NodeJS.Timeout | undefined;
+  /** When the current or next round begins. */
+  #dueMs = -Infinity;
   #stopped = false;
-  #isSending = false;
-  /** The configuration changed after the current canaries were sent. */
+  /** Something changed too late for that round. */
   #isOutdated = false;
 
   constructor(deps: Deps) {
@@ -67,7 +74,7 @@ export class CanaryDetector implements Detector {
   }
 
   readonly isReady = (): boolean =>
-    this.#deps.hooks().every((hook) => this.#provenMs.has(hook) || this.#failed.has(hook));
+    this.#deps.hooks().every((hook) => this.#proofs.has(canaryName(hook)) || this.#failed.has(canaryName(hook)));
   readonly reported = (): void => undefined;
   readonly progress = (): WatchProgress => this.#progress;
   /**
@@ -75,12 +82,12 @@ export class CanaryDetector implements Detector {
    * than a finding of others.
    */
   readonly isSettled = ({ subject }: Pick<Finding, 'subject'>, sinceMs: number): boolean =>
-    !this.#failed.has(subject) && (this.#provenMs.get(subject) ?? -Infinity) >= sinceMs - proofAgeMs;
+    this.#isProvenSince(canaryName(subject), sinceMs - proofAgeMs);
 
   readonly problems = (): readonly Problem[] =>
     this.#deps.hooks().flatMap((hook) => {
-      const failed = this.#failed.get(hook);
-      if (failed === undefined || !this.#counts(failed)) return [];
+      const failed = this.#failed.get(canaryName(hook));
+      if (failed === undefined || !this.#counts(hook, failed)) return [];
       const detail =
         failed.passed >= passedMin
           ? `the canary of ${hookEntryName(hook)} was let through: this hook refuses nothing`
@@ -90,9 +97,9 @@ export class CanaryDetector implements Detector {
 
   /** Hooks that refused their last canary recently, and have not failed one since. */
   proven(): readonly { readonly name: string; readonly proven: boolean }[] {
-    const isProven = (name: string): boolean =>
-      !this.#failed.has(name) &&
-      this.#deps.now() - (this.#provenMs.get(name) ?? -Infinity) <= canaryLateAfterMs(this.#deps.everyMs);
+    const sinceMs = this.#deps.now() - canaryLateAfterMs(this.#deps.everyMs);
+    const isProven = (hook: string): boolean =>
+      this.#canariesOf(hook).every((canary) => this.#isProvenSince(nameOf(canary), sinceMs));
     return this.#deps.hooks().map((name) => ({ name, proven: isProven(name) }));
   }
 
@@ -100,15 +107,12 @@ export class CanaryDetector implements Detector {
     void this.#round();
   }
 
-  /** The configuration changed: the API server uses the new one a moment later. */
+  /** Something changed. The API server uses a new configuration a moment later. */
   soon(): void {
     if (this.#stopped) return;
-    if (this.#isSending) {
-      this.#isOutdated = true;
-      return;
-    }
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => void this.#round(), retryMs);
+    // Frequent changes must not postpone a round, so they ask for another one after it.
+    if (this.#dueMs <= this.#deps.now() + retryMs) this.#isOutdated = true;
+    else this.#schedule(retryMs);
   }
 
   stop(): void {
@@ -116,62 +120,67 @@ export class CanaryDetector implements Detector {
     clearTimeout(this.#timer);
   }
 
+  #schedule(delayMs: number): void {
+    clearTimeout(this.#timer);
+    this.#dueMs = this.#deps.now() + delayMs;
+    this.#timer = setTimeout(() => void this.#round(), delayMs);
+  }
+
   async #round(): Promise<void> {
     const hooks = this.#deps.hooks();
-    for (const known of [...this.#failed.keys()]) if (!hooks.includes(known)) this.#failed.delete(known);
+    this.#zoned = this.#deps.zonedHooks() ?? this.#zoned;
+    const canaries = hooks.flatMap((hook) => this.#canariesOf(hook));
+    const names = canaries.map(nameOf);
+    for (const results of [this.#failed, this.#proofs])
+      for (const name of results.keys()) if (!names.includes(name)) results.delete(name);
     const sentMs = this.#deps.now();
-    this.#isSending = true;
-    this.#isOutdated = false;
-    const outcomes = await Promise.all(hooks.map((hook) => this.#send(hook)));
-    this.#isSending = false;
-    for (const [i, hook] of hooks.entries()) {
+    const outcomes = await Promise.all(canaries.map((canary) => sendCanary(this.#deps, canary)));
+    for (const [i, name] of names.entries()) {
       const outcome = outcomes[i];
       if (outcome === 'refused') {
-        this.#failed.delete(hook);
-        this.#provenMs.set(hook, this.#deps.now());
+        this.#failed.delete(name);
+        this.#proofs.set(name, { sentMs, refusedMs: this.#deps.now() });
       } else if (typeof outcome === 'string') {
-        const before = this.#failed.get(hook);
+        const before = this.#failed.get(name);
         const passed = outcome === 'passed' ? (before?.passed ?? 0) + 1 : 0;
-        this.#failed.set(hook, { passed, sinceMs: before?.sinceMs ?? this.#deps.now(), outcome });
+        this.#failed.set(name, { passed, sinceMs: before?.sinceMs ?? this.#deps.now(), outcome });
       }
     }
     const other = outcomes.find((outcome) => typeof outcome !== 'string');
     this.#progress = { throughMs: other === undefined ? sentMs : undefined, obstacle: other?.obstacle ?? '' };
     if (this.#stopped) return;
+    this.#announce(hooks);
     this.#deps.onChange();
     const isSound = hooks.length > 0 && !this.#isOutdated && outcomes.every((outcome) => outcome === 'refused');
-    this.#timer = setTimeout(() => void this.#round(), isSound ? (this.#deps.everyMs ?? everyMsDefault) : retryMs);
+    this.#isOutdated = false;
+    this.#schedule(isSound ? (this.#deps.everyMs ?? everyMsDefault) : retryMs);
   }
 
-  #counts({ passed, outcome, sinceMs }: { passed: number; outcome: Outcome; sinceMs: number }): boolean {
+  #announce(hooks: readonly string[]): void {
+    const zoned = this.#zoned;
+    if (hooks.length === 0 || zoned === undefined) return;
+    // An open canary also passes if the gate was closed while it was under way.
+    if ((this.#deps.zonedHooks() ?? zoned).length < zoned.length) return;
+    const names = hooks.map((hook) => canaryName(hook, zoned.includes(hook) ? 'open' : 'closed'));
+    this.#deps.onRound({
+      hasOpenZone: zoned.length > 0,
+      hasFailed: names.some((name) => this.#failed.has(name)),
+      proofAgeMs: this.#deps.now() - Math.min(...names.map((name) => this.#proofs.get(name)?.sentMs ?? -Infinity)),
+    });
+  }
+
+  #canariesOf(hook: string): readonly Canary[] {
+    const zones = this.#zoned?.includes(hook) === true ? (['closed', 'open'] as const) : (['closed'] as const);
+    return zones.map((zone) => ({ hook, zone }));
+  }
+
+  #isProvenSince(name: string, sinceMs: number): boolean {
+    return !this.#failed.has(name) && (this.#proofs.get(name)?.refusedMs ?? -Infinity) >= sinceMs;
+  }
+
+  #counts(hook: string, { passed, outcome, sinceMs }: { passed: number; outcome: Outcome; sinceMs: number }): boolean {
     if (outcome === 'passed') return passed >= passedMin;
+    if (this.#zoned?.includes(hook) !== false) return false;
     return this.#deps.now() - sinceMs >= (this.#deps.silentAfterMs ?? silentAfterMsDefault);
-  }
-
-  async #send(hook: string): Promise<Outcome> {
-    const name = `kubectl-chain-canary-${hook}`;
-    const namespace = this.#deps.namespace();
-    const path = `/api/v1/namespaces/${namespace}/configmaps/${name}?dryRun=All&fieldManager=kubectl-chain-observer`;
-    const body: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace } };
-    try {
-      const { status, json } = await this.#deps.http.send(
-        'PATCH',
-        path,
-        body,
-        'application/apply-patch+yaml',
-        timeoutMs,
-      );
-      if (status < 300) return 'passed';
-      const { message = '' } = json as { message?: string };
-      // Only the API server writes the beginning of the message; the rest comes from the webhook that refused.
-      const own = hookEntryName(hook);
-      if (status === 403 && message.startsWith(`admission webhook "${own}" denied the request`)) return 'refused';
-      if (message.includes(`failed calling webhook "${own}"`)) return 'silent';
-      // Another hook refused first, the API server is not ready, or this identity has no permission: this proves nothing
-      // about the hook.
-      return { obstacle: `the canary of ${own} proves nothing: HTTP ${status} ${message.slice(0, 300)}` };
-    } catch (error) {
-      return { obstacle: (error as Error).message };
-    }
   }
 }

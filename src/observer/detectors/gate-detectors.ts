@@ -1,5 +1,6 @@
 import { canaryNamespace, isProbe, RECORD_HOOK } from '../../change/index.ts';
-import { CanaryDetector } from './canary-detector.ts';
+import { CanaryDetector, type CanaryRound } from './canary-detector.ts';
+import { zonedHooks } from './zoned-hooks.ts';
 import type { Detector } from './detector.ts';
 import { GuardPolicyDetector, isGuardPolicy } from './guard-policy-detector.ts';
 import { clusterVersion, NewHookReporter } from '../report/new-hook-reporter.ts';
@@ -22,6 +23,7 @@ interface Deps extends DetectorContext {
   readonly caughtUp: () => Promise<boolean>;
   /** There may be something to report. */
   readonly onChange: () => void;
+  readonly onRound: (round: CanaryRound) => void;
 }
 
 /** Watches the gate itself: its hooks, the objects that protect them, and certificates that allow bypassing it. */
@@ -50,7 +52,7 @@ export class GateDetectors {
     this.#deps = deps;
     this.#watches = [configurations, policies, bindings, requests];
     this.#webhooks = webhookDetector(deps, configurations);
-    this.#canary = canaryDetector(deps);
+    this.#canary = canaryDetector(deps, configurations);
     this.#newHooks = new NewHookReporter({
       http,
       org,
@@ -91,6 +93,10 @@ export class GateDetectors {
     return this.#webhooks.problems().length > 0;
   }
 
+  sendCanaries(): void {
+    this.#canary.soon();
+  }
+
   /** Whether an object is part of the gate. The gate's own detectors check these. */
   isPartOfGate(object: JsonObject): boolean {
     return this.#webhooks.isPartOfGate(object) || isGuardPolicy(object) || isProbe(object);
@@ -123,12 +129,18 @@ function webhookDetector(
   });
 }
 
-function canaryDetector({ settings, http, findings, onChange, now }: Deps): CanaryDetector {
+function canaryDetector(
+  { settings, http, local, findings, onChange, onRound, now }: Deps,
+  watch: Informer,
+): CanaryDetector {
   return new CanaryDetector({
     http,
+    local,
     hooks: () => findings.gates(),
+    zonedHooks: () => (watch.isSynced ? zonedHooks(findings.gates(), watch.objects) : undefined),
     namespace: () => canaryNamespace(findings.record()),
     ...settings.canary,
+    onRound,
     onChange,
     now,
   });

@@ -2,6 +2,8 @@ import { isOpenFinding, RECORD_HOOK } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { observersNeeded } from '../../machine/active-config.ts';
 import { findingKey, findingOfKey, expectedHooksKey, openFindingsKey } from '../../modules/findings/state-keys.ts';
+import { timelineKey } from '../../modules/gaps/state-keys.ts';
+import type { LoggedTimeline } from '../../modules/gaps/types.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
@@ -61,6 +63,11 @@ export class ClusterFindings {
   /** How many observers must report the same. */
   needed(): number {
     return observersNeeded(this.#reader.validators().length, this.#reader.cluster(this.#cluster) ?? { observers: [] });
+  }
+
+  /** What an observer has reported about its canaries. */
+  timeline(org: OrgId): LoggedTimeline | undefined {
+    return stateDocument<LoggedTimeline>(this.#reader, timelineKey(this.#cluster, org));
   }
 
   byId(id: number): Finding | undefined {

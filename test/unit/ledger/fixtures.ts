@@ -382,6 +382,15 @@ export const payloads: readonly Payload[] = [
     voteKey: signerOf('vote').publicKey,
     cometbft: { nodeId: 'a'.repeat(40), addresses: [`${'b'.repeat(40)}@sentry.example:26656`], voteKeyIn: 'signer' },
   },
+  {
+    ...base,
+    kind: 'canary-report',
+    node,
+    cluster: 'prod' as ClusterId,
+    previous: null,
+    transitions: [{ atMs: 5, state: 'proven' }],
+    throughMs: 9,
+  },
   { ...base, kind: 'store-anchor', node, header, certificate: 'AQE=' },
   {
     ...base,

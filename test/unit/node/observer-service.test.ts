@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createMetrics } from '../../../src/replica/metrics.ts';
-import { ObserverService, registerObserverGauges } from '../../../src/node/observer-service.ts';
+import { registerObserverGauges } from '../../../src/node/observer-gauges.ts';
+import { ObserverService } from '../../../src/node/observer-service.ts';
 import { realPorts } from '../../../src/node/ports.ts';
 
 const kubeconfig = (server: string): string =>

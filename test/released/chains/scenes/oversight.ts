@@ -2,10 +2,11 @@ import { zoneRule } from '../../../../src/governance/zone-rules.ts';
 import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
 import { hookClientHash } from '../../../../src/change/gate/hook-entry.ts';
 import { resultCommitmentOf } from '../../../../src/modules/tasks/task.ts';
-import type { OrgId } from '../../../../src/types/brand.ts';
+import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { findingBy, found, guardAt, openAt, replacesOf } from '../../../unit/modules/findings/findings.ts';
+import { reportBy, type Steps } from '../../../unit/modules/gaps/reports.ts';
 import { CLUSTER, hashOf, persisted, sha256, signerOf } from '../../../unit/app/test-chain.ts';
 import { glassOf, issue, use } from '../../../unit/modules/emergency/tickets.ts';
 import { DAY_MS, EDGE, HOUR_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
@@ -61,6 +62,22 @@ function gateScopes(chain: Recorder): void {
       })),
     );
   }
+}
+
+function canaries(chain: Recorder): void {
+  const [name, orgs] = [chain.fresh('open') as ClusterId, OBSERVERS as OrgId[]];
+  const cluster = { name, uid: '', hooks: [{ name: 'hook', orgs }], observers: orgs, failClosed: 'governed' } as const;
+  chain.decide({ type: 'cluster-put', cluster, replaces: null });
+  const report = (steps: Steps): void => chain.send(reportBy(chain, 'beta', steps, name));
+  chain.offer(reportBy(chain, 'beta', [['proven', chain.nowMs]]));
+  report([['proven', chain.nowMs]]);
+  for (const hours of [1, 1.1]) {
+    chain.pass(hours * HOUR_MS);
+    report([]);
+  }
+  chain.offer(reportBy(chain, 'beta', [['unproven', chain.nowMs - HOUR_MS]], name));
+  report(Array.from({ length: 32 }, (_, i) => [i % 2 === 0 ? 'unproven' : 'proven', chain.nowMs]));
+  report([['closed', chain.nowMs]]);
 }
 
 function notary(chain: Recorder): void {
@@ -179,4 +196,5 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'task', since: 5, play: task },
   { name: 'conversation', since: 7, play: conversation },
   { name: 'periods of a scope', since: 8, play: gateScopes },
+  { name: 'canaries', since: 8, play: canaries },
 ];

@@ -1,13 +1,23 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { hookEntryName } from '../../../../src/change/index.ts';
-import { CanaryDetector } from '../../../../src/observer/detectors/canary-detector.ts';
+import { canaryName, hookEntryName, openEntryName } from '../../../../src/change/index.ts';
+import { CanaryDetector, type CanaryRound } from '../../../../src/observer/detectors/canary-detector.ts';
 
 const refused = { status: 403, json: { message: `admission webhook "${hookEntryName('a')}" denied the request` } };
 const silent = { status: 500, json: { message: `failed calling webhook "${hookEntryName('a')}": connection refused` } };
 const passed = { status: 200, json: {} };
 const forbidden = { status: 403, json: { message: 'configmaps is forbidden: User "observer" cannot patch resource' } };
 
-let answer: { readonly status: number; readonly json: object } = refused;
+interface Answer {
+  readonly status: number;
+  readonly json: object;
+}
+
+let answer: Answer = refused;
+/** Other answers, by a part of the path. */
+let special: Map<string, Answer>;
+let zoned: readonly string[];
+let namespace: string;
+let rounds: CanaryRound[];
 /** Every answer waits for this promise. */
 let underway: Promise<void> | undefined;
 let sent = 0;
@@ -16,17 +26,22 @@ let canary: CanaryDetector;
 beforeEach(() => {
   vi.useFakeTimers();
   [answer, underway, sent] = [refused, undefined, 0];
+  [special, zoned, namespace, rounds] = [new Map(), [], 'kube-system', []];
+  let saved: string | undefined;
   canary = new CanaryDetector({
     http: {
-      send: async () => {
+      send: async (_method, path) => {
         sent += 1;
-        const said = answer;
+        const said = [...special].find(([part]) => path.includes(part))?.[1] ?? answer;
         await underway;
         return said as never;
       },
     },
     hooks: () => ['a'],
-    namespace: () => 'kube-system',
+    zonedHooks: () => zoned,
+    namespace: () => namespace,
+    local: { text: () => saved, save: (_name, value) => (saved = value as string) },
+    onRound: (round) => rounds.push(round),
     onChange: () => undefined,
     now: () => performance.now(),
   });
@@ -140,4 +155,69 @@ describe('a canary proves that a hook refuses (P4)', () => {
       obstacle: expect.stringContaining('cannot patch') as string,
     });
   });
+});
+
+describe('with an open zone', () => {
+  const open = openEntryName(hookEntryName('a'));
+  const refusedByOpen = { status: 403, json: { message: `admission webhook "${open}" denied the request` } };
+  const openAnswers = (said: Answer): void => void special.set(canaryName('a', 'open'), said);
+  beforeEach(() => {
+    zoned = ['a'];
+    openAnswers(refusedByOpen);
+  });
+
+  test.each([
+    ['an open canary that passes', refused],
+    ['a silent hook', silent],
+  ])('%s is a gap, and never a finding', async (_what, closed) => {
+    canary.start();
+    await vi.advanceTimersByTimeAsync(0);
+    expect(rounds).toEqual([{ hasOpenZone: true, hasFailed: false, proofAgeMs: 0 }]);
+    answer = closed;
+    openAnswers(passed);
+    await vi.advanceTimersByTimeAsync(200_000);
+    expect([canary.problems(), rounds.at(-1)?.hasFailed, canary.proven()[0]?.proven]).toEqual([[], true, false]);
+  });
+
+  test('a closed canary that is let through is still a finding', async () => {
+    answer = passed;
+    canary.start();
+    await vi.advanceTimersByTimeAsync(3_000);
+    expect(says()).toEqual([1, false]);
+  });
+
+  test('a refusal by the closed entry proves nothing about the open one', async () => {
+    openAnswers(refused);
+    canary.start();
+    await vi.advanceTimersByTimeAsync(0);
+    expect(rounds).toMatchObject([{ proofAgeMs: Infinity }]);
+  });
+
+  test('closing the gate while a canary is under way is no gap', async () => {
+    openAnswers(passed);
+    canary.start();
+    zoned = [];
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(rounds).toEqual([{ hasOpenZone: false, hasFailed: false, proofAgeMs: 0 }]);
+  });
+});
+
+test('after a vote for another namespace, canaries stay in the previous one until their Role has moved', async () => {
+  canary.start();
+  await vi.advanceTimersByTimeAsync(0);
+  namespace = 'chain';
+  for (const withoutRole of ['/chain/', '/kube-system/']) {
+    special = new Map([[withoutRole, forbidden]]);
+    await vi.advanceTimersByTimeAsync(200_000);
+    expect([...says(), canary.proven()[0]?.proven, canary.progress().obstacle]).toEqual([0, true, true, '']);
+  }
+});
+
+test('frequent changes do not postpone the canaries', async () => {
+  canary.start();
+  for (let i = 0; i < 5; i++) {
+    await vi.advanceTimersByTimeAsync(1_000);
+    canary.soon();
+  }
+  expect(sent).toBe(3);
 });

@@ -1,0 +1,1 @@
+export const timelineKey = (cluster: string, org: string): string => `canaries/${cluster}/${org}`;
