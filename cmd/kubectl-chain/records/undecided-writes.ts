@@ -1,7 +1,7 @@
 /** Writes of the open zone that a node admitted without a quorum. */
 import { hash } from 'node:crypto';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
-import type { RecordedChange } from '../../../src/modules/admission/types.ts';
+import type { MutationPayload, RecordedChange } from '../../../src/modules/admission/types.ts';
 import type { AttestedChange } from '../../../src/types/change.ts';
 
 /** Covers the life of an attestation, and the difference between the clocks of two nodes. */
@@ -38,6 +38,12 @@ interface Witness {
 export class UndecidedWrites {
   readonly #spooled = new RecentWrites<Witness[]>(SPOOLED_MAX);
   readonly #admitted = new RecentWrites<number>(ADMITTED_MAX);
+
+  /** The record in which a node has spooled this write before. */
+  spooledIn({ attestation, notAfterMs }: MutationPayload): number | undefined {
+    if (this.#spooled.isEmpty || attestation.attributes.uid === '') return undefined;
+    return this.#spooled.near(keyOf(attestation), notAfterMs)[0]?.[0]?.index;
+  }
 
   /** Takes the records in the order of the log, and returns the writes that no other node has spooled before. */
   add({
@@ -79,6 +85,10 @@ class RecentWrites<T> {
 
   constructor(max: number) {
     this.#max = max;
+  }
+
+  get isEmpty(): boolean {
+    return this.#newer.size === 0;
   }
 
   add(key: string, atMs: number, value: T): void {

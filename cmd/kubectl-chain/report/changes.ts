@@ -125,7 +125,8 @@ export class Changes {
     this.#waiting.push(row);
   }
 
-  #addMutation(index: number, { attestation, ticket }: MutationPayload, result: TxResult, timeMs: number): void {
+  #addMutation(index: number, payload: MutationPayload, result: TxResult, timeMs: number): void {
+    const { attestation, ticket } = payload;
     const { attributes, bodyHash } = attestation;
     const { decision, code } = result;
     const { configuration, emergencyUses } = this.#decisions;
@@ -148,6 +149,7 @@ export class Changes {
     const policiesOf = isWarned ? warningPolicies : matchedPolicies;
     const policies = isEmergency || isWarned ? policiesOf(configuration.policies.allAt(timeMs), attributes) : [];
     const amendment = configuration.amendments.get(index) ?? null;
+    const spooled = this.#undecided.spooledIn(payload);
     const erased = configuration.erased.has(bodyHash);
     const row = newRow('change', timeMs, {
       ...fieldsOf(attributes),
@@ -164,6 +166,7 @@ export class Changes {
       notes: [
         ...(isTicket ? [`made at about ${timeText(ticket.timeMs)}, while the chain had no quorum`] : []),
         ...when(code === 'GOVERNANCE_TICKET_TWICE', 'a node admitted it with a ticket that was already used'),
+        ...when(spooled !== undefined, `the same write as the one without a quorum in record ${spooled}`),
         ...when(erased, 'the committee voted to erase its content'),
         ...when(amendment !== null, amendmentText({ amendment })),
       ],

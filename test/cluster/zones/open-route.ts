@@ -13,7 +13,7 @@ import { world } from './shared-playground.ts';
 const WAIT = { timeout: 60_000, interval: 250 };
 
 const create = (name: string) => world.playground.kubectl('alice', ['-n', 'dev', 'create', 'configmap', name]);
-const chain = (...args: readonly string[]) => world.playground.chain('alice', args);
+const chain = (...args: readonly string[]) => world.playground.chain(null, args);
 
 async function audited(name: string, decision: string): Promise<readonly RecordJson[]> {
   const { stdout } = await chain('audit', `configmap/${name}`, '-n', 'dev', '--decision', decision, '-o', 'json');

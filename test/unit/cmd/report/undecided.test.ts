@@ -7,7 +7,7 @@ import { Audited } from './quarter.ts';
 
 cleanUp();
 
-test('a write without a quorum counts once, whichever nodes spooled it, and also if a block admitted it', async () => {
+test('a write without a quorum has one row for all nodes that spooled it, and is linked to its decision', async () => {
   const audited = Audited.found({ appVersion: 8 });
   const { chain } = audited;
   const { change: late } = audited.written('dev');
@@ -24,9 +24,12 @@ test('a write without a quorum counts once, whichever nodes spooled it, and also
   spool('gamma', { ...exec, attributes: { ...exec.attributes, user: 'invented' } });
   spool('alpha', late, exec, exec);
   spool('beta', exec, late, exec);
+  const later = changeOf('later', { namespace: 'dev' });
+  spool('delta', later);
+  chain.review({ ...later, keyId: late.keyId });
   const row = { type: 'change', exception: 'no-quorum' };
   expect(await audited.report()).toMatchObject({
-    summary: { changes: 4, controlPlaneWrites: 0 },
+    summary: { changes: 6, controlPlaneWrites: 0 },
     rows: [
       { ...row, author: 'invented' },
       {
@@ -36,7 +39,9 @@ test('a write without a quorum counts once, whichever nodes spooled it, and also
       },
       { ...row, author: 'beta/ann' },
       { ...row, author: 'beta/ann' },
+      row,
       { record: leaf, exception: null },
+      { exception: null, notes: [expect.stringContaining('the same write as the one without a quorum')] },
     ],
   });
 });
