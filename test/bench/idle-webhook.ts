@@ -5,6 +5,7 @@ export const IDLE_CONFIGURATION = 'bench-idle';
 
 export interface IdleWebhook {
   readonly configuration: object;
+  readonly clientConfig: { readonly url: string; readonly caBundle: string };
   close(): Promise<void>;
 }
 
@@ -29,12 +30,14 @@ export async function startIdleWebhook(): Promise<IdleWebhook> {
     keepAliveTimeout: 120_000,
     bodyLimit: 32 * 1024 * 1024,
   });
-  app.post('/admit', async (request) => {
+  app.post('/admit*', async (request) => {
     const { request: review } = request.body as { request: { uid: string } };
     return { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: { uid: review.uid, allowed: true } };
   });
   const url = await app.listen({ host: '127.0.0.1', port: 0 });
+  const clientConfig = { url: `${url}/admit`, caBundle: Buffer.from(tls.caBundlePem).toString('base64') };
   return {
+    clientConfig,
     configuration: {
       apiVersion: 'admissionregistration.k8s.io/v1',
       kind: 'ValidatingWebhookConfiguration',
@@ -42,7 +45,7 @@ export async function startIdleWebhook(): Promise<IdleWebhook> {
       webhooks: [
         {
           name: 'idle.bench.kubectl-chain.dev',
-          clientConfig: { url: `${url}/admit`, caBundle: Buffer.from(tls.caBundlePem).toString('base64') },
+          clientConfig,
           rules: [rule('', ['configmaps', 'pods']), rule('apps', ['deployments', 'replicasets'])],
           admissionReviewVersions: ['v1'],
           sideEffects: 'None',
