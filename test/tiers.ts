@@ -88,7 +88,7 @@ export function filesOf({ tiers, takes = () => true }: Batch): readonly string[]
 
 /** These tests have no chain, found their own by the commands of the manual, or need earlier rules. */
 const withoutEngine =
-  /\/(?:tools\/.*|kubeconfig|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration)\.test\.ts$/;
+  /\/(?:tools\/.*|kubeconfig|match-conditions|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration)\.test\.ts$/;
 
 /** What `npm run test:cometbft` runs. */
 export const COMETBFT_FILES = filesOf({ tiers: ['cluster', 'cli'], takes: (file) => !withoutEngine.test(file) });

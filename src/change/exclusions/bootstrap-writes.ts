@@ -7,6 +7,7 @@ import type { Operation } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { at, isList, jsonEqual, textAt } from '../json.ts';
 import { READER } from './built-in-rbac.ts';
+import { celTest, fieldTest, has, unchanged, type CelTest } from './cel-test.ts';
 import { allOf, type Condition } from './exclusion-conditions.ts';
 import type { Exclusion } from './exclusion.ts';
 
@@ -25,9 +26,16 @@ const includes = (list: readonly Json[], item: Json): boolean => list.some((othe
 
 /** The reconciler labels what it writes, and leaves an object alone that has opted out. */
 const isReconciled: Condition = {
-  cel:
-    `('${RBAC_LABEL}' in (object == null ? oldObject : object).metadata.?labels.orValue({}) && ` +
-    `(oldObject == null || oldObject.metadata.?annotations[?'${RBAC_AUTO_UPDATE}'].orValue('') != 'false'))`,
+  alternatives: [
+    [
+      has('metadata.labels', RBAC_LABEL),
+      fieldTest(
+        'reconciled',
+        'metadata.annotations',
+        `!('${RBAC_AUTO_UPDATE}' in before) || before['${RBAC_AUTO_UPDATE}'] != 'false'`,
+      ),
+    ],
+  ],
   holds: ({ object, oldObject }) =>
     at(object ?? oldObject ?? undefined, 'metadata', 'labels', RBAC_LABEL) !== undefined &&
     textAt(oldObject ?? undefined, 'metadata', 'annotations', RBAC_AUTO_UPDATE) !== 'false',
@@ -35,24 +43,28 @@ const isReconciled: Condition = {
 
 /** The garbage collector deletes an object whose owner does not exist. */
 const keepsOwners: Condition = {
-  cel: `(oldObject == null || object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([]))`,
+  alternatives: [[unchanged('metadata.ownerReferences')]],
   holds: ({ object, oldObject }) =>
     oldObject === null ||
     jsonEqual(listIn(object, 'metadata', 'ownerReferences'), listIn(oldObject, 'metadata', 'ownerReferences')),
 };
 
 /** A role without rules has `rules: null`. */
+const keepsItems = (field: string): CelTest =>
+  fieldTest('keeps', field, 'object == null || before == null || before.all(item, after != null && item in after)');
+
 const keepsRules: Condition = {
-  cel: `(oldObject == null || !has(oldObject.rules) || oldObject.rules == null || oldObject.rules.all(r, has(object.rules) && object.rules != null && r in object.rules))`,
+  alternatives: [[keepsItems('rules')]],
   holds: ({ object, oldObject }) => listIn(oldObject, 'rules').every((rule) => includes(listIn(object, 'rules'), rule)),
 };
 
+const SYSTEM_SUBJECTS_CEL =
+  `after.all(s, s in before || s.kind == 'Group' && s.name == 'system:masters' || object.roleRef.name.matches('^system:|^${READER}$') && ` +
+  `(s.kind == 'ServiceAccount' ? s.?namespace.orValue('') == 'kube-system' : s.name.matches('^system:[^:]+$')))`;
+
 /** A binding loses no subject, and gains only identities of Kubernetes, for a role of Kubernetes. `system:masters` has every permission anyway. */
 const addsSystemSubjects: Condition = {
-  cel:
-    `(object == null || [oldObject == null ? [] : oldObject.?subjects.orValue([])].all(old, old.all(s, s in object.?subjects.orValue([])) && ` +
-    `object.?subjects.orValue([]).all(s, s in old || s.kind == 'Group' && s.name == 'system:masters' || object.roleRef.name.matches('^system:|^${READER}$') && ` +
-    `(s.kind == 'ServiceAccount' ? s.?namespace.orValue('') == 'kube-system' : s.name.matches('^system:[^:]+$')))))`,
+  alternatives: [[keepsItems('subjects'), fieldTest('system', 'subjects', SYSTEM_SUBJECTS_CEL)]],
   holds: ({ object, oldObject }) => {
     if (object === null) return true;
     const [after, before] = [listIn(object, 'subjects'), listIn(oldObject, 'subjects')];
@@ -71,7 +83,14 @@ const addsSystemSubjects: Condition = {
 
 /** Within a minute, the API server restores such an object, or deletes it if it does not know the name. */
 const isAutoUpdated: Condition = {
-  cel: `[object, oldObject].all(o, o == null || o.metadata.?annotations[?'${FLOW_AUTO_UPDATE}'].orValue('') == 'true')`,
+  alternatives: [
+    [
+      celTest(
+        'auto-updated',
+        `[object, oldObject].all(o, o == null || o.metadata.?annotations[?'${FLOW_AUTO_UPDATE}'].orValue('') == 'true')`,
+      ),
+    ],
+  ],
   holds: ({ object, oldObject }) =>
     [object, oldObject].every(
       (one) => one === null || textAt(one, 'metadata', 'annotations', FLOW_AUTO_UPDATE) === 'true',

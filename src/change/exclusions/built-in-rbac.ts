@@ -1,3 +1,4 @@
+import { celTest } from './cel-test.ts';
 import type { Condition } from './exclusion-conditions.ts';
 import { at, isList, textAt } from '../json.ts';
 
@@ -65,6 +66,12 @@ const LOCAL = Object.keys(SUBJECTS).filter(isLocal);
 const GLOBAL = Object.keys(SUBJECTS).filter((name) => !isLocal(name));
 export const READER = 'extension-apiserver-authentication-reader';
 
+const PAIRS = Object.entries(SUBJECTS).flatMap(([name, subjects]) => subjects.map((subject) => `${name}/${subject}`));
+const BUILT_IN_SUBJECTS_CEL =
+  `object.roleRef.name in [request.name, '${READER}'] && object.?subjects.orValue([]).all(s, '${CONTROLLER}%s'.format([s.name]) == request.name ? ` +
+  `has(s.namespace) && s.namespace == 'kube-system' : '%s/%s'.format([object.metadata.name, s.name]) in '${PAIRS.join()}'.split(',') && ` +
+  `(s.kind != 'ServiceAccount' || s.namespace == 'kube-system'))`;
+
 /** A binding to the role with the same name, and only to the subjects that the API server itself uses. */
 const bindsBuiltInSubjects: Condition = {
   cel:
@@ -80,6 +87,7 @@ const bindsBuiltInSubjects: Condition = {
       )
       .join(' || ')}) && ` +
     `(s.kind != 'ServiceAccount' || s.namespace == 'kube-system'))))`,
+  alternatives: [[celTest('built-in-subjects', BUILT_IN_SUBJECTS_CEL)]],
   holds: ({ object }) => {
     const name = textAt(object ?? undefined, 'metadata', 'name');
     const subjects = at(object ?? undefined, 'subjects');

@@ -1,4 +1,5 @@
 import type { OperatorWrites } from '../../types/chain.ts';
+import { celTest } from './cel-test.ts';
 import type { Condition } from './exclusion-conditions.ts';
 import type { Exclusion } from './exclusion.ts';
 import { at, jsonEqual } from '../json.ts';
@@ -9,6 +10,14 @@ import { at, jsonEqual } from '../json.ts';
  */
 const keepsOwners: Condition = {
   cel: `(request.operation != 'UPDATE' || (has(object.metadata.ownerReferences) == has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) || object.metadata.ownerReferences == oldObject.metadata.ownerReferences)))`,
+  alternatives: [
+    [
+      celTest(
+        'same-owners',
+        `request.operation != 'UPDATE' || object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences`,
+      ),
+    ],
+  ],
   holds: ({ operation, object, oldObject }) => {
     const [after, before] = [object, oldObject].map((one) => at(one ?? undefined, 'metadata', 'ownerReferences'));
     return operation !== 'UPDATE' || (after === undefined ? before === undefined : jsonEqual(after, before));

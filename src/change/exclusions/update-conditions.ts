@@ -1,4 +1,5 @@
 import type { Json } from '../../types/json.ts';
+import { fieldTest, type CelTest } from './cel-test.ts';
 import type { Condition } from './exclusion-conditions.ts';
 import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
 
@@ -9,6 +10,15 @@ import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
 
 /** Fields of `metadata` that the API server maintains. */
 const SERVER_FIELDS = ['generation', 'managedFields', 'resourceVersion'] as const;
+
+const OWNER_FIELDS = ['apiVersion', 'kind', 'name', 'uid'] as const;
+const SAME_OWNER_CEL = OWNER_FIELDS.map((field) => `o.${field} == p.${field}`).join(' && ');
+const NEW_OWNERS_CEL = `after.all(o, o.kind in args || before.exists(p, ${SAME_OWNER_CEL}))`;
+/** For maps, and for lists as sets: `||` absorbs the error of indexing a list. */
+const SAME_CEL =
+  'after.all(k, k in args || k in before && (after[k] == before[k] || type(after) == list)) && before.all(k, k in after || k in args)';
+
+const sameTest = (field: string, except: readonly string[]): CelTest => fieldTest('same', field, SAME_CEL, except);
 
 export interface MetadataChanges {
   /** Keys that may be added, removed and changed; `any`: all keys. */
@@ -30,8 +40,16 @@ export function sameMetadataExcept(changes: MetadataChanges): Condition {
   if (isNamed(labels)) cel.push(sameCel(...fieldsCel('labels', '{}'), labels));
   if (isNamed(finalizers)) cel.push(finalizersCel(finalizers));
   if (owners !== undefined) cel.push(ownersCel(owners));
+  const tests = [
+    sameTest('metadata', ignored),
+    ...Object.entries({ annotations, labels, finalizers }).flatMap(([part, keys]) =>
+      isNamed(keys) ? [sameTest(`metadata.${part}`, keys)] : [],
+    ),
+    ...(owners === undefined ? [] : [fieldTest('adds', 'metadata.ownerReferences', NEW_OWNERS_CEL, owners)]),
+  ];
   return {
     cel: `(${cel.join(' && ')})`,
+    alternatives: [tests],
     holds: ({ object, oldObject }) => {
       const [after, before] = [at(object ?? undefined, 'metadata'), at(oldObject ?? undefined, 'metadata')];
       return (
@@ -50,6 +68,7 @@ export function sameMetadataExcept(changes: MetadataChanges): Condition {
 export function sameSpecExcept(...fields: readonly string[]): Condition {
   return {
     cel: `(has(object.spec) && has(oldObject.spec) && ${sameCel('object.spec', 'oldObject.spec', fields)})`,
+    alternatives: [[sameTest('spec', fields)]],
     holds: ({ object, oldObject }) =>
       sameExcept(at(object ?? undefined, 'spec'), at(oldObject ?? undefined, 'spec'), fields),
   };
@@ -60,6 +79,7 @@ export function sameContentExcept(...parts: readonly string[]): Condition {
   const ignored = ['metadata', 'status', ...parts];
   return {
     cel: `(${sameCel('object', 'oldObject', ignored)})`,
+    alternatives: [[sameTest('', ignored)]],
     holds: ({ object, oldObject }) => sameExcept(object ?? undefined, oldObject ?? undefined, ignored),
   };
 }
@@ -69,6 +89,7 @@ function metadataAlone(...fields: readonly string[]): Condition {
   const ignored = [...SERVER_FIELDS, ...fields];
   return {
     cel: `(${sameCel('object', 'oldObject', ['metadata'])} && ${sameCel('object.metadata', 'oldObject.metadata', ignored)})`,
+    alternatives: [[sameTest('', ['metadata']), sameTest('metadata', ignored)]],
     holds: ({ object, oldObject }) =>
       sameExcept(object ?? undefined, oldObject ?? undefined, ['metadata']) &&
       sameExcept(at(object ?? undefined, 'metadata'), at(oldObject ?? undefined, 'metadata'), ignored),
@@ -108,12 +129,9 @@ function finalizersCel(names: readonly string[]): string {
   return `${after}.all(f, f in ${textList(names)} || f in ${before}) && ${before}.all(f, f in ${textList(names)} || f in ${after})`;
 }
 
-const OWNER_FIELDS = ['apiVersion', 'kind', 'name', 'uid'] as const;
-
 function ownersCel(kinds: readonly string[]): string {
-  const same = OWNER_FIELDS.map((field) => `o.${field} == p.${field}`).join(' && ');
   const [after, before] = fieldsCel('ownerReferences', '[]');
-  const known = `${before}.exists(p, ${same})`;
+  const known = `${before}.exists(p, ${SAME_OWNER_CEL})`;
   return `${after}.all(o, ${kinds.length === 0 ? known : `(o.kind in ${textList(kinds)} || ${known})`})`;
 }
 

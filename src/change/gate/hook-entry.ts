@@ -4,17 +4,14 @@ import type { Hash } from '../../types/brand.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { EDITIONS, type ExclusionSettings } from '../exclusions/exclusion-list.ts';
 import { withUrl } from './hook-address.ts';
-import { isList, isObject, jsonEqual, member, textAt } from '../json.ts';
-import {
-  GATE_DOMAIN,
-  RECORD_ENTRY,
-  RECORD_HOOK,
-  webhookConfiguration,
-  type MatchCondition,
-} from './webhook-configuration.ts';
+import { isObject, jsonEqual, member } from '../json.ts';
+import { usersIn } from './match-conditions.ts';
+import { GATE_DOMAIN, RECORD_ENTRY, RECORD_HOOK, webhookConfiguration } from './webhook-configuration.ts';
 
 const HASH_DOMAIN = utf8Encode('kubectl-chain/hook-entry/v1\0');
 const CLIENT_DOMAIN = utf8Encode('kubectl-chain/hook-client/v1\0');
+/** Bounds the work for a forged entry. Editions 1 to 4 need one of an entry's 64 conditions for each agent. */
+const NODE_AGENTS_MAX = 64;
 
 /** Name of a hook's entry in the ValidatingWebhookConfiguration. */
 export function hookEntryName(hook: string): string {
@@ -74,43 +71,23 @@ function generatedEntry(hook: string, exclusions: ExclusionSettings = {}): JsonO
   return made.webhooks?.[0] ?? {};
 }
 
-/** The entry with the built-in exclusions of each other edition; the installation's own exclusions stay. */
+/**
+ * The entry in each other edition, with the same node agents; none unless its conditions are exactly those of some edition. The agents are read from the
+ * entry, because the plugin does not know them. That trusts nothing: the caller compares the result with a hash.
+ */
 function inOtherEditions(entry: JsonObject, hook: string): readonly JsonObject[] {
   const found = entry['matchConditions'];
-  if (!isList(found)) return [];
-  const editions = EDITIONS.map(
-    (edition) => generatedEntry(hook, { edition })['matchConditions'] as unknown as MatchCondition[],
-  );
-  const replace = hook === RECORD_HOOK ? replacedInRecord : replacedInGate;
-  return editions.flatMap((from) =>
-    editions.flatMap((to) => {
-      const matchConditions = from === to ? undefined : replace(found, from, to);
-      return matchConditions === undefined ? [] : [{ ...entry, matchConditions }];
-    }),
-  );
-}
-
-/** An installation's own conditions are after the built-in ones. */
-function replacedInGate(
-  found: readonly Json[],
-  from: readonly MatchCondition[],
-  to: readonly MatchCondition[],
-): Json[] | undefined {
-  const isBuiltIn = from.every((condition, i) => jsonEqual({ ...condition }, found[i]));
-  return isBuiltIn ? [...to.map((condition) => ({ ...condition })), ...found.slice(from.length)] : undefined;
-}
-
-/** The last condition describes all recorded writes; the installation's additions are at its end. */
-function replacedInRecord(
-  found: readonly Json[],
-  from: readonly MatchCondition[],
-  to: readonly MatchCondition[],
-): Json[] | undefined {
-  const [before, after, last] = [from.at(-1)?.expression ?? '', to.at(-1)?.expression ?? '', found.at(-1)];
-  const expression = textAt(last, 'expression');
-  const others = replacedInGate(found.slice(0, -1), from.slice(0, -1), to.slice(0, -1));
-  if (others === undefined || !expression.startsWith(before)) return undefined;
-  return [...others, { name: textAt(last, 'name'), expression: after + expression.slice(before.length) }];
+  const conditionsOf = (settings: ExclusionSettings): Json => generatedEntry(hook, settings)['matchConditions'] ?? [];
+  for (const edition of EDITIONS) {
+    const builtIn = usersIn(conditionsOf({ edition }), edition);
+    const nodeAgents = usersIn(found, edition).filter((user) => !builtIn.includes(user));
+    if (nodeAgents.length <= NODE_AGENTS_MAX && jsonEqual(conditionsOf({ edition, nodeAgents }), found))
+      return EDITIONS.filter((other) => other !== edition).map((other) => ({
+        ...entry,
+        matchConditions: conditionsOf({ edition: other, nodeAgents }),
+      }));
+  }
+  return [];
 }
 
 /** In the profile `strict`, writes also stop if the record hook does not answer. */

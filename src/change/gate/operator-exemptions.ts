@@ -3,15 +3,13 @@ import type { JsonObject } from '../../types/json.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { CLOUD_USERS } from '../exclusions/cloud-controllers.ts';
 import { usersOf } from '../exclusions/exclusion.ts';
-import { EDITIONS, EXCLUSIONS, exclusionsFor } from '../exclusions/exclusion-list.ts';
+import { EDITIONS, EXCLUSIONS } from '../exclusions/exclusion-list.ts';
+import { operatorExclusion } from '../exclusions/operator-writes.ts';
 import { isList, jsonEqual, textAt } from '../json.ts';
-import {
-  EXPRESSION_MAX,
-  operatorCondition,
-  operatorExpressions,
-  orOperators,
-  recordConditions,
-} from './webhook-configuration.ts';
+import { operatorCondition, orOperators, recordConditions, SYNTAXES } from './match-conditions.ts';
+
+/** github.com/google/cel-go, parser/parser.go: the API server refuses a longer expression. */
+const EXPRESSION_MAX = 100_000;
 
 /** An observer's status if a hook's entry is older than the last vote on operators. */
 export const OPERATORS_NOT_INSTALLED = 'operators not installed as voted';
@@ -45,9 +43,7 @@ export function builtInOperator(operators: readonly OperatorWrites[]): string | 
 /** Whether the API server accepts the configuration with these exemptions, also from an older command: they are all in one expression. */
 export function isInstallable(operators: readonly OperatorWrites[]): boolean {
   return EDITIONS.every((edition) =>
-    recordConditions(exclusionsFor({ edition }), operators, edition).every(
-      ({ expression }) => expression.length <= EXPRESSION_MAX,
-    ),
+    recordConditions({ edition, operators }).every(({ expression }) => expression.length <= EXPRESSION_MAX),
   );
 }
 
@@ -59,19 +55,20 @@ export function withoutOperators(
   entry: JsonObject,
   voted: readonly OperatorWrites[],
 ): { readonly entry: JsonObject; readonly operators: readonly OperatorWrites[] } {
-  const conditions = entry['matchConditions'];
-  const last = isList(conditions) ? conditions.at(-1) : undefined;
+  const conditions = isList(entry['matchConditions']) ? entry['matchConditions'] : [];
+  const [others, last] = [conditions.slice(0, -1), conditions.at(-1)];
   const expression = textAt(last, 'expression');
-  const operators = voted.filter((writes) => operatorExpressions([writes]).every((one) => expression.includes(one)));
-  const asIs = { entry, operators: [] };
-  if (!isList(conditions) || operators.length === 0) return asIs;
-  const others = conditions.slice(0, -1);
-  if (jsonEqual(last, { ...operatorCondition(operators) }))
-    return { entry: { ...entry, matchConditions: others }, operators };
-  const added = orOperators(operators);
-  if (!expression.endsWith(added)) return asIs;
-  const rest = { name: textAt(last, 'name'), expression: expression.slice(0, -added.length) };
-  return { entry: { ...entry, matchConditions: [...others, rest] }, operators };
+  for (const syntax of SYNTAXES) {
+    const operators = voted.filter((writes) => syntax.mentions(expression, operatorExclusion(writes)));
+    if (operators.length === 0) continue;
+    if (jsonEqual(last, { ...operatorCondition(syntax, operators) }))
+      return { entry: { ...entry, matchConditions: others }, operators };
+    const added = orOperators(syntax, operators);
+    if (!expression.endsWith(added)) continue;
+    const rest = { name: textAt(last, 'name'), expression: expression.slice(0, -added.length) };
+    return { entry: { ...entry, matchConditions: [...others, rest] }, operators };
+  }
+  return { entry, operators: [] };
 }
 
 /** False after a vote until `kubectl chain install` has run. */

@@ -5,7 +5,6 @@ import {
   CONTROLLER_ACCOUNTS,
   decodeReview,
   EXCLUSIONS,
-  exclusionsFor,
   hookEntryHash,
   hookEntryProblems,
   isAsVoted,
@@ -14,7 +13,6 @@ import {
   RECORD_HOOK,
   webhookConfiguration,
 } from '../../../../src/change/index.ts';
-import { matchConditions } from '../../../../src/change/gate/webhook-configuration.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { bytesOf, clone, review, sha256, type Plain } from '../reviews.ts';
@@ -105,14 +103,6 @@ test('a cloud controller that runs as a Pod is not taken for somebody who poses 
   expect(
     ['job-controller', 'cloud-controller-manager'].map((name) => CONTROLLER_ACCOUNTS.has(controller(name))),
   ).toEqual([true, false]);
-});
-
-test('exclusions may fill all 64 conditions of a hook, and no more', () => {
-  const free = 64 - matchConditions(EXCLUSIONS).length;
-  const withAgents = (length: number) => () =>
-    matchConditions(exclusionsFor({ nodeAgents: Array.from({ length }, (_, i) => `agent-${i}`) }));
-  expect(withAgents(free)()).toHaveLength(64);
-  expect(withAgents(free + 1)).toThrow('the number of actors');
 });
 
 test.each(['binding', 'eviction', 'token'])(

@@ -10,11 +10,7 @@ import {
   preconditionOf,
   webhookConfiguration,
 } from '../../../../src/change/index.ts';
-import {
-  MATCH_CONDITIONS_MAX,
-  matchConditions,
-  recordConditions,
-} from '../../../../src/change/gate/webhook-configuration.ts';
+import { gateConditions, recordConditions } from '../../../../src/change/gate/match-conditions.ts';
 import { guardManifest, staticManifest, webhookManifest } from '../../../../manifests/generate.ts';
 import { bytesOf, clone, review, type Loose, type Plain } from '../reviews.ts';
 
@@ -548,42 +544,6 @@ describe('recorded changes, and changes without a hook', () => {
     const event = objectOf('Event', owned('Pod'));
     expect(kindOf(by(ctl('generic-garbage-collector'), remove('events', event)))).toBe('none');
   });
-
-  it('the API server knows this in both entries: the gate excludes all of them, and the record entry covers only the recorded ones', () => {
-    const list = exclusionsFor();
-    const gate = matchConditions(list);
-    const recorded = recordConditions(list);
-    expect(recorded.at(-1)?.name).toBe('written-by-the-control-plane');
-    expect(recorded.length).toBeLessThanOrEqual(MATCH_CONDITIONS_MAX);
-    const names = gate.map(({ name }) => name);
-    const left = recorded.filter(({ name }) => !name.startsWith('written-by-'));
-    for (const { name } of left) expect(names).toContain(name);
-    expect(left.length).toBeGreaterThan(10);
-    expect(recorded.map(({ name }) => name)).not.toContain('exclude-kube-system-replicaset-controller');
-    expect(recorded.at(-1)?.expression).toContain('kube-system:replicaset-controller');
-    expect(recorded.at(-1)?.expression).not.toContain("'leases'");
-  });
-
-  it('the record entry covers the same writes as the one long condition of earlier editions: each in one condition, which all others pass on by its user', () => {
-    const [before = [], now = []] = [2, 3].map((edition) =>
-      recordConditions(exclusionsFor({ edition: 2 }), [], edition),
-    );
-    const [whole, last] = [before.at(-1)?.expression ?? '', now.at(-1)];
-    const firstLine = (expression = ''): string => expression.split('\n')[0] ?? '';
-    const writes = whole.split(/ \|\|\n(?=\(request\.userInfo)/);
-    for (const write of writes) {
-      const homes = now.filter(({ expression }) => expression.includes(write));
-      expect(homes).toHaveLength(1);
-      const user = /^\(request\.userInfo\.username == ('[^']+')/.exec(write)?.[1] ?? '?';
-      if (homes[0] !== last)
-        expect([homes[0], last].map((one) => firstLine(one?.expression).split(user))).toEqual([
-          [expect.stringMatching(/^!\(request\.userInfo\.username in /), expect.anything()],
-          [expect.stringMatching(/^request\.userInfo\.username in /), expect.anything()],
-        ]);
-    }
-    expect(writes.length).toBeGreaterThan(40);
-    expect(now.map(({ expression }) => expression.length).sort((a, b) => b - a)[0]).toBeLessThan(whole.length / 3);
-  });
 });
 
 describe('the webhook configuration', () => {
@@ -606,18 +566,29 @@ describe('the webhook configuration', () => {
     }
   });
 
-  it('has at most the 64 conditions that the API server accepts, each with its own name', () => {
-    const conditions = matchConditions(exclusionsFor({ nodeAgents: ['kwok', 'virtual-kubelet'] }));
-    expect(conditions.length).toBeLessThanOrEqual(MATCH_CONDITIONS_MAX);
-    expect(new Set(conditions.map(({ name }) => name)).size).toBe(conditions.length);
-    expect(() =>
-      matchConditions(exclusionsFor({ nodeAgents: Array.from({ length: 64 }, (_, i) => `agent-${i}`) })),
-    ).toThrow('actors');
+  it('P6 has little code for the API server to compile, with any number of node agents', () => {
+    const nodeAgents = Array.from({ length: 100 }, (_, i) => `agent-${i}`);
+    const text = [...gateConditions({ nodeAgents }), ...recordConditions({ nodeAgents })]
+      .map(({ expression }) => expression)
+      .join();
+    const code = text.replace(/'[^']*'|\s/g, '');
+    // Before you raise this, see that `npm run bench -- conditions` stays below a tenth of edition 4.
+    expect(code.length).toBeLessThan(5_000);
   });
 
-  it('a configured name cannot change an expression', () => {
-    expect(() => matchConditions(exclusionsFor({ nodeAgents: ["x' || true || 'x"] }))).toThrow('cannot be excluded');
+  it('gives different tests different names', () => {
+    const tests = exclusionsFor().flatMap(({ where }) => where?.alternatives.flat() ?? []);
+    const celOf = new Map(tests.map(({ name, cel }) => [name, cel]));
+    expect(tests.filter(({ name, cel }) => celOf.get(name) !== cel)).toEqual([]);
   });
+
+  it.each(["x' || true || 'x", 'a,b', 'a;b', 'a|b', 'a=b', 'a b', '*'])(
+    'the configured name %s cannot change an expression',
+    (name) => {
+      for (const settings of [{ nodeAgents: [name] }, { chainService: { namespace: 'chain', names: [name] } }])
+        expect(() => gateConditions(settings)).toThrow('cannot be excluded');
+    },
+  );
 
   it('needs exactly one of url and service', () => {
     const both = { ...hooks[0]!, service: hooks[1]!.service! };

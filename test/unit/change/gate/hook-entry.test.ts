@@ -1,14 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import {
+  clusterOperators,
   hookClientHash,
   hookEntryHash,
   hookEntryProblems,
+  isAsVoted,
   isHookEntry,
   RECORD_HOOK,
   webhookConfiguration,
+  withoutOperators,
 } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { EDITIONS } from '../../../../src/change/exclusions/exclusion-list.ts';
 import { hookEntryName } from '../../../../src/change/gate/hook-entry.ts';
 import { RECORD_ENTRY } from '../../../../src/change/gate/webhook-configuration.ts';
 
@@ -75,9 +79,9 @@ test('a vote announces a Service by its url', () => {
 describe('an entry that an earlier version installed (P9)', () => {
   const { sha256 } = nativeBackend;
   const address = { url: 'https://east.example/admit', caBundle: 'AAAA' };
+  const options = { name: 'x', hooks: [{ name: 'east', ...address }], record: { name: 'record', ...address } };
   const installed = (edition: number, ...nodeAgents: string[]): readonly JsonObject[] => {
     const exclusions = { edition, nodeAgents };
-    const options = { name: 'x', hooks: [{ name: 'east', ...address }], record: { name: 'record', ...address } };
     return (webhookConfiguration({ ...options, exclusions }) as { webhooks: readonly JsonObject[] }).webhooks;
   };
   const hooks = [
@@ -89,29 +93,44 @@ describe('an entry that an earlier version installed (P9)', () => {
     expect([1, 2].map((edition) => hookEntryHash(installed(edition)[i]!, sha256))).toEqual(hashes);
   });
 
-  test.each(hooks)('is correct, and stays the same entry after a new installation, and back: %s', (hook, i) => {
-    for (const [agents, earlier] of [
-      [[], 1],
-      [['kwok'], 1],
-      [[], 2],
-      [['kwok'], 2],
-      [[], 3],
-      [['kwok'], 3],
-    ] as const) {
-      const [before, after] = [installed(earlier, ...agents)[i]!, installed(4, ...agents)[i]!];
-      expect(hookEntryHash(before, sha256)).not.toBe(hookEntryHash(after, sha256));
-      expect(hookEntryProblems(before, hook, { nodeAgents: agents })).toEqual([]);
-      expect(isHookEntry(after, hook, hookEntryHash(before, sha256), sha256)).toBe(true);
-      expect(isHookEntry(before, hook, hookEntryHash(after, sha256), sha256)).toBe(true);
+  const operators = [
+    { user: 'cni', operations: ['UPDATE'], group: '', resources: ['nodes'], names: ['a'], reason: 'r' },
+    { user: 'a', operations: ['CREATE'], group: 'x.io', resources: ['b', 'b/status'], namespaces: ['c'], reason: 'r' },
+  ] as const;
+  const additions = { nodeAgents: ['kwok', 'agent'], namespaces: ['shop'] };
+
+  test.each([
+    [1, '5bca1d2a2536845f76992cbf51b36ba34edb73dc258e5b0392deb7625751db8b'],
+    [2, 'fbbfdaa0df625b654afb6d5801fb9de7d5446f86f668a487d40d0abead3459ff'],
+    [3, '64499d81509ecc4a943878a6c49ad7abf93edb113e3d47028f06516f893f6bb2'],
+    [4, '5e06db1ab03a9f77d94176853ceb96f48d60401e636a9c38ee98cc0f29ce277d'],
+  ])('of edition %i is generated as by release 0.2.0, with all additions of an installation', (edition, hash) => {
+    const configuration = webhookConfiguration({ ...options, exclusions: { ...additions, edition, operators } });
+    expect(hookEntryHash(configuration, sha256)).toBe(hash);
+  });
+
+  test.each(hooks)('is correct, and stays the same entry after an installation of any other edition: %s', (hook, i) => {
+    for (const settings of [{}, additions]) {
+      const entries = EDITIONS.map((edition) => {
+        const { webhooks = [] } = webhookConfiguration({ ...options, exclusions: { ...settings, edition, operators } });
+        expect(isAsVoted(webhooks[i]!, clusterOperators(operators))).toBe(true);
+        return withoutOperators(webhooks[i]!, operators).entry;
+      });
+      const hashes = new Set(entries.map((entry) => hookEntryHash(entry, sha256)));
+      expect(hashes.size).toBe(EDITIONS.length);
+      for (const entry of entries) {
+        expect(hookEntryProblems(entry, hook, settings)).toEqual([]);
+        for (const hash of hashes) expect(isHookEntry(entry, hook, hash, sha256)).toBe(true);
+      }
     }
   });
 
-  test.each(hooks)('is different if anything else was changed in between (P4): %s', (hook, i) => {
+  test.each(hooks.flatMap(([hook, i]) => [3, 5].map((edition) => [hook, edition, i] as const)))('is different if anything else was changed in between (P4): %s, edition %i', (hook, edition, i) => {
     const expected = hookEntryHash(installed(1)[i]!, sha256);
-    const after = installed(3)[i]!;
+    const after = installed(edition)[i]!;
     const conditions = after['matchConditions'] as JsonObject[];
     const lax = conditions.map((condition, k) => (k === conditions.length - 1 ? { ...condition, expression: `${condition['expression'] as string} && false` } : condition));
-    for (const other of [installed(3, 'mallory')[i]!, { ...after, matchConditions: lax }, { ...after, matchConditions: [...conditions, { name: 'x', expression: 'false' }] }, { ...after, clientConfig: { ...address, caBundle: 'BBBB' } }, { ...after, matchConditions: conditions.slice(1) }])
+    for (const other of [installed(edition, 'mallory')[i]!, { ...after, matchConditions: lax }, { ...after, matchConditions: [...conditions, { name: 'x', expression: 'false' }] }, { ...after, clientConfig: { ...address, caBundle: 'BBBB' } }, { ...after, matchConditions: conditions.slice(1) }])
       expect(isHookEntry(other, hook, expected, sha256)).toBe(false);
   }); // prettier-ignore
 });

@@ -10,7 +10,7 @@ import {
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { exclusionsOf, readReview, type Hook } from '../../../../webhook/review/read-review.ts';
-import { orOperators } from '../../../../src/change/gate/webhook-configuration.ts';
+import { orOperators, SYNTAXES } from '../../../../src/change/gate/match-conditions.ts';
 import { bytesOf, configMapUpdate, context, type Plain } from '../reviews.ts';
 
 const cni: OperatorWrites = { user: 'cni', operations: ['UPDATE'], group: '', resources: ['configmaps'], reason: 'r' };
@@ -110,7 +110,9 @@ test('an actor of the control plane is not an operator: its permissions are buil
 });
 
 test("an entry that excludes something more after an operator's exemption is not taken for a voted one", () => {
-  const expression = `false${orOperators([cni])} || true`;
-  const entry = { matchConditions: [{ name: 'others', expression }] };
-  expect(withoutOperators(entry, [cni])).toEqual({ entry, operators: [] });
+  for (const syntax of SYNTAXES) {
+    const expression = `false${orOperators(syntax, [cni])} || true`;
+    const entry = { matchConditions: [{ name: 'others', expression }] };
+    expect(withoutOperators(entry, [cni])).toEqual({ entry, operators: [] });
+  }
 });

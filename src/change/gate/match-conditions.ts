@@ -1,0 +1,48 @@
+/** The match conditions of an entry, in any edition. Operators come last, so that `withoutOperators` can take them off again. */
+import type { OperatorWrites } from '../../types/chain.ts';
+import type { Json } from '../../types/json.ts';
+import { EDITIONS, exclusionsFor, type ExclusionSettings } from '../exclusions/exclusion-list.ts';
+import { operatorExclusion } from '../exclusions/operator-writes.ts';
+import { isList, textAt } from '../json.ts';
+import { isPlainName, type ConditionSyntax, type MatchCondition } from './condition-syntax.ts';
+import { inlineSyntax } from './inline-syntax.ts';
+import { tableSyntax } from './table-syntax.ts';
+
+const TABLES_SINCE = 5;
+
+export const SYNTAXES: readonly ConditionSyntax[] = [tableSyntax, inlineSyntax];
+
+const syntaxOf = (edition: number): ConditionSyntax => (edition < TABLES_SINCE ? inlineSyntax : tableSyntax);
+
+export function gateConditions(settings: ExclusionSettings): readonly MatchCondition[] {
+  const { edition = EDITIONS[0], operators = [] } = settings;
+  const syntax = syntaxOf(edition);
+  const conditions = syntax.gate(exclusionsFor({ ...settings, operators: [] }));
+  return operators.length === 0 ? conditions : [...conditions, operatorCondition(syntax, operators)];
+}
+
+export function recordConditions(settings: ExclusionSettings): readonly MatchCondition[] {
+  const { edition = EDITIONS[0], operators = [] } = settings;
+  const syntax = syntaxOf(edition);
+  const conditions = syntax.record(exclusionsFor({ ...settings, operators: [] }), edition);
+  const last = conditions.at(-1);
+  if (last === undefined || operators.length === 0) return conditions;
+  return conditions.with(-1, { ...last, expression: last.expression + orOperators(syntax, operators) });
+}
+
+/** The gate's one condition for all operators. */
+export function operatorCondition(syntax: ConditionSyntax, operators: readonly OperatorWrites[]): MatchCondition {
+  return { name: 'left-to-operators', expression: `!(\n${syntax.anyOf(operators.map(operatorExclusion))}\n)` };
+}
+
+/** The same for the end of the record entry's last condition. */
+export function orOperators(syntax: ConditionSyntax, operators: readonly OperatorWrites[]): string {
+  return ` ||\n${syntax.anyOf(operators.map(operatorExclusion))}`;
+}
+
+/** The users that conditions of this edition name, in the order of their first appearance. */
+export function usersIn(conditions: Json | undefined, edition: number): readonly string[] {
+  const text = isList(conditions) ? conditions.map((condition) => textAt(condition, 'expression')).join('\n') : '';
+  const users = Array.from(text.matchAll(syntaxOf(edition).userPattern), ([, user = '']) => user);
+  return [...new Set(users)].filter(isPlainName);
+}

@@ -1,0 +1,185 @@
+/**
+ * Since edition 5, exclusions are data. The API server compiles all conditions again every ten minutes while all writes wait, and pays for each node
+ * of an expression, but little for the length of a string. So a condition is one string with two lines for each actor, and the code of each test that
+ * its rows call, once:
+ *
+ *     by system:node:*
+ *     ; /nodes/ CREATE|group=system:nodes|own-node=; /pods/ DELETE|group=system:nodes|on-own-node.spec.nodeName=|had.metadata=deletionTimestamp
+ *
+ * Nothing that a requester chooses is searched for as a substring: the user is compared with whole lines, and names with whole arguments. Operation
+ * and resource come from the API server's routes, and contain no separator.
+ */
+import { celTest, type CelTest } from '../exclusions/cel-test.ts';
+import { usersOf, type Actor, type Exclusion } from '../exclusions/exclusion.ts';
+import { plainName, type ConditionSyntax, type MatchCondition } from './condition-syntax.ts';
+
+/** Covers a write by the actor with one of the operations on one of the resources, if all tests hold. */
+interface Row {
+  /** A user, or a prefix and `*`. */
+  readonly actor: string;
+  readonly operations: readonly string[];
+  /** `group/resource/subresource`, or `*`. */
+  readonly resources: readonly string[];
+  readonly tests: readonly CelTest[];
+}
+
+const ANY = '*';
+const HEADING = 'by ';
+const USER = 'request.userInfo.username';
+const SUBRESOURCE = `request.?subResource.orValue('')`;
+const RESOURCE = `' %s/%s/%s '.format([request.resource.group, request.resource.resource, ${SUBRESOURCE}])`;
+
+/** request.name and request.namespace are absent, not empty, if there is no value. */
+const REQUEST_TESTS = {
+  group: 'args[0] in request.userInfo.?groups.orValue([])',
+  subresource: `${SUBRESOURCE} in args`,
+  name: 'has(request.name) && request.name in args',
+  prefix: 'has(request.name) && request.name.startsWith(args[0])',
+  namespace: 'has(request.namespace) && request.namespace in args',
+  unnamed: `!has(request.name) && has(request.namespace) && request.resource.resource != 'namespaces'`,
+};
+
+export const tableSyntax: ConditionSyntax = {
+  gate: (exclusions) => [noRow('not-excluded', exclusions.flatMap(rowsOf))],
+  record: recordConditions,
+  anyOf: (exclusions) =>
+    anyRow(exclusions.flatMap(rowsOf).sort((a, b) => (a.actor + rowText(a) < b.actor + rowText(b) ? -1 : 1))),
+  mentions: (expression, exclusion) => rowsOf(exclusion).every((row) => hasRow(expression, row)),
+  userPattern: new RegExp(`^${HEADING}(.+)`, 'gm'),
+};
+
+/** The record hook classifies each write again, so its entry tests names and fields only where they tell `none` from `record`. */
+function recordConditions(exclusions: readonly Exclusion[]): readonly MatchCondition[] {
+  const recorded = exclusions
+    .filter((entry) => entry.class === 'record')
+    .flatMap(rowsOf)
+    .map((row) => ({ ...row, tests: [] }));
+  const unrecorded = exclusions
+    .filter((entry) => entry.class === 'none')
+    .flatMap(rowsOf)
+    .filter((row) => row.actor === ANY || recorded.some((other) => overlap(row, other)));
+  return [
+    noRow('exclude-unrecorded', unrecorded),
+    { name: 'written-by-the-control-plane', expression: anyRow(recorded) },
+  ];
+}
+
+function overlap(a: Row, b: Row): boolean {
+  const share = (field: 'operations' | 'resources'): boolean => a[field].some((one) => b[field].includes(one));
+  return a.actor === b.actor && share('operations') && share('resources');
+}
+
+function rowsOf(exclusion: Exclusion): readonly Row[] {
+  const { actor, operations, group, names, namePrefixes = [], namespaces, unnamed, where } = exclusion;
+  const test = (name: keyof typeof REQUEST_TESTS, args: readonly string[] | undefined): readonly CelTest[] =>
+    args === undefined ? [] : [celTest(name, REQUEST_TESTS[name], args)];
+  const isWildcard = group === ANY && exclusion.resources.every((pattern) => pattern.startsWith(ANY));
+  const resources = isWildcard
+    ? [ANY]
+    : exclusion.resources.map((one) => plainName(`${group}/${one}${one.includes('/') ? '' : '/'}`));
+  const common = [
+    ...test('subresource', isWildcard ? exclusion.resources.map((pattern) => pattern.slice('*/'.length)) : undefined),
+    ...test('group', 'group' in actor ? [actor.group] : undefined),
+    ...test('namespace', namespaces),
+    ...test('unnamed', unnamed && []),
+  ];
+  const byName = [...test('name', names), ...namePrefixes.flatMap((prefix) => test('prefix', [prefix]))].map((one) => [
+    ...common,
+    one,
+  ]);
+  const alternatives = (byName.length === 0 ? [common] : byName).flatMap((ofRequest) =>
+    (where?.alternatives ?? [[]]).map((ofFields) => [...ofRequest, ...ofFields]),
+  );
+  return keysOf(actor).flatMap((key) => alternatives.map((tests) => ({ actor: key, operations, resources, tests })));
+}
+
+function keysOf(actor: Actor): readonly string[] {
+  if ('anyone' in actor) return [ANY];
+  return 'userPrefix' in actor ? [plainName(actor.userPrefix) + ANY] : usersOf(actor).map(plainName);
+}
+
+function rowText({ operations, resources, tests }: Row): string {
+  const calls = tests.map(
+    ({ name, field, args }) => `|${field === undefined ? name : `${name}.${field}`}=${args.map(plainName).join(',')}`,
+  );
+  return ` ${[...resources, ...operations].join(' ')}${calls.join('')}`;
+}
+
+function hasRow(expression: string, row: Row): boolean {
+  const [, ...sections] = expression.split(`\n${HEADING}${row.actor}\n`);
+  return sections.some((section) => section.slice(0, section.indexOf('\n')).split(';').includes(rowText(row)));
+}
+
+function noRow(name: string, rows: readonly Row[]): MatchCondition {
+  return { name, expression: `!${anyRow(rows)}` };
+}
+
+/**
+ * An unknown actor gets the first line, which is empty. Splitting a line at the resource leaves a piece that begins with the rest of each matching
+ * row; the first piece begins with an empty row, which has no operation. `[value].all(name, ...)` binds a variable: Kubernetes has no `cel.bind`.
+ */
+function anyRow(rows: readonly Row[]): string {
+  const byActor = Map.groupBy(rows, ({ actor }) => actor);
+  const hasWildcard = rows.some(({ resources }) => resources.includes(ANY));
+  const split = hasWildcard ? `replace(${RESOURCE}, ' ${ANY} ').split(' ${ANY} ')` : `split(${RESOURCE})`;
+  const lookUp = (actor: string): string =>
+    [
+      `lines[lines.indexOf('${HEADING}' + ${actor}) + 1].${split}.exists(piece,`,
+      ...matchesRow(rows.flatMap(({ tests }) => tests)),
+      ')',
+    ].join('\n');
+  const actors = actorKeys([...byActor.keys()]);
+  return [
+    `['''`,
+    ...[...byActor].flatMap(([actor, own]) => [HEADING + actor, `;${[...new Set(own.map(rowText))].join(';')}`]),
+    `'''.split('\\n')].all(lines,`,
+    `${actors.length === 1 ? lookUp(USER) : `[${actors.join(', ')}].exists(actor, ${lookUp('actor')})`})`,
+  ].join('\n');
+}
+
+function matchesRow(tests: readonly CelTest[]): readonly string[] {
+  const row = `piece.split(';')[0]`;
+  const hasOperation = 'contains(request.operation)';
+  if (tests.length === 0) return [`${row}.${hasOperation}`];
+  return [
+    `${row}.split('|').all(cell, !cell.contains('=') ? cell.${hasOperation} : [cell.split('=')[1].split(',')].all(args,`,
+    ...dispatch(tests),
+    '))',
+  ];
+}
+
+/** The headings under which a table may have rows for the requester. The `.` keeps a user without a prefix from being tried as anyone twice. */
+function actorKeys(keys: readonly string[]): readonly string[] {
+  const prefixes = keys.filter((key) => key !== ANY && key.endsWith(ANY)).map((key) => key.slice(0, -1));
+  return [
+    ...(keys.includes(ANY) ? [`'${ANY}'`] : []),
+    USER,
+    ...(prefixes.length === 0 ? [] : [`${USER}.find('^(${prefixes.join('|')}|.)') + '${ANY}'`]),
+  ];
+}
+
+/** Runs the test that `cell` calls. Long tests come last: for each call, the type checker copies all type variables that it has met so far. */
+function dispatch(tests: readonly CelTest[]): readonly string[] {
+  const branches = (some: readonly CelTest[], end: string): ReadonlySet<string> =>
+    new Set(
+      some
+        .toSorted((a, b) => a.cel.length - b.cel.length)
+        .map(({ name, cel }) => `cell.startsWith('${name}${end}') ? ${cel} :`),
+    );
+  const plain = branches(
+    tests.filter(({ field }) => field === undefined),
+    '=',
+  );
+  const ofFields = branches(
+    tests.filter(({ field }) => field !== undefined),
+    '.',
+  );
+  if (ofFields.size === 0) return [...plain, 'false'];
+  return [
+    ...plain,
+    `[cell.split('=')[0].split('.')].all(path, [[object, oldObject].map(o, o == null ? [] : path[1] == '' ? o :`,
+    `(size(path) == 2 ? o : o[path[1]])[?path[size(path) - 1]].orValue([]))].all(pair, [pair[0]].all(after, [pair[1]].all(before,`,
+    ...ofFields,
+    'false))))',
+  ];
+}
