@@ -76,7 +76,7 @@ function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly s
     ),
     ...when(
       canaryNamespace(before) !== canaryNamespace(after),
-      `canaries move to the namespace ${canaryNamespace(after)}, and prove nothing until kubectl chain install has run`,
+      `canaries move to the namespace ${canaryNamespace(after)} with the next kubectl chain install`,
     ),
     ...missingIn(after.observers, before.observers).map((org) => `${org} no longer observes the cluster`),
     ...missingIn(serving(before), serving(after)).map((org) => `the node of ${org} may answer for a hook`),
