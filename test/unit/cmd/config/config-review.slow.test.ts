@@ -110,6 +110,7 @@ function otherValues(value: unknown): unknown[] {
     'usage',
     '2027-07',
     'embedded',
+    'all',
   ];
   return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
 }

@@ -115,7 +115,8 @@ const SAMPLES: Samples = {
     const before = stored<ClusterRecord>(chain, clusterKey(CLUSTER));
     const writes = { user: 'driver', operations: ['CREATE'] as const, group: 'example.com', resources: ['blocks'] };
     const operators = [{ ...writes, names: ['one'], namespaces: ['net'], reason: 'addresses of pods' }];
-    const cluster = { ...before, hooks: before.hooks.slice(0, 1), observers: [alpha], operators };
+    const zones = { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['csi'] } as const;
+    const cluster = { ...before, hooks: before.hooks.slice(0, 1), observers: [alpha], operators, ...zones };
     return { cluster, replaces: versionOf(before) };
   },
   'binding-put': ({ chain }) => ({
