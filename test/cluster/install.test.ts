@@ -27,7 +27,7 @@ const needingVotes = (...match: readonly object[]): object => ({ clusters: ['*']
 const plugin = (...args: readonly string[]) => world.playground.chain(args[0] === 'propose' ? 'alice' : null, [...args, '--context=alice']);
 const read = async (path: string) => (await asAdmin(world.playground, 'GET', path)) as JsonObject;
 
-const world = withPlayground({ canary: { everyMs: 5_000 } }, async ({ playground, committee }) => {
+const world = withPlayground({ steady: true, canary: { everyMs: 5_000 } }, async ({ playground, committee }) => {
   const guard = join(import.meta.dirname, 'fixtures', 'guard-0.2.yaml');
   for (const args of [
     ['apply', '--server-side', '--field-manager=kubectl-chain', '-f', guard],

@@ -2,11 +2,13 @@
 import { canaryNamespace } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { coversScope } from '../../../src/governance/scope-order.ts';
+import { KEY } from '../../../src/machine/state-keys.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../src/types/kubernetes.ts';
 import type { Zone } from '../../../src/types/zone.ts';
 import { clusterOf, durationOption, type Session } from '../chain/session.ts';
+import { documentOf } from '../chain/state-documents.ts';
 import { choosePlatform, type ChosenPlatform } from '../cluster-records/choose-platform.ts';
 import { PLATFORMS } from '../cluster-records/platforms.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
@@ -51,8 +53,8 @@ export interface InstallPlan {
   /** All webhook configurations of the cluster. */
   readonly configurations: readonly JsonObject[];
   readonly installed: JsonObject | undefined;
-  /** Whether the installed gate gave the settings for which there is no flag. */
-  readonly isInherited: boolean;
+  /** Whether the installed gate is known to be that of this record, and gave the settings for which there is no flag. */
+  readonly isRecognised: boolean;
   readonly settings: GateSettings;
   readonly platform: ChosenPlatform;
   readonly gate: ValidatingWebhookConfiguration;
@@ -77,7 +79,8 @@ export async function planInstall(session: Session, kube: KubeApi, options: Inst
   const installed = chooseGate(configurations, options.name);
   const freshness = installed && (await session.reader.freshness());
   const record = await clusterOf(session);
-  const inherited = installed && confirmedSettings(installed, record, await expectedHooks(session, record));
+  const expected = await expectedHooks(session, record);
+  const inherited = installed && confirmedSettings(installed, record, expected);
   const settings = settingsOf(record, inherited ? options : ownFlags(session, options, installed), inherited);
   if (options.staticGuard !== undefined) checkStatic(settings.urls);
   const zone = await plannedZone(session, record, installedZone(installed));
@@ -98,7 +101,7 @@ export async function planInstall(session: Session, kube: KubeApi, options: Inst
     record,
     configurations,
     installed,
-    isInherited: inherited !== undefined,
+    isRecognised: inherited !== undefined && (expected.length > 0 || (await hasOneCluster(session))),
     settings,
     platform,
     gate: {
@@ -128,6 +131,11 @@ export async function planInstall(session: Session, kube: KubeApi, options: Inst
 export async function isOutdated(session: Session, { record, gate }: InstallPlan): Promise<boolean> {
   const zone = installedZone(gate);
   return !coversZone(zone, await plannedZone(session, record, zone));
+}
+
+/** Until observers have reported a gate, nothing tells it from that of another cluster. */
+async function hasOneCluster({ reader }: Session): Promise<boolean> {
+  return documentOf<readonly string[]>((await reader.state([KEY.clusters])).values, KEY.clusters)?.length === 1;
 }
 
 const coversZone = (outer: Zone | undefined, inner: Zone | undefined): boolean =>

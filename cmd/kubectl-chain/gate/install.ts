@@ -73,7 +73,7 @@ function printManifests(terminal: Terminal, plan: InstallPlan, { output }: Insta
 async function carryOut(session: Session, kube: KubeApi, first: InstallPlan, options: InstallOptions): Promise<void> {
   const { terminal, context } = session;
   const { record, gate, settings } = first;
-  if (!first.isInherited || CHOICES.some((flag) => options[flag] !== undefined)) {
+  if (!first.isRecognised || CHOICES.some((flag) => options[flag] !== undefined)) {
     const what = `install ${record.hooks.length} hooks for ${record.name} in kube context ${context.name || '(none)'}`;
     await confirm(terminal, options, what);
   }

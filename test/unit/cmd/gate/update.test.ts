@@ -10,7 +10,7 @@ import { urlOf } from '../../../../cmd/kubectl-chain/installed-gate/settings.ts'
 import { EDITIONS } from '../../../../src/change/exclusions/exclusion-list.ts';
 import { hookEntryHash, webhookConfiguration, type WebhookConfigurationOptions } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import type { ValidatorId } from '../../../../src/types/brand.ts';
+import type { ClusterId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { CLUSTER, genesisOf } from '../../app/test-chain.ts';
@@ -35,9 +35,10 @@ function gateWith(options: Partial<WebhookConfigurationOptions> = {}, agents?: s
 }
 
 /** A chain whose observers have reported this gate. */
-function expecting(gate: JsonObject, cluster: Partial<ClusterRecord> = {}): void {
+function expecting(gate: JsonObject, cluster: Partial<ClusterRecord> = {}, others: readonly ClusterId[] = []): void {
   const genesis = genesisOf({ appVersion: 8 });
-  const { chain, node } = newChain({ ...genesis, clusters: [{ ...genesis.clusters[0]!, ...cluster }] });
+  const prod = { ...genesis.clusters[0]!, ...cluster };
+  const { chain, node } = newChain({ ...genesis, clusters: [prod, ...others.map((name) => ({ ...prod, name }))] });
   const hooks = ['hook-0', 'record'].map((name) => {
     const hash = hookEntryHash(entryOf(gate, name)!, nativeBackend.sha256);
     return { name, hash, client: hash };
@@ -128,4 +129,9 @@ test("it creates the chain's namespace, and puts nothing into kube-system", asyn
   const items = await planned();
   expect(items[0]).toMatchObject({ kind: 'Namespace', metadata: { name: 'chain' } });
   expect(JSON.stringify(items.map(({ metadata }) => metadata))).not.toContain('kube-system');
+});
+
+test('it asks before it takes a gate for that of a further cluster, of which the chain expects nothing yet', async () => {
+  expecting(gateWith(), {}, ['depot' as ClusterId]);
+  expect((await world.run('install', '--cluster-name=depot')).err).toContain('[CLI_CONFIRM]');
 });
