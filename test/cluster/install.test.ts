@@ -1,12 +1,13 @@
 /** `install` on a cluster that has a gate, and the zone that a proposal widens. The tests build on each other. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { CONFIGURATIONS, entriesOf, itemsOf, nameOf } from '../../cmd/kubectl-chain/installed-gate/configurations.ts';
 import { installedZone } from '../../cmd/kubectl-chain/installed-gate/planned-zone.ts';
 import { canaryName } from '../../src/change/index.ts';
+import { TICKET_REQUEST } from '../../src/codec/ticket-request.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { isClosed } from '../../src/governance/zone.ts';
 import { versionHash } from '../../src/ledger/version-hash.ts';
@@ -24,7 +25,8 @@ const GATE = `${CONFIGURATIONS}/kubectl-chain`;
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 
 const needingVotes = (...match: readonly object[]): object => ({ clusters: ['*'], match, require: { approvals: 2 } });
-const plugin = (...args: readonly string[]) => world.playground.chain(args[0] === 'propose' ? 'alice' : null, [...args, '--context=alice']);
+const plugin = (...args: readonly string[]) =>
+  world.playground.chain(args[0] === 'propose' ? 'alice' : null, [...args, '--context=alice']);
 const read = async (path: string) => (await asAdmin(world.playground, 'GET', path)) as JsonObject;
 
 const world = withPlayground({ steady: true, canary: { everyMs: 5_000 } }, async ({ playground, committee }) => {
@@ -124,6 +126,14 @@ test('after a vote for two zones, it waits for the votes on the Role, then moves
   expect((await openCanary()).message).toContain('"a.open.gate.kubectl-chain.dev" denied');
   expect(await read(`${RBAC}/namespaces/chain/rolebindings/node`)).toMatchObject({ subjects: [{ name: 'alpha' }] });
   expect(itemsOf(await read(CONFIGURATIONS)).map(nameOf)).toEqual(['kubectl-chain']);
+}); // prettier-ignore
+
+test('the request for a ticket goes to the closed entries, also in an open namespace', LONG, async () => {
+  const { playground } = world;
+  const body = { metadata: { name: TICKET_REQUEST } };
+  await call(playground, 'alice', '/api/v1/namespaces/default/configmaps?dryRun=All', { method: 'POST', body });
+  const events = () => readFileSync(playground.cluster.auditLog, 'utf8').split('\n').filter((line) => line.includes(TICKET_REQUEST)).join();
+  await expect.poll(events, { timeout: 30_000 }).toContain('"a.gate.kubectl-chain.dev/');
 }); // prettier-ignore
 
 test('the guard still stops an edit and a deletion', LONG, async () => {

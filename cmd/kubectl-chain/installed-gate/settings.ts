@@ -1,5 +1,4 @@
 /** The choices of whoever installed a gate. Anybody who may write the webhook configuration can state them, so the chain has to confirm them. */
-import { usersOf } from '../../../src/change/exclusions/exclusion.ts';
 import {
   at,
   exclusionsFor,
@@ -8,6 +7,7 @@ import {
   isHookEntry,
   RECORD_HOOK,
   textAt,
+  usersOf,
   webhookConfiguration,
   withUrl,
   type HookEndpoint,

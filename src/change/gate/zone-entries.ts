@@ -1,4 +1,5 @@
 /** With `failClosed: governed`, each hook has two entries, which differ from the single one of `all` only by what this file adds. */
+import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
 import { RULE_FIELDS, ruleOf } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
@@ -25,15 +26,18 @@ const REQUEST_KEY = [
   `[request.operation, ' ', request.resource.group, '/', request.resource.resource, '/', request.?subResource.orValue(''), ' ',`,
   `request.?namespace.orValue(''), ' ', has(request.name) ? request.name : oldObject == null ? '' : string(oldObject.metadata.name)].join()`,
 ].join(' ');
-/** A canary reaches its own entry, whatever the policies say about its namespace. Only dry runs, which change nothing. */
-const isCanary = (zone: ZoneName): string =>
-  `request.dryRun && k.matches('^CREATE /configmaps/ [^ ]+ ${canaryName('', zone)}')`;
+/**
+ * A canary reaches its own entry, whatever the policies say about its namespace. The request for a ticket reaches the closed one, because
+ * every hook must answer it. Only dry runs, which change nothing.
+ */
+const isDryRunOf = (...prefixes: readonly string[]): string =>
+  `request.dryRun && k.matches('^CREATE /configmaps/ [^ ]+ (${prefixes.join('|')})')`;
 
 function zoneExpression({ always, governed, recovery }: Zone): string {
   const matches = (rules: readonly ZoneRule[]): string => `k.matches(r'(?s)^(?:${rules.map(ruleRegex).join('|')})$')`;
   return [
     `[${REQUEST_KEY}].exists(k,`,
-    `${isCanary('closed')} || !(${isCanary('open')}) && (`,
+    `${isDryRunOf(canaryName(''), TICKET_REQUEST)} || !(${isDryRunOf(canaryName('', 'open'))}) && (`,
     `${matches(always)} ||`,
     `${matches(governed)} &&`,
     `!${matches(recovery)}))`,
