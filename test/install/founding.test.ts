@@ -80,7 +80,7 @@ const webhookPorts = (): Promise<string> =>
     'get',
     'pods',
     '--namespace=chain',
-    '--output=jsonpath={..ports[?(@.name=="webhook")].containerPort}',
+    '--output=jsonpath={.items[*].spec.containers[0].ports[?(@.name=="webhook")].containerPort}',
   );
 
 test('one company guards its cluster in six commands or fewer, nobody decides alone, P6: it repairs its chain, and another company joins', async () => {

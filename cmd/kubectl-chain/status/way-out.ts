@@ -11,7 +11,7 @@ const repair = `  find pods that do not run:  kubectl get pods -A -l 'app.kubern
   after a drain:              kubectl uncordon NODE
   after a wrong image:        kubectl chain join INVITATION --image IMAGE, or helm rollback`;
 
-const removal = `a cluster-admin runs \`kubectl chain uninstall\`, repairs, and runs \`kubectl chain install\`; observers report this.
+const removal = `a cluster-admin runs \`kubectl chain uninstall\`, repairs, and runs \`kubectl chain install\` as the first time; observers report this.
   For tickets, and for a cluster in the store, see docs/emergencies.md.`;
 
 const advice: Readonly<Record<InstalledGate, string>> = {
