@@ -64,7 +64,8 @@ export function hookUrls(
       return [text.slice(0, at), url] as const;
     }),
   );
-  for (const [name, url] of installed) if (!urls.has(name)) urls.set(name, url);
+  for (const [name, url] of installed)
+    if (!urls.has(name) && hooks.some((hook) => hook.name === name)) urls.set(name, url);
   const names = hooks.map(({ name }) => name).join(', ');
   const missing = hooks.find(({ name }) => !urls.has(name));
   if (missing !== undefined)
@@ -99,13 +100,15 @@ function derivedRecordUrl(hookUrl: string): string | undefined {
   return pathname === url.pathname ? undefined : Object.assign(url, { pathname }).href;
 }
 
-/** The record hook moves with the hook whose nodes answer it. */
+/** The record hook moves with the hook whose nodes answer it. Undefined if a vote has removed that hook. */
 function keptRecordUrl(installed: GateSettings, urls: ReadonlyMap<string, string>): string | undefined {
   if (installed.recordUrl === undefined) return undefined;
   const { href } = new URL(installed.recordUrl);
-  const [hook = ''] = [...installed.urls].find(([, url]) => derivedRecordUrl(url) === href) ?? [];
+  const [hook] = [...installed.urls].find(([, url]) => derivedRecordUrl(url) === href) ?? [];
+  if (hook === undefined) return installed.recordUrl;
   const url = urls.get(hook);
-  return url === undefined || derivedRecordUrl(url) === href ? installed.recordUrl : derivedRecordUrl(url);
+  if (url === undefined) return undefined;
+  return derivedRecordUrl(url) === href ? installed.recordUrl : derivedRecordUrl(url);
 }
 
 function profileOf({ name, failClosed }: ClusterRecord, profile: string): HookProfile {
@@ -113,7 +116,7 @@ function profileOf({ name, failClosed }: ClusterRecord, profile: string): HookPr
     throw new ChainError('CLI_USAGE', { problem: `--profile ${profile}: must be standard or strict` });
   if (profile === 'strict' && failClosed === 'governed')
     throw new ChainError('CLI_USAGE', {
-      problem: `the profile strict would lock cluster ${name}, which has failClosed: governed: without a node, the control plane could not start the chain's own pods. Give --profile standard, or vote for failClosed: all`,
+      problem: `the profile strict would lock cluster ${name}, which has failClosed: governed: without a node, the control plane could not start the chain's own pods. Give --profile standard and ratify the finding about the weaker record hook, or vote for failClosed: all`,
     });
   return profile;
 }

@@ -20,7 +20,7 @@ import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { ValidatingWebhook } from '../../../src/types/kubernetes.ts';
 import type { Zone } from '../../../src/types/zone.ts';
-import { entryOf } from './configurations.ts';
+import { entriesOf, entryOf } from './configurations.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -74,7 +74,7 @@ export function confirmedSettings(
   // Observers never report an entry that fails open.
   const wasClosed = expected.some(({ name }) => entries.has(name));
   const settings: GateSettings = {
-    urls: new Map([...entries].flatMap(([name, entry]) => (entry === undefined ? [] : [[name, urlOf(entry)]]))),
+    urls: installedUrls(gate),
     recordUrl: recordEntry && urlOf(recordEntry),
     caBundle: textAt(first, 'clientConfig', 'caBundle'),
     nodeAgents: nodeAgentsOf(gate, first),
@@ -92,6 +92,13 @@ export function confirmedSettings(
 }
 
 export const urlOf = (entry: JsonObject): string => textAt(withUrl(entry['clientConfig'] ?? null), 'url');
+
+/** Also of hooks that a vote has removed. */
+function installedUrls(gate: JsonObject): ReadonlyMap<string, string> {
+  const named = entriesOf(gate).map((entry) => [textAt(entry, 'name').split('.')[0] ?? '', entry] as const);
+  const closed = named.filter(([hook, entry]) => hook !== RECORD_HOOK && entryOf(gate, hook) === entry);
+  return new Map(closed.map(([hook, entry]) => [hook, urlOf(entry)]));
+}
 
 function generates(settings: GateSettings, record: ClusterRecord, { name, hash, announced }: ExpectedHook): boolean {
   // The hash covers neither operators nor the namespaces that votes have appended.

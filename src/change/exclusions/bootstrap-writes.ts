@@ -53,9 +53,12 @@ const keepsOwners: Condition = {
 const keepsItems = (field: string): CelTest =>
   fieldTest('keeps', field, 'object == null || before == null || before.all(item, after != null && item in after)');
 
+/** With another aggregation rule, a controller would replace all rules. */
 const keepsRules: Condition = {
-  alternatives: [[keepsItems('rules')]],
-  holds: ({ object, oldObject }) => listIn(oldObject, 'rules').every((rule) => includes(listIn(object, 'rules'), rule)),
+  alternatives: [[keepsItems('rules'), unchanged('aggregationRule')]],
+  holds: ({ object, oldObject }) =>
+    (oldObject === null || jsonEqual(object?.['aggregationRule'] ?? null, oldObject['aggregationRule'] ?? null)) &&
+    listIn(oldObject, 'rules').every((rule) => includes(listIn(object, 'rules'), rule)),
 };
 
 const SYSTEM_SUBJECTS_CEL =

@@ -58,7 +58,10 @@ export class ApiServerStarts {
     const revision = await server.revisionOnceReady();
     if (revision === undefined) return;
     const identities = [...this.#starts.identities, identity].slice(-identitiesMax);
-    this.#starts = { identities, through: String(revision) };
+    // An administrator decides by RBAC whether this observer learns the start time or only the version. A switch between them is no start.
+    const { identities: known, through } = this.#starts;
+    const isSwitch = known.length > 0 && known.every((other) => other.startsWith('v') !== identity.startsWith('v'));
+    this.#starts = { identities, through: isSwitch ? through : String(revision) };
     local.save(STORED_AS, JSON.stringify(this.#starts));
   }
 

@@ -3,6 +3,7 @@ import { isChainError } from '../../errors/chain-error.ts';
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
+import type { AcceptedContents } from './accepted-contents.ts';
 import type { StartVerdict } from './api-server-starts.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
 import { FoundObjects } from './found-objects.ts';
@@ -43,6 +44,7 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
    * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no hook.
    */
   readonly acceptedThrough: () => bigint | undefined;
+  readonly contents?: AcceptedContents;
   readonly scopes?: Pick<ClusterScopes, 'predatesScope' | 'isReported'>;
   /**
    * True once this node has executed everything that was decided before the call; false if the log is unavailable now.
@@ -293,7 +295,10 @@ export class Attribution implements ObjectSink {
     // A vote has accepted what was found: from now on the object has to stay like that.
     if (tracked.problem !== undefined && tracked.problem.at <= accepted) tracked.baseline = tracked.base;
     for (let version = tracked.waiting[0]; version !== undefined; version = tracked.waiting[0]) {
-      const judgement = version.resourceVersion <= accepted ? 'derived' : await this.#judge(tracked, version);
+      const judgement =
+        version.resourceVersion <= accepted
+          ? this.#withoutRecord(tracked, version)
+          : await this.#judge(tracked, version);
       if (judgement === 'wait' || this.#objects.get(key) !== tracked) return;
       tracked.waiting = tracked.waiting.filter((other) => other !== version);
       this.#settle(key, tracked, version, judgement);
@@ -310,6 +315,8 @@ export class Attribution implements ObjectSink {
     if (this.#deps.now() - version.seenMs < (this.#deps.recordedAfterMs?.() ?? 0)) return 'wait';
     // Another served version may still show a difference.
     if (!this.#progress.isReadTo(tracked.name, version.resourceVersion)) return 'wait';
+    const isFirstSight = tracked.base === undefined && !version.isDeleted;
+    if (isFirstSight && this.#deps.contents?.matches(tracked.uid, version) === true) return 'derived';
     // Read before the log, because later arrivals were not checked.
     const caughtUpMs = this.#caughtUpMs;
     const operators = this.#deps.operators().map(operatorExclusion);
@@ -335,12 +342,19 @@ export class Attribution implements ObjectSink {
       this.#deps.observed.attest(judgement.approved);
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
-    if (possibleWrites(tracked, version).every((write) => this.#deps.needsNoRecord?.(write))) return 'derived';
-    const { scopes, observed } = this.#deps;
-    if (scopes?.predatesScope(tracked.name, version.resourceVersion) === true && !observed.isFound(tracked.uid))
-      return scopes.isReported() ? 'derived' : 'wait';
+    const { scopes, observed, needsNoRecord } = this.#deps;
+    const writes = possibleWrites(tracked, version);
+    if (writes.every((write) => needsNoRecord?.(write))) return this.#withoutRecord(tracked, version);
+    if (writes.some((write) => scopes?.predatesScope(write, version.resourceVersion)) && !observed.isFound(tracked.uid))
+      return scopes?.isReported() === true ? this.#withoutRecord(tracked, version) : 'wait';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
     return findingAfter(waitedMs, judgement) ?? 'wait';
+  }
+
+  /** For a version that needs no record. */
+  #withoutRecord({ uid }: TrackedObject, version: ObjectVersion): 'derived' {
+    this.#deps.contents?.save(uid, version);
+    return 'derived';
   }
 
   async #catchUp(): Promise<void> {
@@ -367,6 +381,7 @@ export class Attribution implements ObjectSink {
       : kept;
     if (tracked.problem !== undefined && tracked.problem !== found) this.#found.keepPast(tracked.problem);
     tracked.problem = found;
+    this.#deps.contents?.update(tracked.uid, version, judgement === 'derived' && found === undefined);
     this.#found.setPresent(key, found);
     if (isFound) {
       this.#named.add(nameKey(tracked.name), this.#deps.now());

@@ -10,6 +10,7 @@ import type { DetectorContext } from '../context.ts';
 import type { Detector } from '../detectors/detector.ts';
 import { UnattributedDetector } from '../detectors/unattributed-detector.ts';
 import { RecordReader, type RecordSources } from '../log/record-reader.ts';
+import { AcceptedContents } from './accepted-contents.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { ApiServerStarts } from './api-server-starts.ts';
 import { Attribution } from './attribution.ts';
@@ -147,6 +148,7 @@ function attributionOf(
       const gate = findings.expectedGate();
       return gate === undefined || gate.hooks.length === 0 ? undefined : BigInt(gate.throughVersion);
     },
+    contents: new AcceptedContents(local, { context: attestContext }),
     scopes: findings.scopes,
     resourceOf: (apiVersion, kind) => watches().resourceOf(apiVersion, kind),
     writeCheck,

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isGated } from '../../change/index.ts';
 import type { Policy } from '../../governance/policy.ts';
-import { matchesRules } from '../../governance/zone-rules.ts';
+import { matchesRules, type ZoneRequest } from '../../governance/zone-rules.ts';
 import { requiredScope } from '../../governance/zone.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import { clusterKey } from '../../machine/state-keys.ts';
@@ -10,25 +10,23 @@ import { scopeHistoryKey, scopePeriodKey } from '../../modules/findings/state-ke
 import type { ScopeHistory, ScopePeriod } from '../../modules/findings/types.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument, stateText } from '../../replica/state-document.ts';
+import type { ClusterId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
-import type { ObjectPlace, Operation } from '../../types/change.ts';
 import type { GateScopes, Zone } from '../../types/zone.ts';
 import { policiesOf } from './current-policies.ts';
-
-const WRITES: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE'];
 
 /** What the gate of a cluster must cover, and has covered. */
 export class ClusterScopes {
   readonly #reader: Pick<LedgerReader, 'stateGet'>;
   readonly #docs: ReadDocuments;
-  readonly #cluster: string;
+  readonly #cluster: ClusterId;
   readonly #policies: () => readonly Policy[];
   /** Periods never change, so each is read once. */
   readonly #periods: ScopePeriod[] = [];
   #sources: readonly unknown[] = [];
   #current: GateScopes = { first: {}, confirmed: {}, required: {} };
 
-  constructor(reader: Pick<LedgerReader, 'stateGet'>, cluster: string) {
+  constructor(reader: Pick<LedgerReader, 'stateGet'>, cluster: ClusterId) {
     this.#reader = reader;
     this.#docs = { get: <T>(key: string) => stateDocument<T>(reader, key) };
     this.#cluster = cluster;
@@ -67,10 +65,10 @@ export class ClusterScopes {
   }
 
   /**
-   * Whether this version of an object is older than the vote that brought the object into the scope. Until then the gate may have failed open for it,
+   * Whether the write that made this version is older than the vote that brought such writes into the scope. Until then the gate may have failed open for it,
    * or was not called, so an honest version may lack a record. A policy counts from its vote on, or never installing its zone would hide every bypass.
    */
-  predatesScope(object: Omit<ObjectPlace, 'cluster'>, resourceVersion: bigint): boolean {
+  predatesScope(write: ZoneRequest, resourceVersion: bigint): boolean {
     const periods = this.periods();
     const then = periods.slice(
       0,
@@ -78,10 +76,17 @@ export class ClusterScopes {
     );
     const installed = (then.findLast(({ isInstalled }) => isInstalled) ?? then[0])?.scope;
     if (installed === undefined) return false;
-    if (!isGated(installed.namespaces, object)) return true;
-    const voted = installed.zone && then.findLast(({ scope }) => scope.zone !== undefined)?.scope.zone;
-    const reaches = (zone: Zone | undefined, operation: Operation): boolean =>
-      zone === undefined || matchesRules([...zone.governed, ...zone.always], { ...object, operation, subresource: '' });
-    return WRITES.some((operation) => !reaches(voted, operation) && reaches(this.current().required.zone, operation));
+    if (!isGated(installed.namespaces, write)) return true;
+    if (installed.zone === undefined) return false;
+    const { required } = this.current();
+    // Between a vote for `all` and its installation, a period has no zone, and the gate still has one.
+    const voted = then.at(-1)?.scope.zone ?? this.#policyZone();
+    const reaches = (zone: Zone | undefined): boolean =>
+      zone === undefined || matchesRules([...zone.governed, ...zone.always], { ...write, subresource: '' });
+    return !reaches(voted) && reaches(required.zone);
+  }
+
+  #policyZone(): Zone | undefined {
+    return requiredScope({ name: this.#cluster, failClosed: 'governed' }, this.#policies()).zone;
   }
 }

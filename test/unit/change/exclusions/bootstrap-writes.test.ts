@@ -40,6 +40,7 @@ test.each<[expected: string, what: string, resource: string, before: Loose | nul
   ['gate', 'creates a role without the label', 'clusterroles', null, role(['get'], { labels: {} })],
   ['gate', 'creates a role in another namespace', 'roles', null, role(['get'], { namespace: 'shop' })],
   ['gate', 'removes a rule', 'clusterroles', role(['get']), role(['list'])],
+  ['gate', 'has a controller replace the rules', 'clusterroles', role(['get']), { ...role(['get']), aggregationRule: { clusterRoleSelectors: [] } }],
   ['gate', 'changes a role that has opted out', 'clusterroles', role([], optedOut), role(['get'])],
   ['gate', 'gives a role an owner', 'clusterroles', role([]), role([], { ownerReferences: [{ uid: 'none' }] })],
   ['gate', 'deletes a role', 'clusterroles', role(['get']), null],

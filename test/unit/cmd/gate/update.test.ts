@@ -105,6 +105,12 @@ test.each([
   expect(await plannedEntries(`--hook=hook-0=${hook.url}`, `--webhook-ca=${pem}`)).toEqual(entriesOf(gateWith()));
 });
 
+test('the record hook leaves a hook that a vote has removed', async () => {
+  const removed = { ...hook, name: 'west', url: 'https://west.example/admit' };
+  expecting(gateWith({ hooks: [removed, hook], record: { ...record, url: 'https://west.example/record' } }));
+  expect((await plannedEntries()).map(urlOf)).toEqual([hook.url, record.url]);
+});
+
 test('it repairs an entry that was made to fail open', async () => {
   expecting(gateWith());
   installed = gateWith({ failurePolicy: 'Ignore', timeoutSeconds: 1 });

@@ -45,7 +45,10 @@ function newCluster(options: ChainOptions = {}) {
     },
     predating: (...versions: readonly number[]) =>
       versions.filter((version) =>
-        scopes.predatesScope({ group: '', resource: 'configmaps', namespace: 'shop', name: 'c' }, BigInt(version)),
+        scopes.predatesScope(
+          { operation: 'UPDATE', subresource: '', group: '', resource: 'configmaps', namespace: 'shop', name: 'c' },
+          BigInt(version),
+        ),
       ),
   };
 }
@@ -77,6 +80,18 @@ test('P4 an object needs a record under failClosed: all, and again from the vote
   expect(predating(10, 11, 20, 21)).toEqual([11, 20]);
   agree(1, true);
   expect(predating(10, 11, 20, 21)).toEqual([11, 20]);
+});
+
+test('P4 a vote for all that nobody installs does not hide bypasses of a later policy', () => {
+  const { put, agree, decide, predating } = newCluster();
+  put({ failClosed: 'governed' });
+  agree(10, true);
+  put({ failClosed: 'all' });
+  agree(20, false);
+  expect(predating(30)).toEqual([30]);
+  const spec = { clusters: ['*'], match: [{ namespaces: ['shop'] }], require: { approvals: 2 } };
+  decide({ type: 'policy-put', name: 'shop', spec, replaces: null });
+  expect(predating(30)).toEqual([]);
 });
 
 test('an object of an appended namespace needs a record once the gate is installed for it', () => {

@@ -66,3 +66,9 @@ test('P4 neither a restart of the observer nor the return to a known API server 
   expect(starts.verdict(writeAt(15n))).toBe('explained');
   expect(await after(20_000, writeAt(25n), { identity: 'first', revision: 30n })).toBe('unexplained');
 });
+
+test('P4 taking the start time away from the observer is no start', async () => {
+  const write = writeAt(15n);
+  await after(1, write, { identity: 'v1.36.3', revision: 20n });
+  expect(await after(20_000, write)).toBe('unexplained');
+});

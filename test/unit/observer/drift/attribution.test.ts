@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { attestRequest, deriveClusterKeys, exclusionsFor, type AttestContext } from '../../../../src/change/index.ts';
+import { AcceptedContents } from '../../../../src/observer/drift/accepted-contents.ts';
 import type { StartVerdict } from '../../../../src/observer/drift/api-server-starts.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
@@ -12,6 +13,7 @@ import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { serviceUpdate } from '../../change/reviews.ts';
+import { opened, temporaryFolder } from '../../store/fixture.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const context: AttestContext = {
@@ -129,7 +131,7 @@ beforeEach(() => {
   attribution = withCaughtUp(async () => isCaughtUp);
 });
 
-function withCaughtUp(caughtUp: () => Promise<boolean>): Attribution {
+function withCaughtUp(caughtUp: () => Promise<boolean>, contents?: AcceptedContents): Attribution {
   const read = {
     resourceOf: (apiVersion: string, kind: string) =>
       served.find((one) => one.kind === kind && apiVersion.endsWith(one.version)),
@@ -139,6 +141,7 @@ function withCaughtUp(caughtUp: () => Promise<boolean>): Attribution {
   };
   return new Attribution({
     ...read,
+    ...(contents && { contents }),
     writeCheck: new ControllerWriteCheck(read),
     records: ({ name }) =>
       records
@@ -164,6 +167,19 @@ function withCaughtUp(caughtUp: () => Promise<boolean>): Attribution {
     startVerdict: () => startVerdict,
   });
 }
+
+test('P4 an object that was accepted without a record stays accepted after a restart, until its content changes', async () => {
+  const { local } = await opened(temporaryFolder());
+  const afterRestart = (object: JsonObject): Promise<string[]> => {
+    attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }));
+    listed([object]);
+    return check();
+  };
+  expect(await afterRestart(configMap(9))).toEqual([]);
+  expect(await afterRestart(configMap(12))).toEqual([]);
+  expect(await afterRestart(configMap(13, { data: { key: 'b' } }))).toEqual(['x no-record 13']);
+  expect(await afterRestart(configMap(14))).toEqual(['x no-record 14']);
+});
 
 describe('an object is equal to its admitted record (P4)', () => {
   test('a Service has the port that the server chose for an admitted change, and no other one', async () => {

@@ -105,6 +105,15 @@ describe('a governed write of the recovery set that times out', () => {
     expect([await ask(free), node.submitted]).toEqual(['undecided', 0]);
   });
 
+  test('P6 passes in a stall although its proposal is open', async () => {
+    const { node, ask, retried } = route();
+    await retried();
+    node.outcome = { kind: 'refused', code: 'GOVERNANCE_VOTES_MISSING', leaf: null } as AdmissionOutcome;
+    expect(await ask()).toBe('undecided');
+    node.outcome = { ...node.outcome, leaf: 7 } as AdmissionOutcome;
+    expect(await ask()).toBe('refused');
+  });
+
   test('P6 passes once the other hook has been silent for ten seconds, until a review is decided', async () => {
     const { chain, node, ask, retried } = route();
     expect(await retried(() => chain.review(recovery, ['alpha']))).toEqual(['unknown', 'undecided']);
