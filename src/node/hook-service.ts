@@ -239,7 +239,8 @@ function webhookMetrics(metrics: NodeMetrics, onAsked: () => void): WebhookMetri
     metrics.admissions.inc({ outcome }, 0);
   return {
     answered: (outcome, durationMs) => {
-      onAsked();
+      // The probe of a failed installation gets these answers too, and leaves no gate.
+      if (outcome !== 'canary' && outcome !== 'excluded') onAsked();
       metrics.admissions.inc({ outcome });
       metrics.admissionSeconds.observe(durationMs / 1_000);
     },
