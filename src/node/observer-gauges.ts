@@ -13,10 +13,8 @@ export function registerObserverGauges(
   });
   openZoneGap.onScrape((gauge) => {
     gauge.reset();
-    for (const observer of observers) {
-      const isProven = observer.status()?.openZoneProven;
-      if (isProven !== undefined) gauge.set(observer.metricLabels, isProven ? 0 : 1);
-    }
+    for (const observer of observers)
+      gauge.set(observer.metricLabels, observer.status()?.openZoneProven === false ? 1 : 0);
   });
   detectorAges.onScrape((gauge) => {
     gauge.reset();

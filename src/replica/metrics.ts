@@ -163,7 +163,7 @@ export function createMetrics() {
     ),
     openZoneGap: computed(
       'open_zone_gap',
-      "1 while this observer's canaries do not prove that all hooks receive the writes of the open zone; absent without an open zone. Only clusters in `observe` have the label `cluster`",
+      "1 while this observer's canaries do not prove that all hooks receive the writes of the open zone; 0 without an open zone. Only clusters in `observe` have the label `cluster`",
       ['cluster'] as const,
     ),
     accountCost: computed(

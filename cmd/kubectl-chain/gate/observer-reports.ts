@@ -206,7 +206,7 @@ export function assessObservers(
     ...result,
     alarms: isBlind
       ? [
-          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees hook ${unseen.join(', ')} refuse): run kubectl chain install again, with the same flags, then kubectl chain check`,
+          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees hook ${unseen.join(', ')} refuse): run kubectl chain install again, then kubectl chain check`,
         ]
       : [],
     reasons: [

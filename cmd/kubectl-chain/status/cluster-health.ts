@@ -80,7 +80,7 @@ function alarmOf(cluster: string, findings: readonly FindingJson[]): readonly st
   if (open.length === 0) return [];
   const what = open.map(({ id, type, subject }) => `finding/${id} ${type} ${subject}`).join(', ');
   return [
-    `cluster ${cluster} is NOT PROTECTED now (${what}): run kubectl chain install again, with the same flags, then kubectl chain check`,
+    `cluster ${cluster} is NOT PROTECTED now (${what}): run kubectl chain install again, then kubectl chain check`,
   ];
 }
 
