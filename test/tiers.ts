@@ -34,11 +34,13 @@ const isQuick = (file: string): boolean => !isSlow(file);
 
 /**
  * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
- * five seconds, an answer of the record hook within two, a decision on a review of 12 MiB within eight, the store's signatures within four. Kubernetes'
- * storage tests have limits of their own.
+ * five seconds, an answer of the record hook or a decision in the open zone within two, a decision on a review of 12 MiB within eight, the store's
+ * signatures within four. Kubernetes' storage tests have limits of their own.
  */
 export const EXCLUSIVE_FILES = [
-  ...['attribution', 'bypass', 'mutations', 'store', 'store-signers'].map((name) => `test/cluster/${name}.test.ts`),
+  ...['attribution', 'bypass', 'mutations', 'store', 'store-signers', 'zones'].map(
+    (name) => `test/cluster/${name}.test.ts`,
+  ),
   'test/fault/etcd/storage.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
@@ -88,7 +90,7 @@ export function filesOf({ tiers, takes = () => true }: Batch): readonly string[]
 
 /** These tests have no chain, found their own by the commands of the manual, or need earlier rules. */
 const withoutEngine =
-  /\/(?:tools\/.*|kubeconfig|match-conditions|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration)\.test\.ts$/;
+  /\/(?:tools\/.*|kubeconfig|match-conditions|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration|zone-conditions)\.test\.ts$/;
 
 /** What `npm run test:cometbft` runs. */
 export const COMETBFT_FILES = filesOf({ tiers: ['cluster', 'cli'], takes: (file) => !withoutEngine.test(file) });
