@@ -1,4 +1,5 @@
 import { at, isList, jsonEqual, normalise, textAt, withMember, type Review } from '../../change/index.ts';
+import { withoutNullTimestamps } from '../../observer/watch/comparable.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { ObjectPlace, Operation } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
@@ -65,7 +66,7 @@ export function normalSides(write: ObjectWrite): readonly [after: JsonObject, be
   const review = { ...reviewOf(write, resource.version), operation: 'UPDATE' as const };
   const normal = (object: JsonObject): JsonObject =>
     withMember(normalise(inVersion(object, resource.group, resource.version), review), 'status', object['status']);
-  return [normal(asRead(after ?? {}, custom)), normal(before ?? {})];
+  return [withoutNullTimestamps(normal(asRead(after ?? {}, custom))), withoutNullTimestamps(normal(before ?? {}))];
 }
 
 /** Whether two objects are equal but for these paths. */

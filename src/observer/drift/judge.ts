@@ -6,6 +6,7 @@ import type { AdmittedRecord } from './admitted-record.ts';
 import { isBootstrapRole } from './bootstrap-versions.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
 import { isExcludedWrite } from './excluded-writes.ts';
+import { withoutNullTimestamps } from '../watch/comparable.ts';
 import { contentText } from '../watch/normalised-object.ts';
 import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
 import { withoutPartialWrites, type PartialWrites } from './partial-writes.ts';
@@ -177,9 +178,10 @@ async function canFollow(
   { exclusions, operators, isScaled }: JudgeDeps,
   { namespace, name }: ObjectName,
   resource: ApiResource,
-  after: JsonObject,
-  before: JsonObject,
+  object: JsonObject,
+  oldObject: JsonObject,
 ): Promise<boolean> {
+  const [after, before] = [withoutNullTimestamps(object), withoutNullTimestamps(oldObject)];
   if (isExcludedWrite(operators, 'UPDATE', resource, after, before)) return true;
   if (!keepsWorkload(resource, after, before)) return false;
   if (isExcludedWrite(exclusions, 'UPDATE', resource, after, before)) return true;
@@ -199,7 +201,7 @@ async function canFollow(
 export function keepsWorkload({ group, resource }: ApiResource, after: JsonObject, before: JsonObject): boolean {
   const isPod = group === '' && resource === 'pods';
   const work = (object: JsonObject): Json => {
-    const { nodeName: _nodeName, ...pod } = (object['spec'] ?? {}) as Record<string, Json>;
+    const { nodeName: _nodeName, ...pod } = (withoutNullTimestamps(object)['spec'] ?? {}) as Record<string, Json>;
     return isPod ? pod : (pod['template'] ?? null);
   };
   return (

@@ -2,6 +2,7 @@ import { canonicalText } from '../../codec/index.ts';
 import { TEMPLATED, textAt, type AttestContext } from '../../change/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord, BodyAnswer } from './admitted-record.ts';
+import { withoutNullTimestamps } from '../watch/comparable.ts';
 import { normalisedOrNull, objectPairOf } from '../watch/normalised-object.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { controllerOf, type TraceDeps } from './owner-chain.ts';
@@ -103,7 +104,7 @@ async function* ownerVersions(
 }
 
 function templateOf(owner: JsonObject): JsonObject {
-  const spec = part(owner, 'spec');
+  const spec = part(withoutNullTimestamps(owner), 'spec');
   return owner['kind'] === 'CronJob'
     ? part(part(part(spec, 'jobTemplate'), 'spec'), 'template')
     : part(spec, 'template');
@@ -117,7 +118,7 @@ function templateWorkload({ resource }: ApiResource, owner: JsonObject): string 
 }
 
 function workloadOf({ resource }: ApiResource, child: JsonObject, owner: JsonObject): string {
-  const spec = part(child, 'spec');
+  const spec = part(withoutNullTimestamps(child), 'spec');
   return resource === 'pods'
     ? canonicalText(podWorkload(spec, owner, textAt(child, 'metadata', 'name')))
     : templateText(part(spec, 'template'));

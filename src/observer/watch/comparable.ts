@@ -1,3 +1,4 @@
+import { isList, isObject } from '../../change/index.ts';
 import { canonicalText } from '../../codec/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 
@@ -11,7 +12,7 @@ const STATUS_ANNOTATIONS = [
 export function comparable(object: Json): Json {
   const { kind, apiVersion, metadata } = (object ?? {}) as { kind?: Json; apiVersion?: Json; metadata?: Json };
   if (metadata === null || typeof metadata !== 'object') return object;
-  const shown = object as JsonObject;
+  const shown = withoutNullTimestamps(object as JsonObject);
   const { annotations, labels, ...kept } = metadata as Record<string, Json>;
   // Which annotations of a Secret are redacted depends on its values before and after a review, and here only one side
   // is known. So they are left out, and the rest of the Secret is compared.
@@ -22,6 +23,20 @@ export function comparable(object: Json): Json {
     ...(keptLabels === undefined ? {} : { labels: keptLabels }),
   };
   return { ...shown, metadata: { ...kept, ...rest } };
+}
+
+/** Until 1.33, Kubernetes shows `creationTimestamp: null` in the metadata of every template; later versions show the same object without it. */
+export function withoutNullTimestamps(object: JsonObject): JsonObject {
+  const strip = (value: Json, key?: string): Json => {
+    if (isList(value)) return value.map((item) => strip(item));
+    if (!isObject(value)) return value;
+    const isUnset = (name: string): boolean =>
+      key === 'metadata' && name === 'creationTimestamp' && value[name] === null;
+    return Object.fromEntries(
+      Object.entries(value).flatMap(([name, field]) => (isUnset(name) ? [] : [[name, strip(field, name)]])),
+    );
+  };
+  return strip(object) as JsonObject;
 }
 
 /**

@@ -829,3 +829,23 @@ describe('P4 a built-in role without a record', () => {
     expect(await check()).toEqual(['system:node no-record 13']);
   });
 });
+
+test('an upgrade to Kubernetes 1.34, which drops the null timestamps of templates, changes no object', async () => {
+  const web = (resourceVersion: string, template: JsonObject, revision = '1'): JsonObject => ({
+    metadata: {
+      name: 'web',
+      namespace: 'prod',
+      uid: 'web',
+      resourceVersion,
+      annotations: { 'deployment.kubernetes.io/revision': revision },
+    },
+    spec: { template: { metadata: template } },
+  });
+  attribution.listed(deployments, [web('9', { creationTimestamp: null })], 10n);
+  attribution.changed(deployments, web('11', {}), false, null);
+  // During the rollout, API servers of both versions answer.
+  attribution.changed(deployments, web('12', { creationTimestamp: null }, '2'), false, null);
+  expect(await check()).toEqual([]);
+  attribution.changed(deployments, web('13', { creationTimestamp: '2026-01-01T00:00:00Z' }, '2'), false, null);
+  expect(await check()).toEqual(['web no-record 13']);
+});
