@@ -25,7 +25,7 @@ const schema = (isAutoUpdated: boolean): Plain => ({
   metadata: { name: 'next', annotations: { 'apf.kubernetes.io/autoupdate-spec': String(isAutoUpdated) } },
 });
 
-test.each<[expected: string, what: string, resource: string, before: Loose | null, after: Loose | null]>([
+test.each<[expected: string, what: string, resource: string, before: Loose, after: Loose]>([
   ['record', 'creates a role of a future version', 'clusterroles', null, role(['get'])],
   ['record', 'adds a rule', 'clusterroles', role(['get']), role(['get', 'list'])],
   ['record', 'adds the first rule and the label', 'clusterroles', role([], { labels: {} }), role(['get'])],
