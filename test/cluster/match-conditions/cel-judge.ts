@@ -7,10 +7,12 @@ import type { MatchCondition } from '../../../src/change/gate/condition-syntax.t
 import type { DecodedReview } from '../../../src/change/review.ts';
 import type { Cluster } from '../../../tools/control-plane/cluster.ts';
 
-/** Whether all conditions are true, for each review. Throws if one cannot be evaluated. The reviews share the cost limit of one condition. */
+/** Whether all conditions are true, for each review. Throws if one cannot be evaluated. */
 export type Judge = (reviews: readonly DecodedReview[]) => Promise<readonly boolean[]>;
 
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
+/** A batch shares the cost limit that each request has for itself in a match condition. */
+const BATCH_SIZE = 16;
 
 export async function startJudge(
   cluster: Cluster,
@@ -43,15 +45,20 @@ export async function startJudge(
     spec: { policyName: name, validationActions: ['Warn'] },
   });
 
-  const judge: Judge = async (reviews) => {
+  const judgeBatch: Judge = async (reviews) => {
     const batch = { apiVersion: `${group}/v1`, kind: 'Batch', metadata: { name }, cases: reviews.map(variablesOf) };
     const warnings = await create(`/apis/${group}/v1/batches?dryRun=All`, batch);
     const results = Array.from(warnings.matchAll(/=([01]*)"/g), ([, bits = '']) => bits);
     if (results.length !== conditions.length) throw new Error(`a condition has no result: ${warnings}`);
     return reviews.map((_, i) => results.every((bits) => bits[i] === '1'));
   };
-  await vi.waitFor(() => judge([]), { timeout: 60_000, interval: 200 });
-  return judge;
+  await vi.waitFor(() => judgeBatch([]), { timeout: 60_000, interval: 200 });
+  return async (reviews) => {
+    const results: boolean[] = [];
+    for (let at = 0; at < reviews.length; at += BATCH_SIZE)
+      results.push(...(await judgeBatch(reviews.slice(at, at + BATCH_SIZE))));
+    return results;
+  };
 }
 
 function validationOf({ name, expression }: MatchCondition): object {
