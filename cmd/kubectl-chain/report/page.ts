@@ -84,7 +84,7 @@ export function* pagePieces(report: Report): Generator<Piece> {
   const period = `${shortTime(summary.since)} to ${shortTime(summary.until)} UTC`;
   const where = summary.namespace === null ? 'All namespaces' : `Namespace ${summary.namespace}`;
   const kinds = EXCEPTIONS.filter((kind) => summary.exceptions[kind] > 0);
-  const unnamed = ['incomplete', ...(summary.openZones.length === 0 ? ['gap'] : []), ...kinds];
+  const unnamed = ['incomplete', ...(summary.openZones.length === 0 ? ['no-quorum', 'gap'] : []), ...kinds];
   const absent = EXCEPTIONS.filter((kind) => !unnamed.includes(kind));
   yield `<!doctype html>
 <html lang="en"><head><meta charset="utf-8">
