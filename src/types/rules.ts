@@ -42,4 +42,6 @@ export const SINCE_VERSION = {
   engines: 7,
   /** A gate can fail closed only for what policies can reach, and a vote can change what it covers. */
   zones: 8,
+  /** What a policy for a whole namespace needs: baselines, types of Secrets, and no votes on evictions or metrics. */
+  governedNamespaces: 8,
 } as const;

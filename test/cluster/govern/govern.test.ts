@@ -1,0 +1,3 @@
+/** Governed namespaces. These scenarios share one playground, and run in this order. */
+
+import './shared-playground.ts';
