@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, globSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openStoreForReading } from '../../../src/store/index.ts';
@@ -93,6 +93,13 @@ async function storedHeight({ files }: FaultNode): Promise<number> {
   return height;
 }
 
+function lastSignedHeight(node: FaultNode): number {
+  const folder = cometDir(node);
+  const files = globSync('**/priv_validator_state.json', { cwd: folder });
+  expect(files).toHaveLength(1);
+  return Number((JSON.parse(readFileSync(join(folder, ...files), 'utf8')) as { height: string }).height);
+}
+
 /** Heights above `from` at which delta signed, by the certificates of alpha. */
 async function signedByDelta(from: number): Promise<number[]> {
   const index = (await governing.reader.validatorSets()).at(-1)?.validators.findIndex(({ org }) => org === 'delta');
@@ -143,8 +150,11 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
 
   it('signs no height again after the folder of CometBFT was lost, and then takes part', async () => {
     await signing(committee.nodes);
-    const { height } = await committee.agreed();
+    await committee.agreed();
     await delta.stop();
+    // The chain may have gone on while delta stopped, so only its files say how far it came.
+    const stored = await storedHeight(delta);
+    const signed = Math.max(stored, lastSignedHeight(delta));
     rmSync(cometDir(delta), { recursive: true });
     await restart(delta);
     const hasNoticed = async (): Promise<true | undefined> =>
@@ -152,7 +162,7 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
     await waitFor('delta reports the loss', hasNoticed, WAIT_MS);
     changes.push(...(await untilAllSign(committee, 'past-the-fence')));
     await expectDeltaVotes('after-the-loss');
-    expect(Math.min(...(await signedByDelta(height)))).toBeGreaterThan(height + 2);
+    expect(Math.min(...(await signedByDelta(signed)))).toBeGreaterThan(stored + 2);
   });
 
   it('begins anew at an agreed height after all machines were killed and have lost that folder', async () => {
