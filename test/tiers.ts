@@ -31,6 +31,7 @@ export type Stage = readonly (Batch | 'static checks' | 'planted faults')[];
 
 const isSlow = (file: string): boolean => file.endsWith('.slow.test.ts');
 const isQuick = (file: string): boolean => !isSlow(file);
+const isChart = (file: string): boolean => file === 'test/install/chart.test.ts';
 
 /**
  * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
@@ -75,8 +76,9 @@ export const PARTS: Readonly<Record<'quick' | 'rest', readonly Stage[]>> = {
       { tiers: ['cluster', 'fault'], takes: isExclusive },
       { tiers: ['sim'], takes: isSlow, isBackground: true },
     ],
-    ['planted faults'],
-    [{ tiers: ['install'] }],
+    // A real node mostly waits for pods. The chart must refuse no change under load, so only work of the lowest priority runs beside it.
+    [{ tiers: ['install'], takes: isChart }, 'planted faults'],
+    [{ tiers: ['install'], takes: (file) => !isChart(file), options: ['--fileParallelism'] }],
   ],
 };
 
