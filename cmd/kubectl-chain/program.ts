@@ -10,6 +10,7 @@ import { feedCommands } from './feed/commands.ts';
 import { findingCommands } from './findings/commands.ts';
 import { foundingCommands } from './founding/commands.ts';
 import { gateCommands } from './gate/commands.ts';
+import { governCommands } from './govern/commands.ts';
 import { keyCommands } from './keys/commands.ts';
 import { meteringCommands } from './metering/commands.ts';
 import { storeCommands } from './store/commands.ts';
@@ -40,6 +41,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   'Change Commands:': [changeCommands, proposalCommands, voteCommands],
   'Audit Commands:': [auditCommands, reportCommands, findingCommands, evidenceCommands, feedCommands, notaryCommands],
   'Configuration Commands:': [
+    governCommands,
     policyCommands,
     clusterRecordCommands,
     storeCommands,

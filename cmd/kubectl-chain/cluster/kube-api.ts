@@ -85,6 +85,11 @@ export class KubeApi {
     return stdout;
   }
 
+  /** For a command that prints what it can, and fails for the rest. */
+  attempt(args: readonly string[]): Promise<KubectlResult> {
+    return this.#kubectl(args);
+  }
+
   /** The warnings of the API server. Throws CLI_KUBECTL. */
   async warnings(args: readonly string[], stdin?: string): Promise<readonly string[]> {
     const { code, stderr } = await this.#kubectl(args, stdin);
@@ -253,7 +258,7 @@ function refusalIn(stderr: string): string {
 }
 
 /** kubectl prints one indented object after the other, or a list of them. */
-function objectsIn(output: Uint8Array): readonly JsonObject[] {
+export function objectsIn(output: Uint8Array): readonly JsonObject[] {
   const documents = utf8Decode(output).split(/(?<=^\}\n)/m);
   return documents
     .map((one) => parseJson(utf8Encode(one), answerMax) as JsonObject)

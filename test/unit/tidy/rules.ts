@@ -88,6 +88,7 @@ const pluginFolders = [
     'evidence',
     'feed',
     'status',
+    'govern',
     'founding',
     'report',
     'trial',
