@@ -34,6 +34,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
   const later = [
     ...(appVersion < SINCE_VERSION.policiesThatWarn ? [] : ['mode']),
     ...(appVersion < SINCE_VERSION.conditions ? [] : ['when']),
+    ...(appVersion < SINCE_VERSION.governedNamespaces ? [] : ['baseline']),
   ];
   const spec = fieldsOf(input, 'spec', [...known, ...later]);
   const require = fieldsOf(needed(spec, 'require', 'spec'), 'spec.require', [
@@ -67,6 +68,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     ),
     // The usual mode is left out: a policy has the same digest under all versions.
     ...(oneOf(spec['mode'] ?? 'enforce', 'spec.mode', ['enforce', 'warn']) === 'warn' && { mode: 'warn' as const }),
+    ...baseline(spec),
     deadlines: {
       voting: duration(deadlines['voting'] ?? '24h', 'spec.deadlines.voting'),
       execution: duration(deadlines['execution'] ?? '1h', 'spec.deadlines.execution'),
@@ -177,6 +179,10 @@ function condition(value: unknown): string {
   if (written === '' || written.length > CONDITION_LENGTH_MAX)
     throw badValue('spec.when', `a condition of 1 to ${CONDITION_LENGTH_MAX} characters`);
   return written;
+}
+
+function baseline(spec: Fields): Pick<PolicySpec, 'baseline'> {
+  return oneOf(spec['baseline'] ?? 'none', 'spec.baseline', ['none', 'adopt']) === 'adopt' ? { baseline: 'adopt' } : {};
 }
 
 function approvals(value: unknown): number {

@@ -38,6 +38,8 @@ export interface PolicySpec {
   readonly binding: BindingMode;
   /** `warn`: a matching change is admitted, with a warning about the votes that it would need. Absent: the policy is enforced. From app version 2 on. */
   readonly mode?: 'warn';
+  /** What exists when the policy is first enforced becomes the state to which a first release may roll back. From app version 8 on. */
+  readonly baseline?: 'adopt';
   /** Durations as text with one unit: `24h`, `30m`, `90s`. */
   readonly deadlines: { readonly voting: string; readonly execution: string };
 }

@@ -26,6 +26,7 @@ export function namespacePolicy(namespace: string, require: object): { readonly 
       exclude: FREE_WRITES.map(({ selector }) => selector),
       require,
       binding: 'result',
+      baseline: 'adopt',
     },
   };
 }

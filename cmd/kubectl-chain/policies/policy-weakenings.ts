@@ -49,6 +49,11 @@ const SPEC: Checks<PolicySpec> = {
       strictest([old.binding, next.binding]) !== next.binding,
       `weaker binding: ${old.binding} -> ${next.binding} (${BINDINGS[next.binding]})`,
     ),
+  baseline: (old, next) =>
+    when(
+      old.baseline === undefined && next.baseline === 'adopt',
+      'a first release may roll back to what nobody approved',
+    ),
   deadlines: ({ deadlines: old }, { deadlines: next }) =>
     (['voting', 'execution'] as const).flatMap((which) =>
       when(

@@ -110,6 +110,8 @@ function policyIn(document: FileDocument, appVersion: number): Put {
       );
     if (parsed.when !== undefined && appVersion < SINCE_VERSION.conditions)
       throw refused('/spec/when', 'this chain has no conditions: run `kubectl chain propose upgrade` first');
+    if (parsed.baseline !== undefined && appVersion < SINCE_VERSION.governedNamespaces)
+      throw refused('/spec/baseline', 'this chain has no baselines: run `kubectl chain propose upgrade` first');
     if (parsed.require.signedAuthor === true && appVersion < SINCE_VERSION.signedAuthors)
       throw refused(
         '/spec/require/signedAuthor',

@@ -32,6 +32,11 @@ export interface ApprovedResult {
   readonly step?: { readonly delta: Hash; readonly undo?: Hash };
   /** It admits nothing in this time; see `FirstUse`. */
   readonly suspended?: { readonly afterMs: number; readonly untilMs: number };
+  /**
+   * Marks a baseline, which observers attested and nobody approved; `proposal` is then the vote on its policy, or 0 for the genesis. `forms`: the
+   * object in each served version. From app version 8 on.
+   */
+  readonly adopted?: { readonly policy: string; readonly forms: readonly Hash[] };
 }
 
 /**
