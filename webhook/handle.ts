@@ -1,5 +1,7 @@
 import { ChainError, isChainError } from '../src/errors/chain-error.ts';
+import type { ZoneRequest } from '../src/governance/zone-rules.ts';
 import type { Answer } from './answer.ts';
+import { inspectEviction } from './eviction.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
 import { attest, empty } from './steps/attest.ts';
@@ -12,7 +14,7 @@ import { exclude } from './steps/exclude.ts';
 import { ticket } from './steps/ticket.ts';
 import type { ReviewState, Step, StepContext } from './steps/step.ts';
 import { withTimeout } from './with-timeout.ts';
-import { invalidAnswer, silentAnswer } from './messages.ts';
+import { invalidAnswer, podUnreadAnswer, silentAnswer } from './messages.ts';
 
 /** In this order; the first answer counts. */
 const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun];
@@ -30,9 +32,28 @@ export async function handleReview(
   context: StepContext,
   logger: WebhookLogger,
 ): Promise<Answer> {
+  const inspected = await inspectEviction(review, answerByMs, context, logger);
+  if (inspected === undefined) return podUnreadAnswer();
+  const { obstacle } = inspected;
+  if (obstacle === undefined) return answerInZone(inspected.review, review.subject, answerByMs, context, logger);
+  const deletion = { ...review.subject, operation: 'DELETE', subresource: '' } as const;
+  const answer = await answerInZone(review, deletion, answerByMs, context, logger);
+  if (answer.refusal === undefined) return answer;
+  const message = `${answer.refusal.message}\nThis eviction needs votes: ${obstacle}.`;
+  return { ...answer, refusal: { ...answer.refusal, message } };
+}
+
+/** `request`: decides the zone. */
+async function answerInZone(
+  review: ReadReview,
+  request: ZoneRequest,
+  answerByMs: number,
+  context: StepContext,
+  logger: WebhookLogger,
+): Promise<Answer> {
   const { route, openZone } = context;
   // The installed zone may be older than the policies, so the route alone opens nothing.
-  if (route === 'open' && openZone?.contains(review.subject) === true)
+  if (route === 'open' && openZone?.contains(request) === true)
     return runSteps([...FIRST_STEPS, decideOrSpool(openZone)], { review, deadlineMs: answerByMs }, context, logger);
   const timeoutMs = Math.max(0, answerByMs - Date.now());
   const state: ReviewState = { review, deadlineMs: answerByMs - LEDGER_RESERVE_MS };

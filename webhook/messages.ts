@@ -206,6 +206,13 @@ export function overloadedAnswer(code: ErrorCode): Answer {
   });
 }
 
+/** 429, so that `kubectl drain` prints it and tries again. */
+export function podUnreadAnswer(): Answer {
+  const message =
+    'cannot tell whether the Pod would be replaced: the API server did not return it. If this lasts, run kubectl chain check';
+  return refusal(429, TOO_MANY, message, [cause('CLUSTER_REQUEST', 'not recorded', '')], { outcome: 'unavailable' });
+}
+
 /** An invalid review, or an internal error: never allowed. Not 409, because kubectl apply retries it. */
 export function invalidAnswer(code: ErrorCode, message: string): Answer {
   const { httpStatus, remedy } = registry[code];

@@ -4,6 +4,7 @@ import type { AdmissionLedger, OpenZoneLedger } from '../src/ports/admission-led
 import type { RecordLedger } from '../src/ports/record-ledger.ts';
 import type { HmacSha256, Sha256 } from '../src/ports/crypto.ts';
 import type { ClusterId } from '../src/types/brand.ts';
+import type { ChangeAttributes } from '../src/types/change.ts';
 import type { OperatorWrites } from '../src/types/chain.ts';
 import type { WebhookMetrics } from './metrics.ts';
 import type { ReviewReader, ReviewSubject } from './review/read-review.ts';
@@ -95,6 +96,8 @@ export interface WebhookOptions {
   readonly policies?: () => Required<AttestContext>['policies'];
   /** Whether the cluster proves that a write with a controller's name is not the work of that controller. False if this is unknown. May reject. */
   readonly isForged?: (precondition: ControllerPrecondition, of: ReviewSubject) => Promise<boolean>;
+  /** Why this eviction would cost more than a restart; undefined if it would not. May reject. Absent: no eviction is free. */
+  readonly evictionObstacle?: (eviction: ChangeAttributes, isForced: boolean) => Promise<string | undefined>;
   /** Parses large reviews outside of the event loop; without it, all are parsed in the event loop. */
   readonly reader?: ReviewReader;
   /** For /readyz, which shows the reasons. */

@@ -49,7 +49,7 @@ const QUIET_CHECK_MS = 50;
 /** The admission server: TLS 1.3 and HTTP/1.1. */
 export function createWebhook(options: WebhookOptions): Webhook {
   const limits = checkOptions(options);
-  const { metrics = noMetrics, logger, ledger, openZone, records, hookName } = options;
+  const { metrics = noMetrics, logger, ledger, openZone, records, hookName, policies, evictionObstacle } = options;
   const app = newServer(options.tls, limits, metrics);
   const rule = (): CallerRule => ({
     commonName: asksForCertificate ? (options.clientCommonName ?? CLIENT_COMMON_NAME) : undefined,
@@ -70,7 +70,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
   const reader = new UnknownFieldReporter(new SizedReader(options, limits), metrics, logger);
   const gateOf = (route: ZoneName): Gate =>
     new Gate({
-      context: { ledger, openZone, records, hookName, route },
+      context: { ledger, openZone, records, hookName, route, policies, evictionObstacle },
       reader,
       reviewsMax,
       logger,

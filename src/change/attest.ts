@@ -24,6 +24,7 @@ import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
 import { hasGeneratedName, replaceServerMade } from './canonical/server-made.ts';
 import { ignoredPaths, resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
+import { traitsOf } from './traits.ts';
 
 export interface AttestContext {
   readonly cluster: ClusterId;
@@ -58,7 +59,7 @@ export function attestRequest(request: Json, context: AttestContext): AttestedCh
 
 /** Normalises, replaces server-made values, redacts, digests. The order matters: the commitment is over the redacted bytes. Throws CODEC_ and CHANGE_ codes only. */
 export function attest(review: Review, context: AttestContext): AttestedChange {
-  const { keys, sha256 } = context;
+  const { keys, sha256, appVersion = 1 } = context;
   const [redactedOld, redactedNew] = redactedPair(review, context);
   const unknown = redactUnknown(review, macOf(context));
   const whole: WholeChange = {
@@ -72,7 +73,12 @@ export function attest(review: Review, context: AttestContext): AttestedChange {
   const canonical = canonicalChanges(whole);
   const strict = committed(canonical.bytes.strict, context);
   const diff = canonical.bytes.diff === canonical.bytes.strict ? strict : committed(canonical.bytes.diff, context);
-  const attributes = withUnmet(attributesOf(review, whole, canonical, context.cluster), review, context);
+  const traits = appVersion < SINCE_VERSION.governedNamespaces ? {} : traitsOf(review, [whole.old, whole.new]);
+  const attributes = withUnmet(
+    { ...attributesOf(review, whole, canonical, context.cluster), ...traits },
+    review,
+    context,
+  );
   const contents = contentsOf(attributes, whole, context);
   const parts = Object.entries(contents?.bytes ?? {}).map(
     ([part, bytes]) => [part, committed(bytes, context)] as const,

@@ -25,6 +25,7 @@ import type { Change } from './diff/difference.ts';
 import { isObject, jsonEqual, member, textAt } from './json.ts';
 import { BODY_BYTES_MAX, BODY_DEPTH_MAX } from './limits.ts';
 import { resultContents, transitionContents } from './canonical/transition.ts';
+import { hasStatedTraits } from './traits.ts';
 
 const SALT_BYTES = 32;
 const RESULT_PARTS: readonly ResultPart[] = ['result', 'exact', 'next', 'base', 'delta', 'undo'];
@@ -82,6 +83,7 @@ export function verifyBody(bytes: Uint8Array, attested: Attested, sha256: Sha256
     throw mismatch('changed paths');
   }
   checkIdentity(whole, attributes);
+  if (!hasStatedTraits(attributes, [whole.old, whole.new])) throw mismatch('traits');
   return { whole, changes: derived.changes };
 }
 

@@ -34,6 +34,8 @@ export { commandMark, isRedacted } from './canonical/redact.ts';
 export { pathsOfChanges } from './diff/paths.ts';
 export { renderDiff } from './diff/render.ts';
 export { approvedCaBundles, approvedContent, isObserved, observedUid, type ObjectPair } from './observed-content.ts';
+export { isKubeletMetrics, KUBELET_METRICS } from './exclusions/kubelet-metrics.ts';
+export { hasStatedTraits } from './traits.ts';
 export { isEviction } from '../governance/effects.ts';
 export { isObservedOnly, reachOf } from './reach.ts';
 export { replayRequest } from './diff/replay.ts';

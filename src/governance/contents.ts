@@ -69,7 +69,7 @@ function cut(name: string): readonly [string, string] {
   return dot < 0 ? [name, ''] : [name.slice(0, dot), name.slice(dot + 1)];
 }
 
-/** Built-in resources without a namespace. Whether any other resource has one cannot be told from its name. */
+/** Built-in resources without a namespace. Whether any other resource has one cannot be told from its name. Blocks read this list, so it never changes. */
 export const CLUSTER_SCOPED: readonly string[] = [
   'apiservices',
   'certificatesigningrequests',

@@ -53,6 +53,8 @@ export function policyMatches(spec: PolicySpec, change: ChangeAttributes): boole
  */
 export function isAbout(spec: Matching, change: ChangeAttributes): boolean {
   if (!matchesAnyGlob(spec.clusters, change.cluster)) return false;
+  // An entry for a trait excludes all effects: the eviction of a replaced Pod is no deletion to vote on.
+  if (spec.exclude.some((entry) => entry.traits !== undefined && selects(entry, change, 'all paths'))) return false;
   return effectsOf(change).some((effect) => {
     const names = namesOf(effect);
     if (isExcluded(spec, names)) return false;
@@ -94,8 +96,8 @@ export function escapedPolicy(
 export function governs(spec: PolicySpec, cluster: string, group: string, resource: string): boolean {
   if (!isEnforcedIn(spec, cluster)) return false;
   return spec.match.some(
-    ({ resources }) =>
-      resources?.some(
+    (selector) =>
+      selectedResources(selector)?.some(
         (pattern) => matchesGlob(pattern.group, group) && matchesGlob(partsOf(pattern.resource)[0], resource),
       ) ?? true,
   );
@@ -134,11 +136,22 @@ function selects(selector: Selector, change: ChangeAttributes, pathRule: PathRul
     (selector.resources?.some((pattern) => resourceFits(pattern, change)) ?? true) &&
     (selector.namespaces === undefined || matchesAnyGlob(selector.namespaces, change.namespace)) &&
     (selector.names === undefined || matchesAnyGlob(selector.names, change.name)) &&
+    (selector.scopes === undefined || change.namespace === '' || isCore(change, 'namespaces')) &&
+    (selector.traits?.some((trait) => trait === change.trait) ?? true) &&
+    (selector.secretTypes === undefined || secretFits(selector.secretTypes, change, pathRule === 'some path')) &&
     actorFits(selector, change) &&
     (selector.paths === undefined ||
       (isOldForm(change) ? pathRule === 'some path' : pathsFit(selector.paths, change, pathRule)))
   );
 }
+
+/** A Secret whose type nobody attested is matched, and never excluded. */
+function secretFits(types: readonly string[], change: ChangeAttributes, isMatch: boolean): boolean {
+  if (!isCore(change, 'secrets')) return false;
+  return change.secretType === undefined ? isMatch : matchesAnyGlob(types, change.secretType);
+}
+
+const isCore = ({ group, resource }: ChangeAttributes, name: string): boolean => group === '' && resource === name;
 
 /**
  * `autoscaling/v1` keeps in annotations and in fields of its own what v2 has in `spec.metrics` and `spec.behavior`: its
@@ -174,7 +187,9 @@ export function partsOf(resource: string): readonly [string, string | undefined]
 /** Whether the entry protects anything inside of what the change is about. */
 function selectsContents(selector: Selector, change: ChangeAttributes): boolean {
   if (!actorFits(selector, change)) return false;
-  const { operations, namespaces, resources } = selector;
+  const { operations, namespaces } = selector;
+  const resources = selectedResources(selector);
+  if (change.trait === 'no-namespaced-objects' && !matchesAnyGlob(namespaces ?? ['*'], '')) return false;
   return contentsOf(change).some(
     (contents) =>
       (operations === undefined || contents.operations.some((operation) => operations.includes(operation))) &&
@@ -196,6 +211,12 @@ function fitsSubresource(pattern: string | undefined, subresource: string): bool
   return pattern === undefined ? subresource === '' : matchesGlob(pattern, subresource);
 }
 
+/** Undefined: all. */
+export function selectedResources({ resources, secretTypes }: Selector): readonly ResourcePattern[] | undefined {
+  return resources ?? (secretTypes && [{ group: '', resource: 'secrets' }]);
+}
+
 export function isClusterScoped(selector: Selector): boolean {
+  if (selector.scopes !== undefined) return true;
   return selector.resources?.every((pattern) => CLUSTER_SCOPED.includes(partsOf(pattern.resource)[0])) ?? false;
 }

@@ -1,6 +1,6 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { OrgId } from '../types/brand.ts';
-import type { BindingMode, Operation } from '../types/change.ts';
+import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { durationMs } from './duration.ts';
 import {
@@ -12,6 +12,7 @@ import {
 } from './policy.ts';
 
 const OPERATIONS: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
+const TRAITS: readonly Trait[] = ['replaced-pod', 'empty-namespace'];
 /** Bounds of one policy: matching costs selectors x patterns for every change of every block. */
 const SELECTORS_MAX = 32;
 const PATTERNS_MAX = 64;
@@ -45,10 +46,12 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     ...(appVersion < SINCE_VERSION.signedAuthors ? [] : ['signedAuthor']),
   ]);
   const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', ['voting', 'execution']);
+  const sinceNamespaces = (...fields: readonly string[]): readonly string[] =>
+    appVersion < SINCE_VERSION.governedNamespaces ? [] : fields;
   return {
     clusters: globs(needed(spec, 'clusters', 'spec'), 'spec.clusters'),
-    match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1),
-    exclude: selectors(spec['exclude'] ?? [], 'spec.exclude', 0),
+    match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1, sinceNamespaces('secretTypes', 'scopes')),
+    exclude: selectors(spec['exclude'] ?? [], 'spec.exclude', 0, sinceNamespaces('secretTypes', 'traits')),
     ...(spec['when'] !== undefined && { when: condition(spec['when']) }),
     require: {
       approvals: approvals(needed(require, 'approvals', 'spec.require')),
@@ -81,29 +84,30 @@ export function checkPolicyName(name: string): void {
   if (!LABEL.test(name) || name === CONFIGURATION_POLICY) throw new ChainError('GOVERNANCE_POLICY_NAME', { name });
 }
 
-function selectors(value: unknown, path: string, least: number): readonly Selector[] {
-  return list(value, path, least, SELECTORS_MAX).map((item, i) => selector(item, `${path}[${i}]`));
+function selectors(value: unknown, path: string, least: number, later: readonly string[]): readonly Selector[] {
+  return list(value, path, least, SELECTORS_MAX).map((item, i) => selector(item, `${path}[${i}]`, later));
 }
 
-function selector(value: unknown, path: string): Selector {
-  const known = ['operations', 'resources', 'namespaces', 'names', 'paths', 'users', 'groups'];
+function selector(value: unknown, path: string, later: readonly string[]): Selector {
+  const known = ['operations', 'resources', 'namespaces', 'names', 'paths', 'users', 'groups', ...later];
   const fields = fieldsOf(value, path, known);
   const given = (name: string): boolean => fields[name] !== undefined;
   return {
-    ...(given('operations') && { operations: operations(fields['operations'], `${path}.operations`) }),
+    ...(given('operations') && { operations: someOf(fields['operations'], `${path}.operations`, OPERATIONS) }),
     ...(given('resources') && { resources: resources(fields['resources'], `${path}.resources`) }),
     ...(given('namespaces') && { namespaces: globs(fields['namespaces'], `${path}.namespaces`) }),
     ...(given('names') && { names: globs(fields['names'], `${path}.names`) }),
     ...(given('paths') && { paths: pathPatterns(fields['paths'], `${path}.paths`) }),
     ...(given('users') && { users: globs(fields['users'], `${path}.users`) }),
     ...(given('groups') && { groups: globs(fields['groups'], `${path}.groups`) }),
+    ...(given('secretTypes') && { secretTypes: globs(fields['secretTypes'], `${path}.secretTypes`) }),
+    ...(given('scopes') && { scopes: someOf(fields['scopes'], `${path}.scopes`, ['Cluster'] as const) }),
+    ...(given('traits') && { traits: someOf(fields['traits'], `${path}.traits`, TRAITS) }),
   };
 }
 
-function operations(value: unknown, path: string): readonly Operation[] {
-  const all = list(value, path, 1, OPERATIONS.length).map((item, i) =>
-    oneOf<Operation>(item, `${path}[${i}]`, OPERATIONS),
-  );
+function someOf<T extends string>(value: unknown, path: string, choices: readonly T[]): readonly T[] {
+  const all = list(value, path, 1, choices.length).map((item, i) => oneOf(item, `${path}[${i}]`, choices));
   return distinct(all, path);
 }
 

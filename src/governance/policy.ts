@@ -1,4 +1,4 @@
-import type { BindingMode, Operation } from '../types/change.ts';
+import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 
 /** A resource as a policy names it: `deployments`, `deployments/scale`, `pods/*`; globs are allowed in each part. */
@@ -16,6 +16,12 @@ export interface Selector {
   readonly paths?: readonly string[];
   readonly users?: readonly string[];
   readonly groups?: readonly string[];
+  /** Only Secrets, of these types. From app version 8 on, as are the fields below. */
+  readonly secretTypes?: readonly string[];
+  /** Only objects without a namespace, so the deletion of a namespace reaches none. */
+  readonly scopes?: readonly 'Cluster'[];
+  /** Only in `exclude`. */
+  readonly traits?: readonly Trait[];
 }
 
 export type AuthorExclusion = 'org' | 'person' | 'none';

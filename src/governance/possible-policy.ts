@@ -1,7 +1,15 @@
+import type { ClusterId } from '../types/brand.ts';
 import type { ChangeAttributes } from '../types/change.ts';
+import { isEviction } from './effects.ts';
 import { policyMatches } from './match.ts';
 import type { Policy, Selector } from './policy.ts';
 import type { ZoneRequest } from './zone-rules.ts';
+
+/** The attributes of a request of which only the target is known. */
+export function unknownChange(write: ZoneRequest & { readonly cluster?: ClusterId }): ChangeAttributes {
+  const empty = { cluster: '' as ClusterId, version: '', uid: '', resourceVersion: '', options: '', user: '' };
+  return { ...empty, generatedName: false, groups: [], ...write, paths: [], pathsTruncated: true };
+}
 
 /**
  * An enforced policy that could match a write that no hook has attested. Whatever is unknown counts as matched: the changed paths, conditions, an
@@ -12,16 +20,9 @@ export function possiblePolicy(
   write: ZoneRequest & Pick<ChangeAttributes, 'cluster'>,
   actor?: Pick<ChangeAttributes, 'user' | 'groups'>,
 ): Policy | undefined {
-  const unknown = {
-    version: '',
-    uid: '',
-    resourceVersion: '',
-    generatedName: false,
-    options: '',
-    user: '',
-    groups: [],
-  };
-  const change = { ...unknown, ...write, ...actor, paths: [], pathsTruncated: true };
+  // Observers judge an eviction by its Pod.
+  const trait = isEviction(write) ? { trait: 'replaced-pod' as const } : {};
+  const change = { ...unknownChange(write), ...actor, ...trait };
   const widened = ({ users, groups, names, ...selector }: Selector): Selector => ({
     ...selector,
     ...(actor && users && { users }),

@@ -1,9 +1,13 @@
 /** Set operations on the rules of a zone. */
 import type { ChangeAttributes } from '../types/change.ts';
 import type { ZoneRule } from '../types/zone.ts';
+import { isEviction } from './effects.ts';
 import { matchesAnyGlob } from './pattern.ts';
 
 export const RULE_FIELDS = ['operations', 'resources', 'namespaces', 'names'] as const;
+
+/** The operation of an eviction in a zone. Rules have no negation, and must be able to close every CREATE but this one. */
+export const EVICT = 'EVICT';
 
 /** All that decides the zone of a request. Its sender cannot change any of it without addressing another object. */
 export type ZoneRequest = Pick<
@@ -26,7 +30,8 @@ export const zoneRule = (fields: Partial<ZoneRule>): ZoneRule => ruleOf((field) 
 export function matchesRules(rules: readonly ZoneRule[], request: ZoneRequest): boolean {
   const { operation, group, resource, subresource, namespace, name } = request;
   const resources = [`${group}/${resource}/${subresource}`];
-  return containsRule(rules, { operations: [operation], resources, namespaces: [namespace], names: [name] });
+  const operations = [isEviction(request) ? EVICT : operation];
+  return containsRule(rules, { operations, resources, namespaces: [namespace], names: [name] });
 }
 
 /** Whether one of `rules` matches all that `inner` matches. A `*` in a glob of `inner` is matched as a character, which only another `*` can cover. */

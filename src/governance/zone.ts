@@ -5,10 +5,11 @@
 import type { ClusterRecord } from '../types/chain.ts';
 import type { Operation } from '../types/change.ts';
 import type { GateScope, Zone, ZoneRule } from '../types/zone.ts';
-import { isClusterScoped, isEnforcedIn, partsOf } from './match.ts';
+import { freesEvictions } from './free-evictions.ts';
+import { isClusterScoped, isEnforcedIn, partsOf, selectedResources } from './match.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
-import { compactRules, matchesRules, zoneRule, type ZoneRequest } from './zone-rules.ts';
+import { compactRules, EVICT, matchesRules, zoneRule, type ZoneRequest } from './zone-rules.ts';
 
 /** Not `nodes/proxy`: the kubelet runs commands in every Pod of its Node. */
 const RECOVERY_RESOURCES = [
@@ -20,6 +21,7 @@ const RECOVERY_RESOURCES = [
 ];
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const RBAC_RESOURCES = [`${RBAC_GROUP}/roles/`, `${RBAC_GROUP}/rolebindings/`];
+const ALL_BUT_EVICT = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
 const BINDINGS = ['/bindings/', '/pods/binding'];
 const POD_STREAMS = ['/pods/exec', '/pods/attach', '/pods/portforward'];
 /**
@@ -84,8 +86,9 @@ function recoveryParts(
 }
 
 function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]): Zone {
-  const selectors = policies.flatMap(({ spec }) => (isEnforcedIn(spec, cluster.name) ? spec.match : []));
-  const governed = selectors.flatMap(objectRules);
+  const specs = policies.map(({ spec }) => spec).filter((spec) => isEnforcedIn(spec, cluster.name));
+  const selectors = specs.flatMap(({ match }) => match);
+  const governed = specs.flatMap((spec) => spec.match.flatMap((selector) => objectRules(selector, spec)));
   const namespaces = recoveryNamespaces(cluster);
   return {
     governed: compactRules(governed, GOVERNED_CHARS_MAX),
@@ -103,9 +106,10 @@ function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]
   };
 }
 
-/** The requests that address an object of the selector. */
-function objectRules(selector: Selector): readonly ZoneRule[] {
-  const { operations = ['*'], namespaces = ['*'], names = ['*'] } = selector;
+/** The requests that address an object of the selector. Free evictions stay open, so that a drain needs no chain. */
+function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] {
+  const isDrainable = freesEvictions(spec, selector.namespaces);
+  const { operations = isDrainable ? ALL_BUT_EVICT : ['*'], namespaces = ['*'], names = ['*'] } = selector;
   const resources = resourcesOf(selector).map((parts) => parts.join('/'));
   const selects = (operation: Operation, ...anyOf: readonly string[]): boolean =>
     hasOperation(selector, operation) && anyOf.some((resource) => matchesAnyGlob(resources, resource));
@@ -113,10 +117,8 @@ function objectRules(selector: Selector): readonly ZoneRule[] {
   const updated = resourcesOf(selector).flatMap(([group, resource, subresource]) =>
     hasOperation(selector, 'UPDATE', 'DELETE') && matchesGlob(subresource, '') ? [`${group}/${resource}/*`] : [],
   );
-  const created = [
-    ...(selects('DELETE', '/pods/') ? ['/pods/eviction'] : []),
-    ...(selects('UPDATE', '/pods/') || selects('CREATE', ...BINDINGS) ? BINDINGS : []),
-  ];
+  const isEvicted = !isDrainable && (selects('DELETE', '/pods/') || selects('CREATE', '/pods/eviction'));
+  const created = selects('UPDATE', '/pods/') || selects('CREATE', ...BINDINGS) ? BINDINGS : [];
   const proxies = resourcesOf(selector).flatMap(([group, resource, subresource]) =>
     matchesGlob(subresource, 'proxy') ? [`${group}/${resource}/proxy`] : [],
   );
@@ -124,6 +126,7 @@ function objectRules(selector: Selector): readonly ZoneRule[] {
     { operations, resources, namespaces, names },
     { operations: ['UPDATE'], resources: updated, namespaces, names },
     { operations: ['CREATE'], resources: created, namespaces, names },
+    { operations: [EVICT], resources: isEvicted ? ['/pods/eviction'] : [], namespaces, names },
     // The name of a proxy may have a scheme and a port.
     { operations, resources: proxies, namespaces, names: names.map((name) => `*${name}*`) },
   ];
@@ -155,7 +158,7 @@ function namesRecoveryResource(glob: string): boolean {
 }
 
 function resourcesOf(selector: Selector): readonly (readonly [group: string, resource: string, subresource: string])[] {
-  return (selector.resources ?? [{ group: '*', resource: '*/*' }]).map((pattern) => {
+  return (selectedResources(selector) ?? [{ group: '*', resource: '*/*' }]).map((pattern) => {
     const [resource, subresource = ''] = partsOf(pattern.resource);
     return [pattern.group, resource, subresource];
   });

@@ -28,6 +28,16 @@ export async function discoverResources(http: Pick<KubeHttp, 'get'>): Promise<Ap
   return found;
 }
 
+/** The resource of an owner reference, whose version may no longer be served. Throws CLUSTER_REQUEST. */
+export async function discoverKind(
+  http: Pick<KubeHttp, 'get'>,
+  apiVersion: string,
+  kind: string,
+): Promise<ApiResource | undefined> {
+  const group = apiVersion.split('/').at(-2) ?? '';
+  return (await discoverResources(http)).find((resource) => resource.group === group && resource.kind === kind);
+}
+
 function allIn(list: JsonObject): ApiResource[] {
   return ((list['items'] ?? []) as JsonObject[]).flatMap((group) =>
     ((group['versions'] ?? []) as JsonObject[]).flatMap((version) =>

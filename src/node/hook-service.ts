@@ -48,6 +48,7 @@ interface Deps {
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly readiness: Readiness;
+  readonly evictionObstacle: NonNullable<WebhookOptions['evictionObstacle']>;
   readonly isForged: NonNullable<WebhookOptions['isForged']>;
   readonly metrics: NodeMetrics;
   readonly log: Logger;
@@ -116,6 +117,7 @@ export class HookService {
       exclusions,
       operators,
       policies,
+      evictionObstacle: this.#deps.evictionObstacle,
       isForged: this.#deps.isForged,
       ready: () => this.ready(),
       isLeaving: () => this.#isLeaving(name),

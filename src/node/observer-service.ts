@@ -147,6 +147,10 @@ export class ObserverService {
     return (await this.#observer?.isForged(precondition, of)) ?? false;
   }
 
+  /** A node without an observer knows of none, so that its attestation pairs with those of the others. Observers check the eviction afterwards. */
+  readonly evictionObstacle: RunningObserver['evictionObstacle'] = async (eviction, isForced) =>
+    this.#observer?.evictionObstacle(eviction, isForced);
+
   /** Null if this node does not observe: without a kubeconfig, or because the chain does not name it as an observer. */
   status(): ObserverStatus | null {
     const { cluster, host, self } = this.#deps;

@@ -1,6 +1,7 @@
 import { exclusionsFor, soleNamespace, type AttestContext, type ControllerPrecondition } from '../change/index.ts';
 import type { ClusterConfig } from '../kube/kubeconfig.ts';
 import { readObject, readRevision } from '../kube/consistent-read.ts';
+import { discoverKind } from '../kube/discovery.ts';
 import { checkAccess } from './permissions.ts';
 import { canaryLateAfterMs } from './detectors/canary-detector.ts';
 import { KubeHttp } from '../kube/kube-http.ts';
@@ -14,6 +15,7 @@ import type { Application } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Store } from '../store/index.ts';
 import type { Hash, LeafIndex, OrgId } from '../types/brand.ts';
+import type { ChangeAttributes } from '../types/change.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservedResult } from '../modules/admission/types.ts';
 import type { ObservedApprovals } from './drift/observed-approvals.ts';
@@ -28,7 +30,8 @@ import { reportTaskResults } from './task-results.ts';
 import type { DetectorContext } from './context.ts';
 import { governedBy } from './governed-resources.ts';
 import { ClusterFindings } from './log/cluster-findings.ts';
-import type { RecordSources } from './log/record-reader.ts';
+import { evictionObstacle, type ReplacementDeps } from './pod-replacement.ts';
+import { RecordReader, type RecordSources } from './log/record-reader.ts';
 import { OnDemandMeter } from './metering/on-demand.ts';
 import type { OwnReading } from './metering/tally.ts';
 import { MirrorWriter } from './mirrors/mirror-writer.ts';
@@ -97,6 +100,8 @@ export interface RunningObserver {
     precondition: ControllerPrecondition,
     of: { readonly group: string; readonly resource: string },
   ): Promise<boolean>;
+  /** Why this eviction would cost more than a restart; undefined if it would not. May reject. */
+  readonly evictionObstacle: (eviction: ChangeAttributes, isForced: boolean) => Promise<string | undefined>;
   status(): ObserverStatus;
   /** Pods and claims that count now; undefined without a tariff. */
   meteredObjects(): number | undefined;
@@ -189,6 +194,13 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
           alive: () => health.update('releases'),
         })
       : undefined;
+  const replacement: ReplacementDeps = {
+    records: (name) => new RecordReader(deps).of(name),
+    live: (resource, name) => readObject(http, resource, name),
+    discover: (apiVersion, kind) => discoverKind(http, apiVersion, kind),
+    policies,
+    operators: () => context.exclusions.operators().known,
+  };
   const meter = new OnDemandMeter({ ...deps, http, health, now: () => Date.now() });
   const mirrors = new MirrorWriter({ ...deps, http });
   const timers = [
@@ -218,6 +230,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     isForged: async (precondition, { group, resource }) =>
       policies().some(({ spec }) => governsDeletion(spec, cluster, group, resource)) &&
       writeCheck.isForged(precondition),
+    evictionObstacle: (eviction, isForced) => evictionObstacle(replacement, eviction, isForced),
     status: () => {
       const { watched, synced, sinceMs } = persistence.watches.coverage;
       const { compared, uncompared } = bypass.attribution.counts;

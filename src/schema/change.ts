@@ -43,6 +43,8 @@ const ofChange = {
   options: text(OPTIONS_MAX),
   paths: z.array(text(PATH_MAX)).max(PATHS_MAX),
   pathsTruncated: z.boolean(),
+  secretType: z.exactOptional(name),
+  trait: z.exactOptional(z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects'])),
 };
 /** In app versions before 4 there are no conditions. */
 const unmet = { unmet: z.exactOptional(z.array(hash).min(1).max(POLICIES_MAX)) };

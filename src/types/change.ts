@@ -4,6 +4,12 @@ export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
 export type BindingMode = 'diff' | 'strict' | 'result';
 
 /**
+ * What makes a change harmless. `replaced-pod`: an eviction whose Pod comes back without votes, or has ended. `empty-namespace`: the creation of a
+ * Namespace that has only a name. `no-namespaced-objects`: a CRD or APIService that stores nothing in a namespace.
+ */
+export type Trait = 'replaced-pod' | 'empty-namespace' | 'no-namespaced-objects';
+
+/**
  * The complete list of attributes: everything that a policy may read of a change, and that validators see of it. Strings are empty, never absent, if
  * the review has no value.
  */
@@ -32,6 +38,9 @@ export interface ChangeAttributes {
   readonly pathsTruncated: boolean;
   /** Digests of the policies that do not apply because their condition (`when`) is false. Absent if there are none. From app version 4 on. */
   readonly unmet?: readonly Hash[];
+  /** The `type` of a Secret. From app version 8 on, as is `trait`. */
+  readonly secretType?: string;
+  readonly trait?: Trait;
 }
 
 /** One hash for each binding mode. For CREATE and CONNECT `diff` and `strict` cover the same content. */

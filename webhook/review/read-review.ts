@@ -1,5 +1,6 @@
 import {
   admissionUidOf,
+  at,
   attest,
   BOOTSTRAP_WRITES,
   decodeReview,
@@ -7,6 +8,7 @@ import {
   exclusionsFor,
   isObservedOnly,
   isProbe,
+  KUBELET_METRICS,
   ownersOf,
   preconditionOf,
   type AttestContext,
@@ -19,6 +21,7 @@ import {
 } from '../../src/change/index.ts';
 import { isChainError } from '../../src/errors/chain-error.ts';
 import type { OperatorWrites } from '../../src/types/chain.ts';
+import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Owner } from '../../src/modules/admission/types.ts';
 
 /** The hook that was called; it allows changes of other classes. */
@@ -41,6 +44,8 @@ export interface ReadReview {
   readonly precondition: ControllerPrecondition | undefined;
   /** A starting API server makes such writes. */
   readonly isBootstrap?: true;
+  /** An eviction without a grace period. */
+  readonly isForced?: true;
   /** Paths of fields that this version does not know, if there are any. */
   readonly unknown?: readonly string[];
 }
@@ -87,7 +92,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     uid = admissionUid;
     // Only the static guard sends writes of a probe.
     const isOfProbe = isObservedOnly(group) && isProbe(review.oldObject, review.object);
-    const class_ = isOfProbe ? 'none' : classOf(review, context.exclusions);
+    const class_ = isOfProbe || isFreeScrape(review, context) ? 'none' : classOf(review, context.exclusions);
     const isOther = class_ !== (context.hook ?? 'gate');
     const isRecorded = !isOther && class_ === 'record';
     // Nobody votes on a change that is only recorded, so it needs no result, and no policy applies.
@@ -99,10 +104,29 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     const subject = { admissionUid, operation, group, resource, subresource, namespace, name, user, dryRun };
     const unknown = review.unknown === undefined ? {} : { unknown: Object.keys(review.unknown) };
     const bootstrap = classOf(review, BOOTSTRAP_WRITES) === 'record' ? { isBootstrap: true as const } : {};
-    return { ok: true, review: { subject, class: class_, change, owners, precondition, ...bootstrap, ...unknown } };
+    const isForced = at(review.object ?? undefined, 'deleteOptions', 'gracePeriodSeconds') === 0;
+    return {
+      ok: true,
+      review: {
+        subject,
+        class: class_,
+        change,
+        owners,
+        precondition,
+        ...bootstrap,
+        ...unknown,
+        ...(isForced && { isForced }),
+      },
+    };
   } catch (error) {
     return { ok: false, uid: uid === '' ? uidOfRefused(bytes, error) : uid, error };
   }
+}
+
+/** A configuration before edition 5 sends scrapes to the gate. Under earlier rules, a webhook of an earlier release waits for this one's attestation. */
+function isFreeScrape(review: DecodedReview, context: ReadContext): boolean {
+  const { appVersion = 1 } = context.attest ?? {};
+  return appVersion >= SINCE_VERSION.governedNamespaces && classOf(review, [KUBELET_METRICS]) === 'none';
 }
 
 /** Valid JSON that is not a review may still have a uid, and so may a review beyond a limit of the parser. Invalid JSON is not from an API server. */

@@ -2,6 +2,7 @@ import type { ZoneName } from '../../src/change/index.ts';
 import type { AdmissionLedger, OpenZoneLedger } from '../../src/ports/admission-ledger.ts';
 import type { RecordLedger } from '../../src/ports/record-ledger.ts';
 import type { Answer } from '../answer.ts';
+import type { WebhookOptions } from '../options.ts';
 import type { ReadReview } from '../review/read-review.ts';
 
 /** Data that all steps share, created once. */
@@ -9,6 +10,8 @@ export interface StepContext {
   readonly ledger: AdmissionLedger;
   readonly openZone: OpenZoneLedger | undefined;
   readonly records: RecordLedger;
+  readonly policies?: WebhookOptions['policies'];
+  readonly evictionObstacle?: WebhookOptions['evictionObstacle'];
   readonly hookName: string;
   /** The entry of the hook that the API server has called. */
   readonly route: ZoneName;

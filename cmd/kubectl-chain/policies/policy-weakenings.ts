@@ -88,12 +88,17 @@ const COVERS: { readonly [Field in keyof Selector]-?: (wide: Entry<Field>, narro
   paths: (wide, narrow) => wide === narrow || (wide.endsWith('/**') && `${narrow}/`.startsWith(wide.slice(0, -2))),
   users: matchesGlob,
   groups: matchesGlob,
+  secretTypes: matchesGlob,
+  scopes: (wide, narrow) => wide === narrow,
+  traits: (wide, narrow) => wide === narrow,
 };
 const FIELDS = Object.keys(COVERS) as readonly (keyof Selector)[];
 
 function coversField(field: keyof Selector, wide: Selector, narrow: Selector): boolean {
   const covers = COVERS[field] as (wide: unknown, narrow: unknown) => boolean;
   const [wider, narrower]: readonly (readonly unknown[] | undefined)[] = [wide[field], narrow[field]];
+  // An entry for a trait also excludes indirect effects, so an entry without one does not cover it.
+  if (field === 'traits' && wider === undefined) return narrower === undefined;
   return wider === undefined || (narrower?.every((entry) => wider.some((one) => covers(one, entry))) ?? false);
 }
 

@@ -24,6 +24,7 @@ import {
   wasTerminating,
   type Condition,
 } from './exclusion-conditions.ts';
+import { KUBELET_METRICS } from './kubelet-metrics.ts';
 import { operatorExclusion } from './operator-writes.ts';
 import {
   annotates,
@@ -381,4 +382,5 @@ export const EXCLUSIONS: readonly Exclusion[] = [
   ...THIRD_EDITION,
   ...FOURTH_EDITION,
   ...BOOTSTRAP_WRITES,
+  KUBELET_METRICS,
 ]; // prettier-ignore

@@ -57,6 +57,8 @@ function recordConditions(exclusions: readonly Exclusion[]): readonly MatchCondi
   const unrecorded = exclusions
     .filter((entry) => entry.class === 'none')
     .flatMap(rowsOf)
+    // No connection is recorded without a decision.
+    .filter(({ operations }) => !operations.includes('CONNECT'))
     .filter((row) => row.actor === ANY || recorded.some((other) => overlap(row, other)));
   return [
     noRow('exclude-unrecorded', unrecorded),

@@ -1,6 +1,6 @@
 /** With `failClosed: governed`, each hook has two entries, which differ from the single one of `all` only by what this file adds. */
 import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
-import { RULE_FIELDS, ruleOf } from '../../governance/zone-rules.ts';
+import { EVICT, RULE_FIELDS, ruleOf } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
 import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
@@ -25,6 +25,7 @@ export const openEntryName = (closed: string): string => closed.replace('.', '.o
 const REQUEST_KEY = [
   `[request.operation, ' ', request.resource.group, '/', request.resource.resource, '/', request.?subResource.orValue(''), ' ',`,
   `request.?namespace.orValue(''), ' ', has(request.name) ? request.name : oldObject == null ? '' : string(oldObject.metadata.name)].join()`,
+  `.replace('CREATE /pods/eviction ', '${EVICT} /pods/eviction ')`,
 ].join(' ');
 /**
  * A canary reaches its own entry, whatever the policies say about its namespace. The request for a ticket reaches the closed one, because

@@ -1,4 +1,4 @@
-import { at, attest, jsonEqual, textAt, type AttestContext, type Review } from '../../change/index.ts';
+import { at, attest, hasStatedTraits, jsonEqual, textAt, type AttestContext, type Review } from '../../change/index.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import {
@@ -35,7 +35,8 @@ export function admits(record: ChangeAttestation, write: ObjectWrite, context: A
   if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;
   if (operation === 'UPDATE' && subresource === 'scale') return isScale(record, write, context);
   if (operation === 'UPDATE' ? !keepsToFields(subresource, write) : subresource !== '') return false;
-  if (isConverted(version, write)) return fitsConverted(attributes, write);
+  if (isConverted(version, write))
+    return hasStatedTraits(attributes, [write.before, write.after]) && fitsConverted(attributes, write);
   const review = {
     ...reviewOf(write, version),
     subresource,

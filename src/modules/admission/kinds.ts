@@ -2,6 +2,7 @@ import { byAttestingNode } from '../receipts/time-limit.ts';
 import { isHeightBound } from '../receipts/height-bound.ts';
 import { checkAttestation, executeMutation } from './mutation.ts';
 import { executeTicketUse } from '../emergency/tickets.ts';
+import type { ChangeAttributes } from '../../types/change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { byNode } from '../../machine/signers.ts';
 import { executeSpooledRecord } from './spooled-record.ts';
@@ -69,8 +70,11 @@ export const configChanges = {};
 
 export const dueTransitions = {};
 
+const hasTraits = ({ secretType, trait }: ChangeAttributes): boolean => (secretType ?? trait) !== undefined;
+
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;
+  if (hasTraits(attributes)) return SINCE_VERSION.governedNamespaces;
   if (commitment.base !== undefined) return SINCE_VERSION.reviewedBases;
   if (height !== undefined) return SINCE_VERSION.epochs;
   if (ticket !== undefined) return SINCE_VERSION.tickets;
@@ -79,6 +83,8 @@ function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload
 }
 
 function firstVersionOfSpool({ entries }: SpooledRecordPayload): number {
+  if (entries.some((entry) => 'attributes' in entry && hasTraits(entry.attributes)))
+    return SINCE_VERSION.governedNamespaces;
   if (entries.some((entry) => 'undecided' in entry)) return SINCE_VERSION.zones;
   const hasBase = entries.some((entry) => 'commitment' in entry && entry.commitment.base !== undefined);
   return hasBase ? SINCE_VERSION.reviewedBases : 1;

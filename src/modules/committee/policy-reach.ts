@@ -181,6 +181,9 @@ function isExcluded(selector: Selector, exclude: readonly Selector[]): boolean {
     (entry) =>
       // An exclusion with paths applies only if all changed paths fit, which depends on the change.
       entry.paths === undefined &&
+      entry.traits === undefined &&
+      (entry.secretTypes === undefined ||
+        (selector.secretTypes !== undefined && covers(entry.secretTypes, selector.secretTypes))) &&
       operations.every((operation) => entry.operations?.includes(operation) ?? true) &&
       resources.every((one) => entry.resources?.some((other) => coversResource(other, one)) ?? true) &&
       (['namespaces', 'names', 'users', 'groups'] as const).every((field) => covers(entry[field], selector[field])),

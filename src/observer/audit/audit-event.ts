@@ -1,4 +1,5 @@
-import { hookEntryName, openEntryName } from '../../change/index.ts';
+import { unescape } from 'node:querystring';
+import { hookEntryName, isKubeletMetrics, openEntryName } from '../../change/index.ts';
 import type { ZoneRequest } from '../../governance/zone-rules.ts';
 import type { FoundObject, FoundReason } from '../../modules/findings/types.ts';
 
@@ -95,7 +96,7 @@ export function admittedWrite(line: string): AuditEvent | undefined {
   const event = eventOf(line);
   if (event === undefined) return undefined;
   const { stage, verb = '', responseStatus } = event;
-  if ((responseStatus?.code ?? 0) >= 400) return undefined;
+  if ((responseStatus?.code ?? 0) >= 400 || isScrape(event)) return undefined;
   if (isConnection(event)) return stage === 'ResponseStarted' || stage === 'ResponseComplete' ? event : undefined;
   return stage === 'ResponseComplete' && WRITES.includes(verb) ? event : undefined;
 }
@@ -117,6 +118,11 @@ function eventOf(line: string): AuditEvent | undefined {
 
 function isConnection({ objectRef = {} }: AuditEvent): boolean {
   return (objectRef.apiGroup ?? '') === '' && CONNECTIONS.includes(objectRef.subresource ?? '');
+}
+
+function isScrape({ requestURI = '' }: AuditEvent): boolean {
+  const [, node = '', path = ''] = /^\/api\/v1\/nodes\/([^/?]+)\/proxy([^?]*)/.exec(requestURI) ?? [];
+  return isKubeletMetrics(unescape(node), unescape(path));
 }
 
 /** Nothing was stored. Canaries are dry runs, for example. */

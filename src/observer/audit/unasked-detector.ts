@@ -1,4 +1,4 @@
-import { isGated, isObservedOnly, mayCover, type Exclusion } from '../../change/index.ts';
+import { isGated, isObservedOnly, KUBELET_METRICS, mayCover, type Exclusion } from '../../change/index.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { entriesOf, foundIn, type AuditEvent } from './audit-event.ts';
@@ -102,7 +102,9 @@ export class UnaskedDetector implements Detector {
     const { apiGroup: group = '', resource = '', subresource = '' } = objectRef;
     if (resource === '' || isObservedOnly(group) || !this.#isHooked(event) || this.#isAnswered(event)) return;
     const asked = { user: username, groups, group, resource, subresource };
-    if (this.#deps.exclusions().some((exclusion) => mayCover(exclusion, asked))) return;
+    // Scrapes never get here, and their exclusion must not hide other connections to a kubelet.
+    if (this.#deps.exclusions().some((exclusion) => exclusion !== KUBELET_METRICS && mayCover(exclusion, asked)))
+      return;
     // The version that the request named is not the one that it made.
     const object: FoundObject = { ...foundIn(event, 'unasked'), resourceVersion: '' };
     if (!isGated(this.#deps.namespaces(), object)) return;

@@ -134,7 +134,7 @@ function randomField(prng: Prng, name: string, words: readonly string[]): Field 
     () => [['spec', 'service'], maybe({ name: 'a' })],
     () => [['spec', 'ttlSecondsAfterFinished'], maybe(0, 1)],
     () => [['status', 'conditions'], some(() => ({ type: mostly('Ready'), status: prng.pick(['True', 'Unknown']) }))],
-    () => [['type'], maybe(word())],
+    () => [[prng.pick(['type', 'path'])], maybe(word())],
     () => [[prng.pick(['aggregationRule', 'data'])], maybe({ a: 'a' }, { a: 'b' })],
     () => [['rules'], prng.chance(0.2) ? null : some(() => ({ verbs: [prng.pick(['get', 'list'])] }))],
     () => [['roleRef', 'name'], prng.pick([name, word()])],

@@ -76,7 +76,7 @@ export function descriptorContent(validator: Validator): NodeDescriptor {
 export const signed = (content: NodeDescriptor): string =>
   utf8Decode(signDescriptor(content, keysOf(content.validator).map(signerByKey), sha256));
 
-const selector: Required<Selector> = {
+const selector: Required<Omit<Selector, 'scopes' | 'traits'>> = {
   operations: ['UPDATE'],
   resources: [{ group: 'apps', resource: 'deployments' }],
   namespaces: ['prod-web'],
@@ -84,6 +84,7 @@ const selector: Required<Selector> = {
   paths: ['/spec/replicas'],
   users: ['robot'],
   groups: ['robots'],
+  secretTypes: ['Opaque'],
 };
 
 const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['require']> } = {

@@ -1,0 +1,64 @@
+/** The attributes that come from the content of a change. Without them, every policy applies in its strictest meaning. */
+import type { ChangeAttributes, Trait } from '../types/change.ts';
+import type { Json, JsonObject } from '../types/json.ts';
+import { isEviction } from '../governance/effects.ts';
+import { at, isList, isObject, textAt } from './json.ts';
+import { NAME_CHARS_MAX } from './limits.ts';
+
+type Target = Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'name'>;
+
+/** Their objects are computed when they are read. */
+const METRICS_API = /^[^.]+\.(?:custom\.|external\.)?metrics\.k8s\.io$/;
+/** The API server sets the first label to the name, and Helm the second. Any other may switch on an injector, or switch off Pod security. */
+const NAME_LABELS = ['kubernetes.io/metadata.name', 'name'];
+
+/** `sides`: the object before and after the change, normalised. */
+export function traitsOf(
+  target: Target,
+  sides: readonly (JsonObject | null)[],
+): Pick<ChangeAttributes, 'secretType' | 'trait'> {
+  const objects = sides.filter((side) => side !== null);
+  const when = (holds: boolean, trait: Trait): { trait?: Trait } => (holds ? { trait } : {});
+  switch (`${target.group}/${target.resource}/${target.subresource}`) {
+    case '/secrets/': {
+      const secretType = sharedText(objects, 'type');
+      return secretType === '' || secretType.length > NAME_CHARS_MAX ? {} : { secretType };
+    }
+    case '/namespaces/':
+      return when(target.operation === 'CREATE' && objects.every(isEmptyNamespace), 'empty-namespace');
+    case 'apiextensions.k8s.io/customresourcedefinitions/':
+      return when(sharedText(objects, 'spec', 'scope') === 'Cluster', 'no-namespaced-objects');
+    case 'apiregistration.k8s.io/apiservices/':
+      return when(METRICS_API.test(target.name), 'no-namespaced-objects');
+    default:
+      return {};
+  }
+}
+
+/** Whether the objects show what the attributes state. Only the cluster can show that an evicted Pod is replaced. */
+export function hasStatedTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): boolean {
+  const { secretType, trait } = traitsOf(attributes, sides);
+  return (
+    [undefined, secretType].includes(attributes.secretType) &&
+    [undefined, isEviction(attributes) ? 'replaced-pod' : trait].includes(attributes.trait)
+  );
+}
+
+function sharedText(objects: readonly JsonObject[], ...path: readonly string[]): string {
+  const [first = '', ...others] = objects.map((object) => textAt(object, ...path));
+  return others.every((other) => other === first) ? first : '';
+}
+
+function isEmptyNamespace(namespace: JsonObject): boolean {
+  const metadata = at(namespace, 'metadata');
+  const isName = ([key, value]: readonly [string, Json]): boolean =>
+    NAME_LABELS.includes(key) && value === textAt(metadata, 'name');
+  return (
+    entriesOf(at(metadata, 'labels')).every(isName) &&
+    ['annotations', 'finalizers', 'ownerReferences'].every((field) => entriesOf(at(metadata, field)).length === 0) &&
+    entriesOf(at(namespace, 'spec', 'finalizers')).every(([, finalizer]) => finalizer === 'kubernetes')
+  );
+}
+
+const entriesOf = (value: Json | undefined): readonly (readonly [string, Json])[] =>
+  isObject(value) || isList(value) ? Object.entries(value) : [];

@@ -1,0 +1,42 @@
+import { isEviction } from '../src/change/index.ts';
+import { isChainError } from '../src/errors/chain-error.ts';
+import { dependsOnReplacement } from '../src/governance/free-evictions.ts';
+import type { WebhookLogger } from './options.ts';
+import type { ReadReview } from './review/read-review.ts';
+import type { StepContext } from './steps/step.ts';
+import { withTimeout } from './with-timeout.ts';
+
+/** Of a review's time. The decision needs the rest. */
+const LOOKUP_SHARE = 0.5;
+
+interface Inspected {
+  readonly review: ReadReview;
+  /** Why the eviction needs votes although its policy has free evictions. */
+  readonly obstacle?: string;
+}
+
+/**
+ * Attests the trait `replaced-pod` where a policy asks for it. Undefined if the cluster does not answer: a guess would not pair with the attestations of
+ * the other webhooks.
+ */
+export async function inspectEviction(
+  review: ReadReview,
+  answerByMs: number,
+  { policies, evictionObstacle }: StepContext,
+  logger: WebhookLogger,
+): Promise<Inspected | undefined> {
+  const { change, isForced = false } = review;
+  if (change === undefined || !isEviction(review.subject) || evictionObstacle === undefined) return { review };
+  const { attestation } = change;
+  if (!dependsOnReplacement(policies?.() ?? [], attestation.attributes)) return { review };
+  const attributes = { ...attestation.attributes, trait: 'replaced-pod' as const };
+  const replaced = { ...review, change: { ...change, attestation: { ...attestation, attributes } } };
+  const inspecting = evictionObstacle(attestation.attributes, isForced).then(
+    (obstacle) => (obstacle === undefined ? { review: replaced } : { review, obstacle }),
+    (error: unknown) => {
+      logger.warn({ reason: isChainError(error) ? error.message : 'invalid answer' }, 'cannot read an evicted Pod');
+      return undefined;
+    },
+  );
+  return withTimeout((answerByMs - Date.now()) * LOOKUP_SHARE, inspecting);
+}
