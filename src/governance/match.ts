@@ -25,7 +25,10 @@ export function matchedPolicies(policies: readonly Policy[], change: ChangeAttri
 }
 
 /** Policies whose condition decides whether they hold for the change. */
-export function conditionalPolicies(policies: readonly Policy[], change: ChangeAttributes): readonly Policy[] {
+export function conditionalPolicies<P extends Pick<Policy, 'spec'>>(
+  policies: readonly P[],
+  change: ChangeAttributes,
+): readonly P[] {
   // A condition is about the object of the request. If others are affected too, or the object in another way or in another form, nobody can judge it.
   const isInOtherForm = isOldForm(change) || change.subresource === 'scale';
   if (isInOtherForm || effectsOf(change).length > 1 || contentsOf(change).length > 0) return [];

@@ -7,7 +7,7 @@ import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
 import { readInvitation } from '../../cmd/kubectl-chain/founding/exchange.ts';
 import { prepareNode, requestOf } from '../../cmd/kubectl-chain/founding/prepare.ts';
 import { driverLayer } from '../../cmd/kubectl-chain/gate/driver-layer.ts';
-import { listOf } from '../../cmd/kubectl-chain/gate/layer.ts';
+import { listOf } from '../../cmd/kubectl-chain/cluster/list-of.ts';
 import { parsePolicySpec } from '../../src/governance/policy-parse.ts';
 import type { Policy } from '../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';

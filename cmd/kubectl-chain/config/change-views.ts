@@ -16,7 +16,7 @@ import { reviewHook } from '../gate/review-hook.ts';
 import { reviewCorrection, reviewTariff } from '../metering/review-tariff.ts';
 import { reviewConfigPolicy, reviewParams } from '../parameters/review-params.ts';
 import { reviewUpgrade } from '../parameters/review-upgrade.ts';
-import { reviewPolicy } from '../policies/review-policy.ts';
+import { reviewPolicyWithHoles } from '../policies/review-coverage.ts';
 import { reviewStore } from '../store/review-store.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
@@ -28,8 +28,8 @@ type ChangeView<C> = (
 
 /** How voters see each kind of configuration change. There is no default: a new kind does not compile without its line. */
 const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<T>> } = {
-  'policy-put': reviewPolicy,
-  'policy-delete': reviewPolicy,
+  'policy-put': reviewPolicyWithHoles,
+  'policy-delete': reviewPolicyWithHoles,
   'cluster-put': reviewCluster,
   'binding-put': reviewBinding,
   'binding-delete': reviewBinding,

@@ -9,7 +9,7 @@ import { choosePlatform } from '../cluster-records/choose-platform.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { blockedDrivers, describeDriver } from '../gate/driver-layer.ts';
 import { detectDrivers, type Driver } from '../gate/drivers.ts';
-import { listOf } from '../gate/layer.ts';
+import { listOf } from '../cluster/list-of.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { genesisFile, homeFolder, readHomeConfig, readIfExists } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';

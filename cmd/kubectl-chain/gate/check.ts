@@ -12,13 +12,15 @@ import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withReadSession, type Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
+import { listOf } from '../cluster/list-of.ts';
 import { describeFinding, findingLine, openFindings } from '../findings/findings.ts';
 import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';
-import { listOf, type Layer, type LayerJson } from './layer.ts';
+import type { Layer, LayerJson } from './layer.ts';
 import { observerLayers } from './observer-layers.ts';
 import { clusterReports, type ClusterReport } from './observer-reports.ts';
+import { policyLayers } from './policy-layers.ts';
 import { rbacLayers } from './rbac-layers.ts';
 import { templateLayer } from './template-layer.ts';
 import { zoneLayers } from './zone-layer.ts';
@@ -61,9 +63,12 @@ export async function check(terminal: Terminal, words: readonly string[], option
       return isBroken(layer) ? exitCode.refused : exitCode.ok;
     }
     await printList(terminal, options, view, layers);
-    const broken = layers.filter(isBroken);
-    for (const { layer, found } of broken) terminal.stderr(`warning: ${printable(`${layer}: ${found}`)}\n`);
-    return broken.length === 0 ? exitCode.ok : exitCode.refused;
+    for (const one of layers) {
+      const { layer, found, warnings = isBroken(one) ? [found] : [], notes = [] } = one;
+      for (const warning of warnings) terminal.stderr(`warning: ${printable(`${layer}: ${warning}`)}\n`);
+      if (isTable(options)) for (const note of notes) terminal.stderr(`note: ${printable(`${layer}: ${note}`)}\n`);
+    }
+    return layers.some(isBroken) ? exitCode.refused : exitCode.ok;
   });
   return code ?? exitCode.refused;
 }
@@ -88,11 +93,13 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const reports = await observersOf(session, record);
   const trusting = reports.filter(({ observing }) => observing?.templatesCompared === false).map(({ org }) => org);
   const kube = new KubeApi(session.terminal, options);
+  kube.readOnce();
   const list = (path: string): Promise<readonly JsonObject[] | undefined> => listOf(kube, path);
   const scopes = await gateScopesOf(session.reader, record);
   return [
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
+    ...(await policyLayers(session, kube, record, await policiesInForce(session))),
     ...observerLayers(record, guard, validators, reports),
     await driverLayer(list, record, await policiesInForce(session)),
     await templateLayer(list, trusting),

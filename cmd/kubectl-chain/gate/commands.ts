@@ -79,6 +79,7 @@ export const gateCommands: readonly CommandDefinition[] = [
     examples: [
       ['Check all layers', 'check'],
       ['Show one layer, and what it does not cover', 'check observers'],
+      ['Show what one person can still do to the workloads that policies cover', 'check workloads'],
     ],
     flags: outputFlags,
     run: async (terminal, words, options) => (await import('./check.ts')).check(terminal, words, options),

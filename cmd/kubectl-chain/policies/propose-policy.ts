@@ -24,7 +24,7 @@ import { resourceOfKind, suggestedResource } from '../cluster/resource-types.ts'
 import { proposeConfig, requiredFiles, requireVersion, stateOf, type FileOptions } from '../config/propose-config.ts';
 import { valuesAt } from '../output/json-path.ts';
 import { apiVersion } from '../output/print.ts';
-import { servedResources } from './served-resources.ts';
+import { checkNames } from './served-resources.ts';
 import { documentsOf } from '../terminal/files.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -164,10 +164,11 @@ async function checkPolicies(session: Session, puts: readonly Put[], appVersion:
   if (puts.length === 0) return;
   const clusters = await listedDocuments<ClusterRecord>(session.reader, KEY.clusters, clusterKey);
   const orgs = await organisations(session);
-  const unserved = await servedResources(
+  const { problemsOf, unchecked } = await checkNames(
     session,
     puts.map(({ spec }) => spec),
   );
+  for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
   for (const { document, name, spec } of puts) {
     const dead = document.check(() => {
       checkCondition(spec.when, appVersion);
@@ -176,7 +177,7 @@ async function checkPolicies(session: Session, puts: readonly Put[], appVersion:
       if (appVersion >= SINCE_VERSION.signedAuthors) checkSecondVoter(name, spec, orgs);
       return parts;
     });
-    const absent = unserved(spec).filter(({ path }) => !dead.some((part) => part.path === path));
+    const absent = problemsOf(spec).filter(({ path }) => !dead.some((part) => part.path === path));
     for (const { path, reason } of [...dead, ...absent]) {
       const { file, line, column } = document.placeOf(path);
       session.terminal.stderr(`warning: ${file}:${line}:${column}: ${printable(reason)}\n`);

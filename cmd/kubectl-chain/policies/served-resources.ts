@@ -6,7 +6,9 @@ import type { UnreachablePart } from '../../../src/modules/committee/policy-reac
 import type { JsonObject } from '../../../src/types/json.ts';
 import { clusterNameOf, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { printable } from '../terminal/printable.ts';
+import { objectsAt } from '../coverage/listing.ts';
+import { didYouMean } from '../terminal/nearest.ts';
+import { unknownNames, type NameCheck } from './unknown-names.ts';
 
 /** An APIResource, as the API server lists it. */
 interface Served {
@@ -19,36 +21,53 @@ interface Served {
 }
 
 /**
- * Warns about resources in policies that the API server of the kube context does not have. It does not refuse the policy, because an operator's CRDs may add them later.
- * If the API server is unreachable, it prints a note.
+ * Finds the resources, namespaces and accounts in policies that the API server of the kube context does not have. They are no reason to refuse a
+ * policy, because they may be created later.
  */
-export async function servedResources(
-  session: Session,
-  policies: readonly PolicySpec[],
-): Promise<(policy: PolicySpec) => readonly UnreachablePart[]> {
+export async function checkNames(session: Session, policies: readonly PolicySpec[]): Promise<NameCheck> {
   const cluster = await clusterNameOf(session).catch((error: unknown) => {
     if (!isChainError(error, 'CLI_CLUSTER')) throw error;
     return undefined;
   });
   const isHere = ({ clusters }: PolicySpec): boolean =>
     cluster === undefined ? clusters.includes('*') : matchesAnyGlob(clusters, cluster);
-  const named = policies.filter(isHere).flatMap(resourcesOf);
-  const groups = [...new Set(named.map(({ group }) => group))].filter((group) => !group.includes('*'));
-  if (groups.length === 0) return () => [];
   const kube = new KubeApi(session.terminal, { requestTimeout: '5s', ...session.options });
+  const checks = await Promise.all(
+    [unknownResources, unknownNames].map((check) => check(kube, policies.filter(isHere))),
+  );
+  return {
+    problemsOf: (policy) => (isHere(policy) ? checks.flatMap(({ problemsOf }) => problemsOf(policy)) : []),
+    unchecked: checks.flatMap(({ unchecked }) => unchecked),
+  };
+}
+
+async function unknownResources(kube: KubeApi, policies: readonly PolicySpec[]): Promise<NameCheck> {
+  const named = policies.flatMap(resourcesOf);
+  const groups = [...new Set(named.map(({ group }) => group))].filter((group) => !group.includes('*'));
   try {
     const served = new Map(
       await Promise.all(groups.map(async (group) => [group, await servedIn(kube, group)] as const)),
     );
-    return (policy) => (isHere(policy) ? unserved(policy, served) : []);
+    const isGroupUnknown = [...served.values()].some((resources) => resources.length === 0);
+    const others = objectsAt(isGroupUnknown ? await kube.get('/apis') : undefined, 'groups').map((group) =>
+      textAt(group, 'name'),
+    );
+    return { problemsOf: (policy) => unserved(policy, served, others), unchecked: [] };
   } catch (error) {
     if (!isChainError(error)) throw error;
-    session.terminal.stderr(
-      `note: cannot check whether the API server has these resources: ${printable(error.message)}\n`,
-    );
-    return () => [];
+    return {
+      problemsOf: () => [],
+      unchecked: [`cannot check whether the API server has these resources: ${error.message}`],
+    };
   }
 }
+
+/** Only newer versions of Kubernetes serve these, and a policy does well to name them before the upgrade. */
+const UPCOMING = [
+  'mutatingadmissionpolicies.admissionregistration.k8s.io',
+  'mutatingadmissionpolicybindings.admissionregistration.k8s.io',
+  'pods/resize',
+];
 
 const resourcesOf = ({ match, exclude }: PolicySpec): readonly ResourcePattern[] =>
   [...match, ...exclude].flatMap(({ resources = [] }) => resources);
@@ -76,12 +95,16 @@ async function servedIn(kube: KubeApi, group: string): Promise<readonly Served[]
   );
 }
 
-function unserved(policy: PolicySpec, served: ReadonlyMap<string, readonly Served[]>): readonly UnreachablePart[] {
+function unserved(
+  policy: PolicySpec,
+  served: ReadonlyMap<string, readonly Served[]>,
+  groups: readonly string[],
+): readonly UnreachablePart[] {
   return (['match', 'exclude'] as const).flatMap((part) =>
     policy[part].flatMap((selector, i) =>
       (selector.resources ?? []).flatMap((pattern, j) => {
         const known = served.get(pattern.group);
-        const reason = known === undefined ? undefined : problemOf(pattern, selector, known);
+        const reason = known === undefined ? undefined : problemOf(pattern, selector, known, groups);
         return reason === undefined ? [] : [{ path: `spec.${part}[${i}].resources[${j}]`, reason }];
       }),
     ),
@@ -92,16 +115,22 @@ function problemOf(
   { group, resource }: ResourcePattern,
   { namespaces }: Selector,
   served: readonly Served[],
+  groups: readonly string[],
 ): string | undefined {
   const title = group === '' ? resource : `${resource}.${group}`;
   if (served.length === 0)
-    return `the API server has no API group ${group}: the rule matches nothing until the group is installed`;
+    return `the API server has no API group ${group}${didYouMean(group, groups)}: the rule matches nothing until the group is installed`;
   const found = served.filter(({ name }) => fits(resource, name));
   if (found.length === 0) {
+    if (UPCOMING.includes(title)) return undefined;
+    const near = didYouMean(
+      resource,
+      served.map((one) => one.name),
+    );
     const [name = '', ...subresource] = resource.split('/');
     const meant = served.find(({ otherNames }) => otherNames.includes(name))?.name;
     return meant === undefined
-      ? `the API server has no resource ${title}: the rule matches nothing until the resource is installed`
+      ? `the API server has no resource ${title}${near}: the rule matches nothing until the resource is installed`
       : `the API server has no resource ${title}: write ${[meant, ...subresource].join('/')}`;
   }
   if (!found.some(({ canChange }) => canChange))

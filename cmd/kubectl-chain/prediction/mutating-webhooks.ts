@@ -84,7 +84,7 @@ function calledWebhooks(
 }
 
 /** A LabelSelector of Kubernetes. */
-function selects(selector: Json | undefined, object: Json): boolean {
+export function selects(selector: Json | undefined, object: Json): boolean {
   const label = (key: string): Json | undefined => at(object, 'metadata', 'labels', key);
   const holds = (expression: Json): boolean => {
     const [value, operator] = [label(textAt(expression, 'key')), textAt(expression, 'operator')];

@@ -74,6 +74,7 @@ const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'ap
 /** Folders of the plugin: each may import those before it. The files directly in the plugin's folder come last. */
 const pluginFolders = [
   ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],
+  'coverage',
   ...['policies', 'parameters', 'committee', 'keys', 'emergency', 'findings', 'cluster-records', 'gate', 'votes'],
   ...[
     'changes',

@@ -38,6 +38,7 @@ const resource = (name: string, kind: string, more: object = {}): object => ({
 });
 /** Like an API server with the CRDs of an operator. */
 const served: Readonly<Record<string, object>> = {
+  '/api/v1/namespaces': { items: ['dev', 'prod-web'].map((name) => ({ metadata: { name } })) },
   '/apis/apps': { versions: [{ groupVersion: 'apps/v1' }] },
   '/apis/apps/v1': { resources: [resource('deployments', 'Deployment'), resource('deployments/scale', 'Scale')] },
   '/apis/cert.example': { versions: [{ groupVersion: 'cert.example/v1' }, { groupVersion: 'cert.example/v2' }] },
@@ -128,7 +129,7 @@ test('propose policy accepts the output of policies -o yaml: unchanged it does n
   const digest = (await world.run('policies', 'production', '-o=jsonpath={.digest}')).out;
   const edited = write('p.yaml', printed.replace('approvals: 2', 'approvals: 3'));
   const first = await propose('-f', edited);
-  expect(first.err).not.toContain('warning');
+  expect(first.err).not.toMatch(/^warning|has changed/m);
   expect(made.chain.proposal(1).config).toMatchObject([{ type: 'policy-put', name: 'production', replaces: digest }]);
   for (const org of ['alpha', 'beta', 'gamma']) made.chain.vote(org, 1);
   expect((await propose('-f', write('p.yaml', printed))).err).toContain('has changed since this file was printed');
