@@ -9,7 +9,7 @@ import { registry, type ErrorCode } from '../src/errors/registry.ts';
 import { awaitsClaim } from '../src/governance/author.ts';
 import type { AdmissionOutcome, Count, Outage, Warned } from '../src/ports/admission-ledger.ts';
 import type { Answer, Cause } from './answer.ts';
-import { reviewLines } from './review-lines.ts';
+import { reopeningCommands, reviewLines, standingLines } from './review-lines.ts';
 import type { ReviewSubject } from './review/read-review.ts';
 
 type Refused = Extract<AdmissionOutcome, { kind: 'refused' }>;
@@ -49,6 +49,7 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
         ]),
     ...(previous === null ? [] : reviewLines(previous, false)),
     ...reviewLines(proposal, true),
+    ...standingLines(proposal),
     ...(otherApproved === null ? [] : nearApprovalLines(otherApproved, outcome.differences)),
     ...(passing === undefined ? deletionWarning(proposal, attributes) : []),
     ...commands.map(({ who, command }) => `${who}: ${command}`),
@@ -278,6 +279,7 @@ export function commandsOf(
   proposal: Proposal,
   attributes: ChangeAttributes,
 ): readonly { who: string; command: string }[] {
+  if (proposal.rejectedUntilMs !== undefined) return reopeningCommands(proposal, attributes);
   if (proposal.state !== 'OPEN') return [];
   if (isHelmRecord(attributes)) return [EXCLUDE_HELM_RECORDS];
   const when = sendingOf(attributes);

@@ -1,5 +1,6 @@
 import { visibleText } from '../src/codec/visible-text.ts';
 import type { Proposal } from '../src/modules/proposals/types.ts';
+import type { ChangeAttributes } from '../src/types/change.ts';
 
 /** The commands that follow must still fit into the message. */
 const REJECTIONS_MAX = 4;
@@ -27,4 +28,22 @@ export function reviewLines(
   ];
   if (more.length === 0) return lines;
   return [...lines, `proposal/${id} has ${more.join(' and ')}: kubectl chain show proposal/${id}`];
+}
+
+export function standingLines({ rejectedUntilMs }: Proposal): readonly string[] {
+  if (rejectedUntilMs === undefined) return [];
+  return [
+    `correct or revert the change: until ${new Date(rejectedUntilMs).toISOString()}, repeating it opens no proposal`,
+  ];
+}
+
+/** Of a list, only this object is proposed: voters may have objected to another one. */
+export function reopeningCommands(
+  { id, changeCount, release }: Proposal,
+  { resource, name, generatedName }: ChangeAttributes,
+): readonly { who: string; command: string }[] {
+  // People paste this into a shell, and the names of some kinds may contain any character.
+  const object = changeCount > 1 && !generatedName && /^[\w.:-]+$/.test(name) ? ` ${resource}/${name}` : '';
+  const what = release === undefined ? `again ${id}${object}` : 'change -f FILE';
+  return [{ who: 'a member can ask for another vote', command: `kubectl chain propose ${what}` }];
 }

@@ -55,12 +55,12 @@ const SEARCHED_PROPOSALS_MAX = 500;
 const KEPT_VALUES_MAX = 64;
 const KEPT_VALUE_BYTES_MAX = 16 * 1024;
 
-function previousProposal(docs: DocumentReader, { id, instance, cluster }: Proposal): Proposal | null {
+function previousProposal(docs: DocumentReader, { id, instance, cluster, caller }: Proposal): Proposal | null {
   if (instance === 1) return null;
   const digests = digestsOfProposal(docs, id);
   for (let earlier = id - 1; earlier >= Math.max(1, id - SEARCHED_PROPOSALS_MAX); earlier -= 1) {
     const proposal = readProposal(docs, earlier);
-    if (proposal?.cluster !== cluster || proposal.instance >= instance) continue;
+    if (proposal?.cluster !== cluster || proposal.caller !== caller || proposal.instance >= instance) continue;
     if (digestsOfProposal(docs, earlier).some((digest) => digests.includes(digest))) return proposal;
   }
   return null;
@@ -89,6 +89,8 @@ export function createReader(
       })),
     refusedOpenProposal: (change) => {
       const found = status(change);
+      if (found.kind === 'rejected')
+        return { code: 'GOVERNANCE_REJECTED', proposal: found.proposal, binding: found.binding };
       // The state of an approval may change at the start of the next block, which first runs due transitions.
       const isOpen = found.kind === 'pending' && found.proposal.state === 'OPEN';
       return isOpen ? { code: found.code, proposal: found.proposal, binding: found.binding } : null;
@@ -111,7 +113,10 @@ export function createReader(
       }),
     approvedFor: (attributes) => {
       const title = changeTitle(attributes);
-      const isAlike = (one: Proposal): boolean => one.title === title && one.cluster === attributes.cluster;
+      const isAlike = (one: Proposal): boolean =>
+        one.title === title &&
+        one.cluster === attributes.cluster &&
+        (one.caller ?? attributes.user) === attributes.user;
       return live().findLast((one) => isAlike(one) && one.unused === 'READY' && unusedCount(one) > 0)?.id ?? null;
     },
     previousProposal: (proposal) => previousProposal(docs(), proposal),
@@ -206,7 +211,7 @@ function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: 
     kind: 'needs-votes',
     policies: matched.map((policy) => policy.name),
     approvals: Math.max(...matched.map((policy) => policy.spec.require.approvals)),
-    proposal: status.kind === 'pending' ? status.proposal : null,
+    proposal: status.kind === 'pending' || status.kind === 'rejected' ? status.proposal : null,
   };
 }
 

@@ -21,8 +21,9 @@ export const CHANGE_TRANSITIONS: { readonly [S in ChangeState]: readonly ChangeS
   RESERVED: ['READY', 'EXECUTED', 'UNCERTAIN', 'LAPSED', 'REVOKED'],
   EXECUTED: [],
   UNCERTAIN: [],
-  LAPSED: [],
-  REVOKED: [],
+  // Only the second step of a recreation whose first step was used.
+  LAPSED: ['RESERVED'],
+  REVOKED: ['RESERVED'],
   STALE: [],
 };
 
@@ -52,7 +53,7 @@ export function unusedCount({
   return changeCount - reserved.length - executed - uncertain;
 }
 
-/** True until nothing about the proposal can change any more. */
+/** True until nothing about the proposal can change any more, except by the late second step of a recreation. */
 export function isLive(proposal: Counted): boolean {
   if (proposal.state === 'OPEN') return true;
   if (proposal.state !== 'APPROVED') return false;

@@ -22,6 +22,7 @@ export type HashDomain =
   | 'natural-key'
   | 'terms'
   | 'object'
+  | 'paths'
   | 'reviews'
   | 'policy'
   | 'version'

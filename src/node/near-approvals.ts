@@ -36,7 +36,8 @@ export class NearApprovals {
       .liveProposals()
       .filter((one) => one.cluster === refused.attributes.cluster && one.unused === 'READY' && unusedCount(one) > 0);
     this.#changes = new Map(ready.map((proposal) => [proposal.details, this.#changesOf(proposal)]));
-    for (const { id, details } of ready.toReversed()) {
+    for (const { id, details, caller } of ready.toReversed()) {
+      if (caller !== undefined && caller !== refused.attributes.user) continue;
       const change = this.#changes
         .get(details)
         ?.find((one, index) => isAlike(one, refused.attributes) && reader.use(id, index) === undefined);

@@ -42,6 +42,14 @@ export const SINCE_VERSION = {
   engines: 7,
   /** A gate can fail closed only for what policies can reach, and a vote can change what it covers. */
   zones: 8,
+  /** Overtaken proposals close, and no refusal reopens a rejected change. */
+  deadProposals: 8,
+  /** The approval of a connection or a token serves only the user whom its review named. */
+  boundCallers: 8,
+  /** The second step of a recreation does not lapse once the first is used. */
+  wholeRecreations: 8,
+  /** A write without votes in another served version of a kind voids no approval. */
+  servedVersions: 8,
   /** What a policy for a whole namespace needs: baselines, types of Secrets, and no votes on evictions or metrics. */
   governedNamespaces: 8,
 } as const;

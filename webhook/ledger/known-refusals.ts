@@ -23,7 +23,7 @@ interface Deps {
 }
 
 /**
- * Refuses from committed state, without a transaction, a change that has an open proposal or is stopped by a brake. A controller may retry a refused
+ * Refuses from committed state, without a transaction, a change that has an open proposal, was rejected, or is stopped by a brake. A controller may retry a refused
  * write without end, and must not fill the log.
  */
 export class KnownRefusals {

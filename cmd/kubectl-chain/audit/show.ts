@@ -174,7 +174,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');
 }
 
-/** For each change, the users who applied it in place of the one it was proposed for: an approval is not bound to a user. */
+/** For each change, the users who applied it in place of the one it was proposed for: only the approval of a connection or a token is bound to a user. */
 async function otherAppliers(
   { reader }: Session,
   { proposal }: LoadedProposal,

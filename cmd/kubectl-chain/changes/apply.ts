@@ -43,7 +43,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
   const id = Number(proposalNumber(word));
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
-    const { proposal, details, uses } = await loadProposal(session.reader, id);
+    const { proposal, details, uses, secondSteps } = await loadProposal(session.reader, id);
     if (proposal.kind === 'change' && proposal.state === 'OPEN')
       throw new ChainError('GOVERNANCE_VOTES_MISSING', { proposal: id });
     if (proposal.kind !== 'change' || proposal.state !== 'APPROVED')
@@ -56,10 +56,12 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       });
     checkedTerms(session.chain.genesisHash, proposal, details);
     const ready = changesOf(details, nativeBackend.sha256).flatMap((change, index): readonly UsableApproval[] => {
-      const state = uses[index]?.state ?? proposal.unused;
+      const state = uses[index]?.state ?? (secondSteps?.includes(index) ? 'READY' : proposal.unused);
       // RESERVED: the approval was used, but the change is not known to be stored. It is valid once more for the same request.
       return state === 'READY' || state === 'RESERVED' ? [{ change, isUsed: state === 'RESERVED' }] : [];
     });
+    if (ready.length === 0 && proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED')
+      throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
     if (ready.length === 0) throw new ChainError('CLI_NOTHING', { what: 'all approvals of the proposal are used' });
     const there = await sessionForWrite(session, proposal.cluster);
     const context = there.context.name || '(none)';
@@ -90,7 +92,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       const creation = partnerOf(one);
       if (creation === undefined) return send(one);
       if (!(await isStored(kube, one.change))) {
-        if (terminal.nowMs() + VALID_MIN_MS > (proposal.deadlineExecutionMs ?? 0))
+        if (proposal.unused === 'READY' && terminal.nowMs() + VALID_MIN_MS > (proposal.deadlineExecutionMs ?? 0))
           throw refused(one.change, 'the approval may expire before the object is created again');
         if (creation.isUsed)
           throw refused(

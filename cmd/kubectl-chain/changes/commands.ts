@@ -86,6 +86,17 @@ export const changeCommands: readonly CommandDefinition[] = [
       (await import('./propose-delete.ts')).proposeDelete(terminal, words, options),
   },
   {
+    usage: 'propose again <proposal> [what...]',
+    description: 'ask for another vote on the changes of a rejected or expired proposal, or only on RESOURCE/NAME...',
+    examples: [
+      ['Ask again for the shell that voters rejected', 'propose again 7 --reason "INC-12: the logs do not show it"'],
+      ['Propose one object of a rejected release', 'propose again 7 configmaps/web'],
+    ],
+    flags: proposalFlags,
+    run: async (terminal, words, options) =>
+      (await import('./propose-again.ts')).proposeAgain(terminal, words, options),
+  },
+  {
     usage: 'apply <proposal>',
     description: 'send the approved change to the API server, exactly as it was approved',
     examples: [

@@ -7,7 +7,8 @@ import type { Policy } from '../../../src/governance/policy.ts';
 import type { ReadDocuments } from '../../../src/machine/documents.ts';
 import { approvalStatus } from '../../../src/modules/admission/approval-status.ts';
 import { isSuperseded, objectStateOf } from '../../../src/modules/admission/results/reviewed-base.ts';
-import { heldDigest, useOf } from '../../../src/modules/proposals/proposals.ts';
+import { heldFor } from '../../../src/modules/admission/held-digest.ts';
+import { useOf } from '../../../src/modules/proposals/proposals.ts';
 import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import type { BindingMode } from '../../../src/types/change.ts';
 import type { Identity } from '../chain/identity.ts';
@@ -64,9 +65,8 @@ export function predictAdmissions(
               isOutdated: false,
               hasOtherBase: now.kind === 'pending' && now.code === 'GOVERNANCE_PROPOSED_AS_UPDATE',
             }
-          : proposalWithDigest(docs, change, now.kind === 'unproposed');
-      const failed =
-        heldDigest(docs, change.attributes.cluster, boundDigest(change.digest, change.binding))?.failed ?? [];
+          : proposalWithDigest(docs, change, now.kind === 'unproposed' || now.kind === 'rejected');
+      const failed = heldFor(docs, sha256, change.attributes, boundDigest(change.digest, change.binding))?.failed ?? [];
       return {
         existing: existing && isReplaceableBy(existing.proposal, person, failed) ? undefined : existing,
         admitted: undefined,
@@ -81,7 +81,7 @@ function proposalWithDigest(
   { attributes, digest, binding }: Bound,
   isOutrun: boolean,
 ): ExistingProposal | undefined {
-  const held = heldDigest(docs, attributes.cluster, boundDigest(digest, binding));
+  const held = heldFor(docs, sha256, attributes, boundDigest(digest, binding));
   if (held === undefined) return undefined;
   const isUsed = useOf(docs, held.proposal.id, held.index) !== undefined;
   const isOutdated = binding === 'result' && isSuperseded(objectStateOf(docs, sha256, attributes), held, isUsed);

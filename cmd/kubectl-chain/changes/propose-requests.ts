@@ -12,8 +12,8 @@ import { clusterOf, type Session } from '../chain/session.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
 import { predictAdmissions, type ExistingProposal, type PredictedAdmission } from './existing-proposal.ts';
-import { changesToVoteOn, printTitles, shortTitle, type GovernedChange } from './governed-changes.ts';
-import { detailsOfAll, submitProposals, type ProposalPlan } from './submit-proposal.ts';
+import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts';
+import { detailsOfAll, submitProposals, type ProposalPlan, type ShownChange } from './submit-proposal.ts';
 import { humanDuration } from '../output/age.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
@@ -33,11 +33,13 @@ const namedMax = 5;
 /** The changes of one cluster that need votes. */
 interface ClusterChanges {
   readonly cluster: ClusterId;
-  readonly found: readonly GovernedChange[];
+  readonly found: readonly ShownChange[];
   /** For each, the active proposal that contains it. */
   readonly existing: readonly (ExistingProposal | undefined)[];
   readonly admitted: readonly PredictedAdmission['admitted'][];
 }
+
+type ProposeOptions = SigningOptions & PagerOptions & { readonly full?: boolean; readonly isTask?: true };
 
 export function propose(
   session: Session,
@@ -51,23 +53,44 @@ export function propose(
  * One proposal for all changes that need a vote and that no active proposal contains. For several clusters it is a release: one proposal for each,
  * which are decided together.
  */
-export async function proposeTogether(
-  wanted: readonly ClusterRequests[],
-  options: SigningOptions & PagerOptions & { readonly full?: boolean; readonly isTask?: true },
-): Promise<void> {
+export async function proposeTogether(wanted: readonly ClusterRequests[], options: ProposeOptions): Promise<void> {
   const { session } = wanted[0] as ClusterRequests;
-  const { terminal } = session;
   const identity = await proposerOf(session, options);
   if (identity === undefined) return preview(wanted, options);
   const matched: ClusterChanges[] = [];
-  for (const one of wanted) matched.push(await partOf(one, identity));
+  for (const { session: there, requests } of wanted) {
+    const record = await clusterOf(there);
+    matched.push(await partOf(there, identity, record.name, await changesToVoteOn(there, identity, record, requests)));
+  }
+  await proposeParts(session, identity, matched, await earlierReleases(wanted), options);
+}
+
+/** The same for changes of one cluster that have their canonical form already. */
+export async function proposeChanges(
+  session: Session,
+  identity: Identity,
+  cluster: ClusterId,
+  found: readonly ShownChange[],
+  options: ProposeOptions,
+): Promise<void> {
+  const part = await partOf(session, identity, cluster, found);
+  await proposeParts(session, identity, [part], { here: [], elsewhere: [] }, options);
+}
+
+async function proposeParts(
+  session: Session,
+  identity: Identity,
+  matched: readonly ClusterChanges[],
+  { here, elsewhere }: Awaited<ReturnType<typeof earlierReleases>>,
+  options: ProposeOptions,
+): Promise<void> {
+  const { terminal } = session;
   // A task runs its Job once more.
   const parts = options.isTask === true ? matched : withoutAdmitted(terminal, matched);
   const count = parts.reduce((sum, { found }) => sum + found.length, 0);
   // Otherwise the result of fewer clusters would count.
   if (options.isTask === true) parts.forEach(checkTask);
-  const { here, elsewhere } = await earlierReleases(wanted);
-  const earlier = wanted.length > 1 ? here : [];
+  const earlier = matched.length > 1 ? here : [];
   for (const { proposal } of elsewhere)
     terminal.stderr(
       `note: an earlier release can still be applied in cluster ${proposal.cluster}; to stop it there: kubectl chain vote ${proposal.id} --reject\n`,
@@ -110,7 +133,7 @@ export async function proposeTogether(
       changes,
     });
   await confirm(terminal, options, `propose ${what} as ${org}/${member}`);
-  const release = wanted.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
+  const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
   const { record, ids } = await submitProposals(session, identity, fresh, options.reason ?? '', release);
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
@@ -145,7 +168,7 @@ function checkTask({ cluster, found, existing: [existing] }: ClusterChanges): vo
 }
 
 /** A voted deletion outdates every other proposal for the object, so both steps must be in one. Throws CLI_RECREATION_SPLIT. */
-function checkRecreations(found: readonly GovernedChange[], elsewhere: ProposalPlan['elsewhere']): void {
+function checkRecreations(found: readonly ShownChange[], elsewhere: ProposalPlan['elsewhere']): void {
   const steps = found.map(({ change }) => change.attributes);
   for (const [i, { change, isRecreated }] of found.entries()) {
     const [holder, other] = [elsewhere[i], isRecreated ? otherRecreationStep(steps, change.attributes) : -1];
@@ -163,9 +186,12 @@ function replacedBy(parts: readonly ClusterChanges[], earlier: readonly Proposal
   );
 }
 
-async function partOf({ session, requests }: ClusterRequests, identity: Identity): Promise<ClusterChanges> {
-  const record = await clusterOf(session);
-  const found = await changesToVoteOn(session, identity, record, requests);
+async function partOf(
+  session: Session,
+  identity: Identity,
+  cluster: ClusterId,
+  found: readonly ShownChange[],
+): Promise<ClusterChanges> {
   const changes = found.map(({ change }) => change);
   const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs() };
   const answers = await predictAdmissions(session.reader, changes, context);
@@ -175,7 +201,7 @@ async function partOf({ session, requests }: ClusterRequests, identity: Identity
         `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(changes[i] as ProposedChange)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
       );
   const [existing, admitted] = [answers.map((one) => one.existing), answers.map((one) => one.admitted)];
-  return { cluster: record.name, found, existing, admitted };
+  return { cluster, found, existing, admitted };
 }
 
 /**
@@ -186,7 +212,7 @@ function withoutAdmitted(terminal: Terminal, parts: readonly ClusterChanges[]): 
   const isAll = parts.every(({ admitted }) => !admitted.includes(undefined));
   if (parts.length > 1 && parts.some(({ admitted }) => admitted.some((one) => one !== 'lasting'))) return parts;
   return parts.map(({ cluster, found, existing, admitted }) => {
-    const objectAt = (i: number): string => auditKey.object((found[i] as GovernedChange).change.attributes);
+    const objectAt = (i: number): string => auditKey.object((found[i] as ShownChange).change.attributes);
     const voted = new Set(admitted.flatMap((one, i) => (isAll || one === 'lasting' ? [] : [objectAt(i)])));
     const stays = (_: unknown, i: number): boolean => voted.has(objectAt(i));
     const titles = found.filter((one, i) => !stays(one, i)).map(({ change }) => shortTitle(change));
@@ -219,16 +245,16 @@ const firstOf = (titles: readonly string[]): string =>
 /** Prints the changes that other proposals already contain, with the next step for each. Returns the ids of these proposals, ascending. */
 function printExisting(
   terminal: Terminal,
-  found: readonly GovernedChange[],
+  found: readonly ShownChange[],
   existing: readonly (Proposal | undefined)[],
 ): readonly number[] {
   const proposals = new Map(existing.flatMap((proposal) => (proposal === undefined ? [] : [[proposal.id, proposal]])));
   const ids = [...proposals.keys()].toSorted((a, b) => a - b);
   for (const id of ids) {
     const titles = found.flatMap(({ change }, i) => (existing[i]?.id === id ? [shortTitle(change)] : []));
-    const { state, deadlineExecutionMs } = proposals.get(id) as Proposal;
+    const { state, unused, deadlineExecutionMs } = proposals.get(id) as Proposal;
     const left =
-      deadlineExecutionMs === null
+      deadlineExecutionMs === null || unused !== 'READY'
         ? ''
         : `, valid for another ${humanDuration(deadlineExecutionMs - terminal.nowMs())}`;
     const what = state === 'OPEN' ? `waits for votes: kubectl chain vote ${id} --approve` : `is approved${left}`;

@@ -25,6 +25,10 @@ import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import type { GovernedChange } from './governed-changes.ts';
 import { ownEndpoints } from '../prediction/canonical.ts';
+import { callerOf } from '../../../src/codec/caller.ts';
+import { targetsOf } from '../../../src/modules/proposals/targets.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
 
 /** What a transaction holds in base64, without room for the longest reason and the other fields. */
 const PARTS_BYTES_MAX = 32_000;
@@ -53,11 +57,14 @@ export async function withPagedReviews(
 
 const { sha256 } = nativeBackend;
 
+/** A change as its proposer sees it, whether it was predicted or comes from an earlier proposal. */
+export type ShownChange = Omit<GovernedChange, 'request'>;
+
 /** What a new proposal for a part contains, and the changes that stay in other proposals. */
 export interface ProposalPlan {
   readonly cluster: ClusterId;
-  readonly fresh: readonly GovernedChange[];
-  readonly outdated: readonly GovernedChange[];
+  readonly fresh: readonly ShownChange[];
+  readonly outdated: readonly ShownChange[];
   readonly elsewhere: readonly (Proposal | undefined)[];
 }
 
@@ -71,17 +78,31 @@ export async function submitProposals(
 ): Promise<{ readonly record: number; readonly ids: readonly number[] }> {
   const contents: StatedPart[] = [];
   for (const part of parts) contents.push(await contentOf(session, identity, part));
-  const [first, ...also] = await withPagedReviews(session, identity, contents);
+  const appVersion = await appVersionInForce(session.reader);
+  const stated = appVersion < SINCE_VERSION.deadProposals ? contents : withTargets(contents, parts);
+  const [first, ...also] = await withPagedReviews(session, identity, stated);
+  const [caller] = parts.flatMap(({ fresh }) => fresh.map(({ change }) => callerOf(change.attributes)));
   const { index, result } = await signAndSubmit(session, identity, {
     kind: 'proposal',
     nonce: freshNonce(),
     reason,
     ...(first as ReleasePart),
     config: [],
+    ...(caller !== undefined && appVersion >= SINCE_VERSION.boundCallers && { caller }),
     ...(release && { release: { also, ...release } }),
   });
   // The chain gives consecutive numbers to the proposals of a release.
   return { record: index, ids: contents.map((_, i) => (result.proposal ?? 0) + i) };
+}
+
+/** Unchanged if the transaction has no room for them. */
+function withTargets(parts: readonly StatedPart[], plans: readonly ProposalPlan[]): readonly StatedPart[] {
+  const whole = parts.map((part, i) => ({
+    ...part,
+    targets: targetsOf(detailsOfAll((plans[i] as ProposalPlan).fresh), sha256),
+  }));
+  const unpaged = whole.map(({ reviews: _reviews, ...part }) => part);
+  return canonicalJson(unpaged).length <= PARTS_BYTES_MAX ? whole : parts;
 }
 
 /** Gives the body to the nodes, and returns what the chain stores of a proposal. */
@@ -104,7 +125,7 @@ async function contentOf(
   };
 }
 
-function partsOf({ change: { attributes, commitment } }: GovernedChange): Omit<ResultParts, 'cluster'> {
+function partsOf({ change: { attributes, commitment } }: ShownChange): Omit<ResultParts, 'cluster'> {
   const { operation, group, resource, namespace, name, uid, options } = attributes;
   const { result, replicas, restart } = commitment;
   return {
@@ -121,7 +142,7 @@ function partsOf({ change: { attributes, commitment } }: GovernedChange): Omit<R
   };
 }
 
-export const detailsOfAll = (found: readonly GovernedChange[]): ProposalDetails =>
+export const detailsOfAll = (found: readonly ShownChange[]): ProposalDetails =>
   detailsOf(found.map(({ change }) => change)) as ProposalDetails;
 
 /** The node of the own organisation stores the body first; the others fetch it from there, before the vote starts. */

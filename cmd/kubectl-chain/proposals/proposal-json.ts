@@ -10,6 +10,7 @@ import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { describeComments, type CommentJson } from './comments.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { Subject } from '../records/transaction-views.ts';
+import { describeRejection, type RejectionJson } from './rejections.ts';
 
 /** A proposal in JSON for scripts; fields may be added, never removed. */
 export interface ProposalJson {
@@ -60,6 +61,12 @@ export interface ProposalJson {
   }[];
   /** Oldest first. */
   readonly comments: readonly CommentJson[];
+  /** For a connection or a token: the only user whom the approval serves. */
+  readonly caller?: string;
+  /** Rejected proposals for the same changes or objects; absent if there is none. */
+  readonly rejections?: readonly RejectionJson[];
+  /** If voters rejected it: until then, only a member can propose its changes again. */
+  readonly rejectedUntil?: string;
   readonly missing: {
     /** Missing approvals for the policy that needs the most. */
     readonly approvals: number;
@@ -90,6 +97,8 @@ export interface ChangeJson extends Omit<Subject, 'cluster' | 'org' | 'digests' 
   readonly user: string;
   readonly binding: string;
   readonly state: string;
+  /** Another change of its object was stored first. */
+  readonly overtaken?: true;
   readonly decision: number | null;
   readonly persistedBy: readonly string[];
 }
@@ -167,6 +176,13 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
       frozen,
     })),
     comments: describeComments(proposal, loaded.commentTexts),
+    ...(proposal.caller !== undefined && { caller: proposal.caller }),
+    ...(proposal.rejections && {
+      rejections: proposal.rejections.map((id) =>
+        describeRejection(loaded.rejections?.find((one) => one.proposal.id === id)?.proposal ?? { id, votes: [] }),
+      ),
+    }),
+    ...(proposal.rejectedUntilMs !== undefined && { rejectedUntil: time(proposal.rejectedUntilMs) }),
     missing: {
       approvals: Math.max(
         0,
@@ -188,7 +204,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
   };
 }
 
-function changesJson({ proposal, details, uses }: LoadedProposal): readonly ChangeJson[] {
+function changesJson({ proposal, details, uses, secondSteps }: LoadedProposal): readonly ChangeJson[] {
   if (details === undefined) return [];
   return changesOf(details, nativeBackend.sha256).map((change, index) => {
     const { operation, group, version, resource, subresource, namespace, name, uid, user, paths } = change.attributes;
@@ -207,7 +223,8 @@ function changesJson({ proposal, details, uses }: LoadedProposal): readonly Chan
       binding: change.binding,
       digest: boundDigest(change.digest, change.binding),
       bodyHash: change.bodyHash,
-      state: use?.state ?? proposal.unused,
+      state: use?.state ?? (secondSteps?.includes(index) ? 'READY' : proposal.unused),
+      ...(use === undefined && proposal.overtaken?.includes(index) && { overtaken: true as const }),
       decision: use?.decision ?? null,
       persistedBy: use?.persistedBy ?? [],
     };

@@ -5,6 +5,7 @@ import type { ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
+import { rejectionLines } from './rejections.ts';
 
 const proposalNames = (ids: readonly number[]): string => ids.map((id) => `proposal/${id}`).join(', ');
 
@@ -40,12 +41,17 @@ export function proposalReview(
     ['Requested by', `${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`],
     ['Claimed by', proposal.claimedBy.join(', ')],
     ['Reason', proposal.reason],
+    ...rejectionFields(proposal),
     ['Cluster', proposal.cluster],
     ['Release', proposal.release.length > 1 ? `approved together: ${proposalNames(proposal.release)}` : ''],
     ['Replaces', proposal.replaces.length > 0 ? `what is left of ${proposalNames(proposal.replaces)}` : ''],
     ['Opened', `${proposal.opened} at record ${proposal.record}`],
     ['Voting until', missing.body ? 'starts when enough organisations have the content' : votingUntil],
     ...effectFields(proposal, until(proposal.deadlineExecution)),
+    [
+      'Valid only for',
+      proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`,
+    ],
     ...proposal.requirements.map((requirement) => ['Policy', requirementText(requirement)] as const),
     ...proposal.votes.map(
       ({ org, member, choice, reason, frozen }) =>
@@ -73,7 +79,7 @@ export function proposalReview(
     .map(([name, value]) => `${`${name}:`.padEnd(18)}${printable(value)}\n`)
     .join('');
   const changes = proposal.changes.map((change, i) => {
-    const title = `${changeTitle(change)}${change.user === '' ? '' : ` as ${change.user}`} [${change.state}]`;
+    const title = `${changeTitle(change)}${change.user === '' ? '' : ` as ${change.user}`} [${change.state}${change.overtaken ? ', overtaken' : ''}]`;
     const warning = recreationLine(proposal.changes, change) + cascadeWarning(change);
     return changeReview(terminal, `${title} digest ${change.digest}`, diffs[i] ?? [], warning);
   });
@@ -83,6 +89,17 @@ export function proposalReview(
       : [];
   // Before the diffs: no comment can push them off the screen.
   return [head, commentsText(proposal.comments), ...changes, ...unnamed].join('');
+}
+
+function rejectionFields({ rejections = [], rejectedUntil }: ProposalJson): readonly (readonly [string, string])[] {
+  const earlier = rejections.flatMap((one) =>
+    one.votes.length === 0 ? [`proposal/${one.proposal}`] : rejectionLines(one),
+  );
+  return [
+    ['Rejected before', earlier.length === 0 ? '' : 'this change, or another change of the same object'],
+    ...earlier.map((line) => ['Rejection', line] as const),
+    ['Rejected until', rejectedUntil === undefined ? '' : `${rejectedUntil}; a member can propose it again sooner`],
+  ];
 }
 
 /** When an approval takes effect, or how long and for what it holds. */

@@ -13,6 +13,7 @@ import type { Organisation } from '../../../src/types/chain.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { archivedUses, type Use } from './archived-uses.ts';
 import { commentTexts } from './comments.ts';
+import { usableSecondSteps } from './second-steps.ts';
 
 export const terminalStates: ReadonlySet<string> = new Set([
   'REJECTED',
@@ -34,6 +35,10 @@ export interface LoadedProposal {
   readonly uses: readonly (Use | undefined)[];
   /** By the index of their record; undefined if they were not requested. */
   readonly commentTexts?: ReadonlyMap<number, string>;
+  /** Those of `proposal.rejections` that a node still has; undefined if they were not requested. */
+  readonly rejections?: readonly LoadedProposal[];
+  /** See `usableSecondSteps`. */
+  readonly secondSteps?: readonly number[];
   /** Its last state, if it has left the state of the chain. */
   readonly lastInState: { readonly height: number; readonly timeMs: number } | null;
 }
@@ -79,10 +84,18 @@ export async function loadProposals(
         orgs,
         lastInState,
         details,
-        ...(inFull && { commentTexts: await commentTexts(reader, proposal) }),
+        ...(inFull && {
+          commentTexts: await commentTexts(reader, proposal),
+          rejections: await loadProposals(reader, proposal.rejections ?? [], false),
+        }),
       };
       if (!inFull || unusedCount(proposal) === proposal.changeCount) return { ...loaded, uses: [] };
-      if (lastInState === null) return { ...loaded, uses: await usesOf(reader, proposal) };
+      if (lastInState === null)
+        return {
+          ...loaded,
+          uses: await usesOf(reader, proposal),
+          secondSteps: await usableSecondSteps(reader, proposal, details),
+        };
       return { ...loaded, uses: details === undefined ? [] : await archivedUses(reader, proposal, details) };
     }),
   );

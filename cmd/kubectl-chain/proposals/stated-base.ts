@@ -12,7 +12,7 @@ import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { newestVersionFirst } from '../../../src/machine/resource-version.ts';
 import { objectStateOf, type ObjectState } from '../../../src/modules/admission/results/reviewed-base.ts';
-import { newestRequest } from '../../../src/modules/admission/results/witnessed.ts';
+import { newestRequest, seenAt } from '../../../src/modules/admission/results/witnessed.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
@@ -128,12 +128,17 @@ async function checkAgainstState(
     isApproved || witnessed.reviews.some((one) => one.proposal === id && one.base === commitment.base && one.seen >= 0);
   const unvoted = witnessed.unvoted.filter((path) => path !== '');
   const since = unvoted.length === 0 ? '' : ` (${named(unvoted)})`;
+  const isIncomparable = witnessed.reviews.some(
+    (one) => one.proposal === id && seenAt(one, attributes.version) > one.seen,
+  );
   const warning =
-    newest === undefined || newest.result === commitment.base
-      ? ''
-      : isSeen
-        ? `has changed without votes since the old object${since}; the approval also allows to undo that`
-        : `has another old object than record ${newest.leaf} left; the approval counts only if the hooks see the stated one`;
+    isIncomparable && !isSeen
+      ? `has changed without votes in another API version${since}, so the hooks cannot confirm the old object; the approval also allows to undo that`
+      : newest === undefined || newest.result === commitment.base
+        ? ''
+        : isSeen
+          ? `has changed without votes since the old object${since}; the approval also allows to undo that`
+          : `has another old object than record ${newest.leaf} left; the approval counts only if the hooks see the stated one`;
   if (isApproved || shown.body.whole.new === null) return { ...CONFIRMED, warning };
   const before = lasting && (await approved(lasting));
   if (lasting === undefined || before === undefined)

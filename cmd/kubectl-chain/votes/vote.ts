@@ -84,6 +84,12 @@ export async function review(
   const { reader, chain } = session;
   const loaded = await loadProposal(reader, id);
   const { proposal } = loaded;
+  if (
+    proposal.state === 'SUPERSEDED' &&
+    proposal.overtaken !== undefined &&
+    proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED'
+  )
+    throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
   if (loaded.lastInState !== null)
     throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: proposal.state });
   if (proposal.kind === 'change' && loaded.details === undefined)
@@ -97,7 +103,10 @@ export async function review(
     return { proposal, termsHash, ...(await configReview(session, identity, loaded, isFull)) };
   const { text, note: ofContent, bases } = await reviewFor(session, identity, loaded, choice, isFull);
   const outdated = await outdatedChanges(reader, loaded, bases);
-  if (outdated.isAll && choice === 'approve') throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
+  // The other clusters of a release need the approval of an overtaken part too.
+  const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;
+  if (outdated.isAll && !isNeeded && choice === 'approve')
+    throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
   const note = ofContent + outdatedNote(outdated);
   return { proposal, termsHash, text, note };
 }

@@ -180,6 +180,11 @@ export const cliErrors = {
     (p) => `${p.object} cannot be updated (${p.reason}), and deleting it may delete ${p.loss}`,
     'Keep the field as it is, or give the new object another name. To delete it and create it again anyway, add --recreate TYPE/NAME.',
   ),
+  CLI_PROPOSE_AGAIN: entry<{ proposal: number; reason: string }>(
+    409,
+    (p) => `cannot propose proposal/${p.proposal} again: ${p.reason}`,
+    'If it has ended, propose what you need now, for example: kubectl chain propose change -f FILE.',
+  ),
   CLI_RECREATION_SPLIT: entry<{ object: string; proposal: number }>(
     409,
     (p) =>

@@ -17,8 +17,10 @@ import { heldDigest, useOf } from '../proposals/proposals.ts';
 import { hasReviewedBase, isSuperseded, objectStateOf, reviewOf, type ObjectState } from './results/reviewed-base.ts';
 import { rollbackEndMs } from './results/rollback-time.ts';
 import { objectOf, validResultOf } from './results/valid-result.ts';
-
-type HeldDigest = NonNullable<ReturnType<typeof heldDigest>>;
+import { callerOf, scopedDigest } from '../../codec/caller.ts';
+import { standingRejection } from '../proposals/rejections.ts';
+import { heldFor, type HeldDigest } from './held-digest.ts';
+import { secondStepOf } from './recreation.ts';
 
 /**
  * The state of a change under the policies that match it. Read-only, so that a dry run and an admission get the same
@@ -59,6 +61,8 @@ export type ApprovalStatus =
    * one.
    */
   | { readonly kind: 'outdated'; readonly binding: BindingMode; readonly proposal: Proposal }
+  /** Voters rejected it in this proposal: only a member can open another one. From app version 8 on. */
+  | { readonly kind: 'rejected'; readonly binding: BindingMode; readonly proposal: Proposal }
   /** There is no live proposal for it: a refusal opens one. */
   | { readonly kind: 'unproposed'; readonly binding: BindingMode };
 
@@ -72,27 +76,38 @@ export function approvalStatus(
   if (matched.length === 0) return { kind: 'unmatched' };
   const { attributes, digest } = change;
   const binding = bindingOf(matched, attributes, digest.result !== undefined);
-  if (binding !== 'result') return proposalStatus(docs, matched, change, binding, timeMs);
+  const step = secondStepOf(docs, sha256, matched, change, binding, timeMs);
+  if (step !== undefined)
+    return { kind: 'usable', binding, ...step, reuse: false, as: { commitment: change.commitment } };
+  if (binding !== 'result') {
+    const status = proposalStatus(docs, sha256, matched, change, binding, timeMs);
+    return status.kind === 'unproposed' ? unproposedStatus(docs, sha256, [change], binding, timeMs) : status;
+  }
   const state = stateFor(docs, sha256, change);
   const valid = validResultOf(state, change, matched, timeMs);
-  const proposals = asReviewed(sha256, change, state)
-    .flatMap(({ by, reviewed }) =>
-      [reviewed, ...withReplicas(sha256, reviewed, state.results.approved[0]?.replicas)].map((one) =>
-        proposalStatus(docs, matched, one, binding, timeMs, (held) => {
-          const isUsed = useOf(docs, held.proposal.id, held.index) !== undefined;
-          const isValid = held.proposal.id === valid?.proposal;
-          if (!isValid && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return true;
-          if (isValid && objectOf(one) === valid.object) return false;
-          return !hasReviewedBase(state, held, change, {
-            by,
-            mayRestore: () => mayRestore(state, change, matched, timeMs),
-          });
-        }),
-      ),
+  const forms = asReviewed(sha256, change, state).flatMap(({ by, reviewed }) =>
+    [reviewed, ...withReplicas(sha256, reviewed, state.results.approved[0]?.replicas)].map((one) => ({ ...one, by })),
+  );
+  const proposals = forms
+    .map(({ by, ...one }) =>
+      proposalStatus(docs, sha256, matched, one, binding, timeMs, (held) => {
+        const isUsed = useOf(docs, held.proposal.id, held.index) !== undefined;
+        const isValid = held.proposal.id === valid?.proposal;
+        if (!isValid && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return true;
+        if (isValid && objectOf(one) === valid.object) return false;
+        return !hasReviewedBase(state, held, change, {
+          by,
+          mayRestore: () => mayRestore(state, change, matched, timeMs),
+        });
+      }),
     )
     .filter(({ kind }) => kind !== 'unproposed');
   const usable = proposals.find(({ kind }) => kind === 'usable');
-  const proposed = usable ?? proposals[0] ?? heldAsUpdate(docs, state, change) ?? { kind: 'unproposed', binding };
+  const proposed =
+    usable ??
+    proposals[0] ??
+    heldAsUpdate(docs, state, change) ??
+    unproposedStatus(docs, sha256, forms, binding, timeMs);
   // An available approval is used first, so that observers report when the change is stored.
   if (valid === undefined || proposed.kind === 'usable') return proposed;
   return {
@@ -102,6 +117,21 @@ export function approvalStatus(
     valid,
     switches: switches(state, change, valid, timeMs),
   };
+}
+
+/** For a change without a live proposal. `forms`: each form in which voters may have seen it. */
+function unproposedStatus(
+  docs: ReadDocuments,
+  sha256: Sha256,
+  forms: readonly AttestedChange[],
+  binding: BindingMode,
+  timeMs: number,
+): ApprovalStatus {
+  const [proposal] = forms.flatMap(
+    ({ attributes, digest }) =>
+      standingRejection(docs, scopedDigest(sha256, boundDigest(digest, binding), callerOf(attributes)), timeMs) ?? [],
+  );
+  return proposal === undefined ? { kind: 'unproposed', binding } : { kind: 'rejected', binding, proposal };
 }
 
 /** Anybody can send the CREATE of an existing object. Its refusal must not take the digest from the proposal that updates the object. */
@@ -203,13 +233,14 @@ function withReplicas(
 /** The status by the proposals for exactly this digest, except one that is `outrun`: a newer one may replace it. */
 function proposalStatus(
   docs: ReadDocuments,
+  sha256: Sha256,
   matched: readonly Policy[],
   { attributes, commitment, digest }: AttestedChange,
   binding: BindingMode,
   timeMs: number,
   outrun: (held: HeldDigest) => boolean = () => false,
 ): ApprovalStatus {
-  const held = heldDigest(docs, attributes.cluster, boundDigest(digest, binding));
+  const held = heldFor(docs, sha256, attributes, boundDigest(digest, binding));
   if (held === undefined || outrun(held)) return { kind: 'unproposed', binding };
   const { proposal, index } = held;
   const use = useOf(docs, proposal.id, index);

@@ -47,6 +47,11 @@ export const admissionErrors = {
     (p) => `proposal ${p.proposal} does not have its votes yet`,
     'Wait for the votes, then run the same command again.',
   ),
+  GOVERNANCE_REJECTED: entry<{ proposal: number }>(
+    403,
+    (p) => `voters rejected this change in proposal ${p.proposal}, so repeating it opens no proposal`,
+    'Correct or revert the change. A member can ask for another vote: kubectl chain propose again ID.',
+  ),
   GOVERNANCE_AUTHOR_UNKNOWN: entry<{ proposal: number }>(
     403,
     (p) => `the author of proposal ${p.proposal} is unknown, or has not signed`,

@@ -30,6 +30,12 @@ import { recordAdmission, reserve } from './reservation.ts';
 import { endUndoneUses } from '../emergency/repeated-reviews.ts';
 import { isHeightBound } from '../receipts/height-bound.ts';
 import { hasTimeLimit } from '../receipts/time-limit.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { callerOf } from '../../codec/caller.ts';
+import { linkRejections } from '../proposals/rejections.ts';
+import { addTargets, targetsOf } from '../proposals/targets.ts';
+import { noteOvertaking } from './overtaking.ts';
+import { noteRecreationStep } from './recreation.ts';
 
 interface LeafDocument {
   readonly leaf: number;
@@ -108,6 +114,8 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       recordAdmission(x, attributes, { proposal: proposal.id, change: index });
       reserve(x, proposal, index, attributes, leaf);
       recordResult(x, attestation, leaf, status);
+      noteOvertaking(x, attributes, leaf, proposal.id);
+      noteRecreationStep(x, attributes, status);
       return txResult('ADMITTED', admitted, { proposal: proposal.id, binding });
     }
     case 'valid-result': {
@@ -119,12 +127,16 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
     case 'emergency':
       recordAdmission(x, attributes, undefined);
       recordResult(x, attestation, leaf, 'emergency');
+      noteOvertaking(x, attributes, leaf, undefined);
+      noteRecreationStep(x, attributes, undefined);
       useBreakGlass(x, status.org, attestation, leaf);
       return txResult('ADMITTED', 'GOVERNANCE_BREAK_GLASS', { binding: status.binding });
     case 'braked':
       return txResult('REFUSED', 'GOVERNANCE_BRAKE', { proposal: status.proposal, binding: status.binding });
     case 'pending':
       return txResult('REFUSED', status.code, { proposal: status.proposal.id, binding: status.binding });
+    case 'rejected':
+      return txResult('REFUSED', 'GOVERNANCE_REJECTED', { proposal: status.proposal.id, binding: status.binding });
     case 'outdated':
     case 'unproposed':
       if (status.kind === 'outdated') endOutdated(x, status.proposal);
@@ -159,6 +171,7 @@ function createProposal(
   const details = detailsOf([change]) as ProposalDetails;
   const reviews = reviewsOf(details, x.chain.sha256);
   const owner = userBindingOf(x.docs, x.chain, attributes.cluster, attributes.user);
+  const caller = x.appVersion < SINCE_VERSION.boundCallers ? undefined : callerOf(attributes);
   const draft: Draft = {
     kind: 'change',
     origin: 'refusal',
@@ -173,18 +186,17 @@ function createProposal(
     title: titleOf(details),
     digests: [boundDigest(change.digest, binding)],
     config: [],
+    ...(caller !== undefined && { caller }),
     ...(change.commitment.base !== undefined && { reviews: hashOfReviews(x.chain.sha256, reviews) }),
     ...deadlinesOf(matched),
   };
   const gathers = isGathered(change, matched);
   const joined = gathers ? joinGathering(x, leaf, draft, details, activePolicies(x)) : undefined;
   const refusedFor = ({ id, changeCount }: Proposal): TxResult => {
-    addReviews(
-      x,
-      id,
-      reviews.map((review) => ({ ...review, change: changeCount - 1 })),
-      leaf,
-    );
+    const asLast = <T>(one: T): T => ({ ...one, change: changeCount - 1 });
+    addReviews(x, id, reviews.map(asLast), leaf);
+    addTargets(x, id, targetsOf(details, x.chain.sha256).map(asLast));
+    linkRejections(x, id, changeCount - 1);
     return txResult('REFUSED', 'GOVERNANCE_VOTES_REQUIRED', { proposal: id, binding });
   };
   if (joined !== undefined) return refusedFor(joined);

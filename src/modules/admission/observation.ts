@@ -9,6 +9,7 @@ import { decisionKey, observerKey } from './state-keys.ts';
 import { proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 import { endReservation, type DecisionDocument } from './reservation.ts';
 import { recordNotStored } from './results/record-result.ts';
+import { confirmEmergency, overtake } from './overtaking.ts';
 
 /** How often an observer repeats whether it sees a cluster with a release. Readers believe it a little longer than twice this time. */
 export const OBSERVER_HEARTBEAT_MS = 600_000;
@@ -42,7 +43,8 @@ export function executeObservation(
 }
 
 function observe(x: Execution, cluster: ClusterRecord, org: OrgId, result: ObservedResult, needed: number): void {
-  if (!result.persisted) recordNotStored(x, cluster, org, result.decision, needed);
+  if (result.persisted) confirmEmergency(x, cluster, org, result.decision, needed);
+  else recordNotStored(x, cluster, org, result.decision, needed);
   const held = x.docs.get<DecisionDocument>(decisionKey(result.decision));
   if (held === undefined) return;
   const proposal = proposalById(x, held.proposal);
@@ -78,7 +80,10 @@ function settleObserved(x: Execution, proposal: Proposal, index: number, cluster
   if (change === undefined) return;
   // Only organisations that are observers now count, whenever they signed.
   const count = (orgs: readonly OrgId[]): number => orgs.filter((org) => cluster.observers.includes(org)).length;
-  if (count(change.persistedBy) >= needed) endReservation(x, proposal, index, 'EXECUTED');
+  if (count(change.persistedBy) >= needed) {
+    endReservation(x, proposal, index, 'EXECUTED');
+    overtake(x, change.decision);
+  }
   // If a single observer saw it stored, the approval must not be used again.
   else if (count(change.notPersistedBy) >= needed && change.persistedBy.length === 0)
     endReservation(x, proposal, index, 'free');

@@ -99,7 +99,7 @@ export function recordAdmission(x: Execution, attributes: ChangeAttributes, own:
   }
 }
 
-function consumesAtAdmission(attributes: ChangeAttributes): boolean {
+export function consumesAtAdmission(attributes: ChangeAttributes): boolean {
   const { operation, subresource, generatedName } = attributes;
   if (isEviction(attributes)) return false;
   return operation === 'CONNECT' || generatedName || (operation === 'CREATE' && subresource !== '');

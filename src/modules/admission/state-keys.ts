@@ -12,6 +12,9 @@ export const pairKey = (hash: Hash): string => `pair/${hash}`;
 export const decisionKey = (leaf: number): string => `decision/${leaf}`;
 /** Where an admitted change is noted for `binding: result`, while it may turn out that it was never stored. */
 export const notedKey = (leaf: number): string => `noted/${leaf}`;
+/** See `overtaking.ts`. */
+export const overtakingKey = (leaf: number): string => `overtaking/${leaf}`;
+export const unconfirmedKey = (cluster: string): string => `unconfirmed/${cluster}`;
 /** The last summary of a node's repeated refusals. */
 export const refusalsKey = (cluster: string, node: string): string => `refusals/${cluster}/${node}`;
 export const observerKey = (cluster: string, node: string): string => `observer/${cluster}/${node}`;
@@ -25,6 +28,11 @@ export function objectKey(sha256: Sha256, change: ChangeAttributes): string {
 
 export function namespaceKey(sha256: Sha256, change: ChangeAttributes): string {
   return stateKey(sha256, 'namespace', change.cluster, change.namespace);
+}
+
+/** See `recreation.ts`. */
+export function deletedKey(sha256: Sha256, change: ObjectPlace): string {
+  return stateKey(sha256, 'deleted', ...objectParts(change));
 }
 
 /** Current reservations for changes of one object. */

@@ -31,6 +31,8 @@ import { recordResult } from '../admission/results/record-result.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
 import type { StoreRecord } from '../store/types.ts';
 import { TICKETS_KEY } from './state-keys.ts';
+import { noteOvertaking } from '../admission/overtaking.ts';
+import { noteRecreationStep } from '../admission/recreation.ts';
 
 const DOMAIN = utf8Encode('kubectl-chain/ticket/v1\0');
 /** How long a ticket is ready after its member signed it. */
@@ -213,6 +215,8 @@ export function executeTicketUse(
     recordAdmission(x, attributes, undefined);
     endUndoneUses(x, attributes, leaf);
     recordResult(x, payload.attestation, leaf, 'emergency');
+    noteOvertaking(x, attributes, leaf, undefined);
+    noteRecreationStep(x, attributes, undefined);
     if (organisation(x.docs, issued.org) !== undefined)
       ratifyUse(x, issued.org, {
         id: leaf,

@@ -11,8 +11,9 @@ import { listOf } from '../../machine/lists.ts';
 import { JOINERS_KEY } from '../committee/state-keys.ts';
 import { checkMeteredClusters } from '../metering/committee-changes.ts';
 import { checkStoreHooks } from '../store/definition.ts';
-import { dueId } from './proposals.ts';
+import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
+import { isChainError } from '../../errors/chain-error.ts';
 
 /**
  * A change of the validator set waits until the previous one is handed over, which takes some blocks. It is tried again
@@ -45,6 +46,23 @@ export function tryConfiguration(x: Execution, changes: readonly ConfigChange[])
     });
   } catch (error) {
     if (error !== tried) throw error;
+  }
+}
+
+/** After a change of the configuration: ends the open proposals that replace a version which is gone, and so could only fail. */
+export function closeConflicting(x: Execution): void {
+  for (const id of liveProposalIds(x.docs)) {
+    const proposal = proposalById(x, id);
+    const { kind, state, config } = proposal;
+    // The outcome of a vote on break-glass has effects of its own.
+    if (kind !== 'configuration' || state !== 'OPEN' || config.some(({ type }) => type === 'breakglass-ratify'))
+      continue;
+    try {
+      tryConfiguration(x, config);
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      if (error.code === 'GOVERNANCE_CONFIG_CONFLICT') closeProposal(x, proposal, 'SUPERSEDED', error.code);
+    }
   }
 }
 

@@ -29,6 +29,9 @@ export function runDeadline(x: Execution, number: string, what: string, change?:
     case 'configuration':
       if (proposal.state === 'APPROVED') executeConfiguration(x, proposal);
       return;
+    case 'rejection':
+      // The time of this block ends it.
+      return;
     default:
       throw new Error(`unknown scheduled transition ${number}/${what}`);
   }

@@ -13,6 +13,7 @@ import { checkCanonical } from '../../ledger/canonical-structure.ts';
 import { DETAILS_BYTES_MAX } from '../../schema/limits.ts';
 import { hashOfReviews, reviewsOf } from './review-hashes.ts';
 import { detailsSchema } from '../../schema/change.ts';
+import { callerOf } from '../../codec/caller.ts';
 
 /**
  * The body of a proposal. 500 changes with 256 changed paths each do not fit into a transaction, so the chain contains only their digests and the
@@ -83,7 +84,7 @@ export function policiesOf(details: ProposalDetails, policies: readonly Policy[]
  * not verify what the proposer wrote. So every node checks this before it signs that it has the body, and every voter's client checks it again.
  */
 export function checkDetails(
-  proposal: Pick<Proposal, 'id' | 'cluster' | 'title' | 'requirements' | 'reviews'>,
+  proposal: Pick<Proposal, 'id' | 'cluster' | 'title' | 'requirements' | 'reviews' | 'caller'>,
   digests: readonly Hash[],
   details: ProposalDetails,
   policies: readonly Policy[],
@@ -96,6 +97,8 @@ export function checkDetails(
   const isSame =
     changes.length === digests.length && changes.every((c, i) => boundDigest(c.digest, c.binding) === digests[i]);
   if (!isSame) throw refuse('its digests');
+  if (proposal.caller !== undefined && changes.some(({ attributes }) => callerOf(attributes) !== proposal.caller))
+    throw refuse('the user whom it serves');
   if (proposal.reviews !== undefined && proposal.reviews !== hashOfReviews(sha256, reviewsOf(details, sha256)))
     throw refuse('its old objects');
   for (const { attributes, binding, commitment, digest } of changes) {

@@ -118,7 +118,7 @@ export const proposalsErrors = {
   GOVERNANCE_APPROVAL_IMPOSSIBLE: entry<{ proposal: number }>(
     409,
     (p) => `proposal ${p.proposal} can no longer get its votes`,
-    'Resolve the objections, then run the same command again.',
+    'Resolve the objections. For another vote on the same change: kubectl chain propose again ID.',
   ),
   GOVERNANCE_VETOED: entry<{ proposal: number }>(
     409,

@@ -12,6 +12,7 @@ import {
   CHANGES_MAX,
   COMMENT_MAX,
   CONFIG_CHANGES_MAX,
+  NAME_MAX,
   NONCE_MAX,
   OUTDATED_MAX,
   PROPOSAL_POLICIES_MAX,
@@ -20,6 +21,7 @@ import {
   RELEASE_CLUSTERS_MAX,
   REVIEW_PAGE_MAX,
   TITLE_MAX,
+  USER_MAX,
 } from '../../schema/limits.ts';
 import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import { resultPartsSchema } from '../../schema/change.ts';
@@ -37,6 +39,14 @@ const reviews = z.exactOptional(
     .max(CHANGES_MAX),
 );
 
+const target = z.strictObject({
+  change: count,
+  object: hash,
+  namespace: text(NAME_MAX),
+  needs: z.union([z.enum(['base', 'absence', 'existence', 'state']), hash]),
+});
+const targets = z.exactOptional(z.array(target).min(1).max(CHANGES_MAX));
+
 const reviewPage: z.ZodType<ReviewsPayload> = z.strictObject({
   ...ofMember('reviews'),
   nonce: z.string().min(1).max(NONCE_MAX),
@@ -51,6 +61,7 @@ const releasePart = z.strictObject({
   policies: z.array(hash).min(1).max(PROPOSAL_POLICIES_MAX),
   outdated,
   reviews,
+  targets,
 });
 
 const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayload> =>
@@ -67,6 +78,8 @@ const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayl
       config: z.array(configChange).max(CONFIG_CHANGES_MAX),
       outdated,
       reviews,
+      targets,
+      caller: z.exactOptional(text(USER_MAX)),
       release: z.exactOptional(
         z.strictObject({
           also: z.array(releasePart).max(RELEASE_CLUSTERS_MAX - 1),
@@ -78,6 +91,14 @@ const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayl
     .refine((p) => p.digests.length > 0 !== p.config.length > 0, {
       path: ['digests'],
       message: 'either digests or config, not both, not none',
+    })
+    .refine((p) => [p, ...(p.release?.also ?? [])].every(hasOrderedTargets), {
+      path: ['targets'],
+      message: 'one target for each digest, in their order',
+    })
+    .refine((p) => p.caller === undefined || (p.release === undefined && p.digests.length > 0), {
+      path: ['caller'],
+      message: 'neither a release nor a configuration has a caller',
     })
     .refine((p) => isNamedTogether(p.digests.length > 0, p), {
       path: ['cluster'],
@@ -91,6 +112,10 @@ const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayl
         message: 'a release has changes, and names each cluster once',
       },
     );
+
+function hasOrderedTargets({ digests, targets: stated }: Pick<ProposalPayload, 'digests' | 'targets'>): boolean {
+  return stated === undefined || (stated.length === digests.length && stated.every(({ change }, i) => change === i));
+}
 
 function areDistinct(clusters: readonly string[]): boolean {
   return !clusters.includes('') && new Set(clusters).size === clusters.length;

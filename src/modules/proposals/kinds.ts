@@ -87,11 +87,14 @@ export const dueTransitions = {
 
 function firstVersionOfProposal(payload: ProposalPayload, configKinds: ConfigKinds): number {
   const { outdated, release, config } = payload;
-  const hasReviews = [payload, ...(release?.also ?? [])].some(({ reviews }) => reviews !== undefined);
+  const parts = [payload, ...(release?.also ?? [])];
+  const hasReviews = parts.some(({ reviews }) => reviews !== undefined);
   return Math.max(
     outdated === undefined ? 1 : SINCE_VERSION.results,
     release === undefined ? 1 : SINCE_VERSION.releases,
     hasReviews ? SINCE_VERSION.reviewedBases : 1,
+    parts.some(({ targets }) => targets !== undefined) ? SINCE_VERSION.deadProposals : 1,
+    payload.caller === undefined ? 1 : SINCE_VERSION.boundCallers,
     ...config.map((change) => {
       const { since } = configKindOf(configKinds, change);
       return typeof since === 'number' ? since : since(change);

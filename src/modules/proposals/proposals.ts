@@ -29,6 +29,7 @@ import {
   LIVE_PROPOSALS_KEY,
 } from './state-keys.ts';
 import { KEY } from '../../machine/state-keys.ts';
+import { scopedDigest } from '../../codec/caller.ts';
 
 /** If nobody could fetch the bodies in ten minutes, they will probably never arrive. The requester is then told so. */
 export const BODIES_WAIT_MS = 600_000;
@@ -70,12 +71,15 @@ export type Draft = Pick<
   | 'config'
   | 'release'
   | 'reviews'
+  | 'caller'
   | 'votingMs'
   | 'executionMs'
 > & { readonly digests: readonly Hash[] };
 
-export const dueId = (proposal: number, what: 'bodies' | 'voting' | 'execution' | 'configuration'): string =>
-  `${proposal}/${what}`;
+export const dueId = (
+  proposal: number,
+  what: 'bodies' | 'voting' | 'execution' | 'configuration' | 'rejection',
+): string => `${proposal}/${what}`;
 export const leaseId = (proposal: number, change: number): string => `${proposal}/lease/${change}`;
 
 export function readProposal(docs: ReadDocuments, id: number): Proposal | undefined {
@@ -106,7 +110,7 @@ export function stateOfChange(docs: ReadDocuments, proposal: Proposal, index: nu
   return useOf(docs, proposal.id, index)?.state ?? proposal.unused;
 }
 
-/** The live proposal for a digest, if there is one, and the index of the digest's change in it. */
+/** The live proposal for a digest (see `scopedDigest`), if there is one, and the index of the digest's change in it. */
 export function heldDigest(
   docs: ReadDocuments,
   cluster: string,
@@ -126,18 +130,19 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
   const id = meta.proposals + 1;
   x.docs.put(KEY.meta, { ...meta, proposals: id });
   const orgs = organisations(x.docs);
+  const scoped = digests.map((digest) => scopedDigest(x.chain.sha256, digest, draft.caller));
   const terms = {
     ...draft,
     v: 1 as const,
     id,
-    instance: nextInstance(x, draft.cluster, digests),
+    instance: nextInstance(x, draft.cluster, scoped),
     openedMs: x.timeMs,
     openedHeight: x.height,
     electors: electorsOf(orgs),
   };
   const isRepeated =
     draft.origin === 'propose' &&
-    digests.some((digest) => failedWith(x, draft.cluster, digest).includes(draft.requester.user));
+    scoped.some((digest) => failedWith(x, draft.cluster, digest).includes(draft.requester.user));
   const opened: Proposal = {
     ...terms,
     state: 'OPEN',
@@ -159,7 +164,7 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
   };
   const { cluster, instance } = opened;
   if (digests.length > 0) x.docs.put(proposalDigestsKey(id), { digests });
-  digests.forEach((digest, index) => {
+  scoped.forEach((digest, index) => {
     // Until a release is approved, the same change of an earlier one can be applied.
     if (draft.release?.replaces.includes(heldDigest(x.docs, cluster, digest)?.proposal.id ?? 0)) return;
     holdDigest(x, cluster, digest, { proposal: id, instance, index });
@@ -239,6 +244,12 @@ export function saveProposal(x: Execution, before: Proposal, after: Proposal): P
     x.docs.put(LIVE_PROPOSALS_KEY, left);
     noteEnded(x, after.id);
   }
+  // The late second step of a recreation: observers report only on live proposals.
+  if (before.reserved.length < after.reserved.length && !isLive(before))
+    x.docs.put(
+      LIVE_PROPOSALS_KEY,
+      [...liveProposalIds(x.docs), after.id].toSorted((a, b) => a - b),
+    );
   return after;
 }
 

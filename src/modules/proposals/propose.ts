@@ -20,6 +20,9 @@ import { endIfReplaced } from './reconcile.ts';
 import { noteRelease, partsOf } from './release.ts';
 import { isSuperseded, objectStateOf } from '../admission/results/reviewed-base.ts';
 import { addReviews, statedReviews } from './reviews.ts';
+import { scopedDigest } from '../../codec/caller.ts';
+import { linkRejections } from './rejections.ts';
+import { addTargets } from './targets.ts';
 
 /** A person proposes changes or a new configuration. Proposing is not voting. Returns the first proposal of a release. */
 export function executeProposal(x: Execution, payload: ProposalPayload, leaf: LeafIndex): Outcome {
@@ -31,7 +34,7 @@ export function executeProposal(x: Execution, payload: ProposalPayload, leaf: Le
 
 function open(x: Execution, payload: ProposalPayload, leaf: LeafIndex, release: Release | undefined): number {
   const draft = payload.config.length > 0 ? configurationDraft(x, payload) : changeDraft(x, payload, release);
-  const outdated = payload.digests.flatMap((digest) => heldDigest(x.docs, payload.cluster, digest)?.proposal ?? []);
+  const outdated = payload.digests.flatMap((digest) => holderOf(x, payload, digest)?.proposal ?? []);
   const hasReviews = x.appVersion >= SINCE_VERSION.reviewedBases && draft.kind === 'change';
   const reviews = statedReviews(x, payload);
   const opened = openProposal(
@@ -40,6 +43,8 @@ function open(x: Execution, payload: ProposalPayload, leaf: LeafIndex, release: 
     hasReviews ? { ...draft, reviews: hashOfReviews(x.chain.sha256, reviews) } : draft,
   );
   addReviews(x, opened.id, reviews);
+  addTargets(x, opened.id, payload.targets ?? []);
+  linkRejections(x, opened.id);
   for (const other of new Set(outdated)) endIfReplaced(x, other);
   return opened.id;
 }
@@ -67,9 +72,13 @@ function changeDraft(x: Execution, payload: ProposalPayload, release: Release | 
     digests,
     config: [],
     ...(release && { release }),
+    ...(payload.caller !== undefined && { caller: payload.caller }),
     ...deadlinesOf(stated),
   };
 }
+
+const holderOf = (x: Execution, { cluster, caller }: ProposalPayload, digest: Hash): ReturnType<typeof heldDigest> =>
+  heldDigest(x.docs, cluster, scopedDigest(x.chain.sha256, digest, caller));
 
 function statedPolicies(x: Execution, digests: readonly Hash[]): readonly Policy[] {
   const inForce = new Map(readPolicies(x.docs).map((policy) => [policy.digest, policy]));
@@ -138,7 +147,7 @@ function supersedeOrRefuse(
   outdated: ReadonlyMap<Hash, ResultParts>,
   release: Release | undefined,
 ): void {
-  const held = heldDigest(x.docs, payload.cluster, digest);
+  const held = holderOf(x, payload, digest);
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
   if (isReplaceableBy(other, payload, held.failed)) {

@@ -4,6 +4,7 @@ import type { Execution } from '../../machine/execution.ts';
 import { digestKey } from './state-keys.ts';
 import { closeProposal, digestsOfProposal, liveProposalIds, proposalById, type DigestDocument } from './proposals.ts';
 import { revoke } from './revoke.ts';
+import { scopedDigest } from '../../codec/caller.ts';
 
 /**
  * After a change of policies: ends the proposals that were opened under a changed or removed policy. The next refusal
@@ -37,9 +38,11 @@ export function endOutdated(
 }
 
 /** Call this after newer proposals took over changes whose objects had changed: ends a proposal that has none left. */
-export function endIfReplaced(x: Execution, { id, cluster }: Proposal): void {
+export function endIfReplaced(x: Execution, { id, cluster, caller, overtaken, release }: Proposal): void {
   const isLeft = digestsOfProposal(x.docs, id).some(
-    (digest) => x.docs.get<DigestDocument>(digestKey(cluster, digest))?.proposal === id,
+    (digest, index) =>
+      (release !== undefined || !overtaken?.includes(index)) &&
+      x.docs.get<DigestDocument>(digestKey(cluster, scopedDigest(x.chain.sha256, digest, caller)))?.proposal === id,
   );
   if (!isLeft) endOutdated(x, proposalById(x, id), 'GOVERNANCE_OBJECT_CHANGED');
 }

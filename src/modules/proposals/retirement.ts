@@ -9,11 +9,14 @@ import {
   endedKey,
   proposalDigestsKey,
   proposalKey,
+  targetsKey,
   ENDED_KEY,
 } from './state-keys.ts';
 import { KEY } from '../../machine/state-keys.ts';
 import { digestsOfProposal, readProposal, type DigestDocument } from './proposals.ts';
 import { dropReviews } from './reviews.ts';
+import { scopedDigest } from '../../codec/caller.ts';
+import { dropRejection } from './rejections.ts';
 
 /** About this many documents are deleted in one block; the next blocks delete the rest. */
 const RETIRED_CHANGES_MAX = 1_000;
@@ -33,9 +36,12 @@ export function retireProposals(x: Execution): void {
   while (head < queue.tail && room > 0) {
     const { proposal: id, endedMs } = x.docs.get<Ended>(endedKey(head)) as Ended;
     if (endedMs + proposalRetentionMs >= x.timeMs) break;
-    const proposal = readProposal(x.docs, id) as Proposal;
-    room -= 1 + proposal.changeCount + (proposal.comments?.length ?? 0);
-    retire(x, proposal);
+    const proposal = readProposal(x.docs, id);
+    // The late second step of a recreation makes its proposal live again, and then adds another entry to the queue.
+    if (proposal !== undefined && proposal.reserved.length === 0) {
+      room -= 1 + proposal.changeCount + (proposal.comments?.length ?? 0);
+      retire(x, proposal);
+    }
     x.docs.delete(endedKey(head));
     head += 1;
   }
@@ -44,13 +50,16 @@ export function retireProposals(x: Execution): void {
   else x.docs.put(ENDED_KEY, { head, tail: queue.tail } satisfies Queue);
 }
 
-function retire(x: Execution, { id, cluster, executed, uncertain, comments = [] }: Proposal): void {
+function retire(x: Execution, proposal: Proposal): void {
+  const { id, cluster, caller, executed, uncertain, comments = [] } = proposal;
+  dropRejection(x, proposal);
   digestsOfProposal(x.docs, id).forEach((digest, index) => {
-    const key = digestKey(cluster, digest);
+    const key = digestKey(cluster, scopedDigest(x.chain.sha256, digest, caller));
     if (x.docs.get<DigestDocument>(key)?.proposal === id) x.docs.delete(key);
     if (executed + uncertain > 0) x.docs.delete(changeUseKey(id, index));
   });
   dropReviews(x, id);
+  if (x.docs.get(targetsKey(id)) !== undefined) x.docs.delete(targetsKey(id));
   for (const comment of comments) x.docs.delete(commentKey(comment.id));
   x.docs.delete(proposalDigestsKey(id));
   x.docs.delete(proposalKey(id));

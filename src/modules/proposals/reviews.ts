@@ -12,6 +12,7 @@ import { witnessedKey } from '../admission/state-keys.ts';
 import { readProposal } from './proposals.ts';
 import { reviewedChanges } from '../admission/results/reviewed-base.ts';
 import { isBlank, witnessedAt, type WaitingReview } from '../admission/results/witnessed.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 
 /** Its proposal follows within seconds. */
 const PAGE_LIFE_MS = 600_000;
@@ -50,7 +51,10 @@ export function addReviews(x: Execution, proposal: number, reviews: readonly Rev
     const witnessed = witnessedAt(x.docs, object);
     const added = ofObject.slice(0, WAITING_MAX).map(({ object: _object, ...review }): WaitingReview => {
       const earlier = witnessed.requests.findLast(({ base }) => base === review.base)?.leaf ?? -1;
-      return { ...review, proposal, seen: Math.max(seen, earlier) };
+      // A rejected change may be proposed again long after the last request with its base.
+      const alike =
+        x.appVersion < SINCE_VERSION.deadProposals ? [] : witnessed.reviews.filter(({ base }) => base === review.base);
+      return { ...review, proposal, seen: Math.max(seen, earlier, ...alike.map((one) => one.seen)) };
     });
     x.docs.put(witnessedKey(object), { ...witnessed, reviews: evictExcess(x, [...witnessed.reviews, ...added]) });
   }
@@ -58,17 +62,20 @@ export function addReviews(x: Execution, proposal: number, reviews: readonly Rev
   x.docs.put(reviewedKey(proposal), [...reviewedChanges(x.docs, proposal), ...listed]);
 }
 
-/** Those of live proposals. If they are too many, a flood displaces itself first, and a proposal with votes last. */
+/** Those of live proposals and standing rejections. If they are too many, rejections go first, then a flood displaces itself, and a proposal with votes last. */
 function evictExcess(x: Execution, reviews: readonly WaitingReview[]): readonly WaitingReview[] {
   const live = reviews.flatMap((review) => {
     const proposal = readProposal(x.docs, review.proposal);
-    return proposal !== undefined && isLive(proposal) ? [{ review, proposal }] : [];
+    const isKept = proposal !== undefined && (isLive(proposal) || x.timeMs < (proposal.rejectedUntilMs ?? 0));
+    return isKept ? [{ review, proposal }] : [];
   });
   // Under user names, which the administrator of the cluster chooses, all refusals count as one requester.
   const ownerOf = ({ origin, requester }: Proposal): string => (origin === 'refusal' ? '' : requester.user);
   const owned = Map.groupBy(live, ({ proposal }) => ownerOf(proposal));
-  const rank = ({ proposal }: (typeof live)[number]): number =>
-    isSupported(proposal) ? 0 : (owned.get(ownerOf(proposal))?.length ?? 0);
+  const rank = ({ proposal }: (typeof live)[number]): number => {
+    if (!isLive(proposal)) return reviews.length + 1;
+    return isSupported(proposal) ? 0 : (owned.get(ownerOf(proposal))?.length ?? 0);
+  };
   const dropped = live
     .toSorted((one, other) => rank(other) - rank(one))
     .slice(0, Math.max(0, live.length - WAITING_MAX));

@@ -4,11 +4,11 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { Person } from '../../governance/author.ts';
 import { formerSigners, frozenVoters } from '../../governance/electors.ts';
-import { tally, type Verdict } from '../../governance/tally.ts';
+import { countRequirement, tally, type Verdict } from '../../governance/tally.ts';
 import { metaOf, organisation, organisations } from '../../machine/active-config.ts';
 import { stoppedMs } from '../emergency/brake.ts';
 import { endRatification } from '../emergency/break-glass.ts';
-import { applyConfiguration, delayOf, waitsForHandover } from './configuration.ts';
+import { applyConfiguration, closeConflicting, delayOf, waitsForHandover } from './configuration.ts';
 import { addDue } from '../../machine/due.ts';
 import { epochOf, postpone } from '../receipts/epoch.ts';
 import { attempt, type Execution } from '../../machine/execution.ts';
@@ -18,10 +18,19 @@ import { replaceEarlier } from './release.ts';
 import { revoke } from './revoke.ts';
 import { updateSignatures } from './signatures.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
+import { hasObjection, overruleRejections, recordRejection } from './rejections.ts';
 
 /** The current count, by the current k-of-m rule of each organisation. */
 export function verdictOn(x: Execution, proposal: Proposal): Verdict {
-  return tally(proposal, (org: OrgId) => organisation(x.docs, org)?.votesRequired ?? 1);
+  const votesRequired = (org: OrgId): number => organisation(x.docs, org)?.votesRequired ?? 1;
+  const verdict = tally(proposal, votesRequired);
+  // Nobody will claim the change of a controller that voters have turned down, so its rejection does not wait for a claim.
+  const isLost =
+    x.appVersion >= SINCE_VERSION.deadProposals &&
+    verdict.kind === 'pending' &&
+    hasObjection(proposal) &&
+    proposal.requirements.some((one) => countRequirement(proposal, one, votesRequired).impossible);
+  return isLost ? { kind: 'rejected', code: 'GOVERNANCE_APPROVAL_IMPOSSIBLE' } : verdict;
 }
 
 /**
@@ -44,7 +53,8 @@ export function settle(x: Execution, proposal: Proposal): Proposal {
     }
     case 'rejected':
       endRatification(x, proposal, 'unaccepted');
-      return closeProposal(x, proposal, 'REJECTED', verdict.code);
+      recordRejection(x, closeProposal(x, proposal, 'REJECTED', verdict.code));
+      return proposalById(x, proposal.id);
     case 'pending':
       return proposal;
   }
@@ -57,6 +67,7 @@ function isReady(x: Execution, proposal: Proposal): boolean {
 
 function approve(x: Execution, proposal: Proposal): Proposal {
   if (proposal.kind === 'configuration') return approveConfiguration(x, proposal);
+  overruleRejections(x, proposal);
   const deadlineExecutionMs = x.timeMs + stoppedMs(x, proposal.cluster) + proposal.executionMs;
   addDue(x, { dueMs: deadlineExecutionMs, id: dueId(proposal.id, 'execution') });
   return saveProposal(x, proposal, { ...withUnused(proposal, 'READY'), state: 'APPROVED', deadlineExecutionMs });
@@ -96,6 +107,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
   }
   const executed = saveProposal(x, proposal, { ...proposal, state: 'EXECUTED', endCode: 'OK' });
   reconcileProposals(x);
+  if (x.appVersion >= SINCE_VERSION.deadProposals) closeConflicting(x);
   if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, formerSigners(before, organisations(x.docs)));
   return executed;
 }

@@ -18,6 +18,9 @@ export const endedKey = (sequence: number): string => `proposals/ended/${sequenc
 export const proposalDigestsKey = (id: number): string => `proposal/${id}/digests`;
 /** Its changes that have a review; see `reviews.ts`. */
 export const reviewedKey = (id: number): string => `proposal/${id}/reviewed`;
+export const targetsKey = (id: number): string => `proposal/${id}/targets`;
+/** The last rejection of a digest, or of any change of an object; see `rejections.ts`. */
+export const rejectedKey = (subject: Hash): string => `rejected/${subject}`;
 export const reviewPageKey = (hash: Hash): string => `reviews/${hash}`;
 export const changeUseKey = (id: number, index: number): string => `proposal/${id}/use/${index}`;
 export const digestKey = (cluster: string, digest: Hash): string => `digest/${cluster}/${digest}`;

@@ -24,6 +24,13 @@ export interface Review {
   readonly delta?: Hash;
 }
 
+/** The object of one change, which its digest does not show. From app version 8 on. */
+export interface Target extends Pick<Review, 'change' | 'object'> {
+  readonly namespace: string;
+  /** What the change needs of the object: the reviewed base of a result, its absence, its existence, its exact state, or the old values at these paths (`pathsHash`). */
+  readonly needs: 'base' | 'absence' | 'existence' | 'state' | Hash;
+}
+
 /** Reviews for which the transaction of their proposal has no room. Natural key (org, member, nonce). From app version 7 on. */
 export interface ReviewsPayload extends MemberPayload {
   readonly kind: 'reviews';
@@ -60,6 +67,10 @@ export interface ProposalPayload extends MemberPayload {
    * on.
    */
   readonly reviews?: readonly (Review | Hash)[];
+  /** Nobody checks them, because they admit nothing: they tell the chain when this proposal is overtaken. From app version 8 on. */
+  readonly targets?: readonly Target[];
+  /** As in `Proposal`. Nodes and voters compare it with the body. From app version 8 on. */
+  readonly caller?: string;
   /** The changes are the part of a release in one cluster. From app version 5 on. */
   readonly release?: {
     /** The parts in other clusters. The chain opens a proposal for each, with the next ids, and decides all together. */
@@ -74,7 +85,7 @@ export interface ProposalPayload extends MemberPayload {
 /** What differs between the proposals of one release. */
 export type ReleasePart = Pick<
   ProposalPayload,
-  'cluster' | 'details' | 'title' | 'digests' | 'policies' | 'outdated' | 'reviews'
+  'cluster' | 'details' | 'title' | 'digests' | 'policies' | 'outdated' | 'reviews' | 'targets'
 >;
 
 /** A node has the body of the proposal and those of all its changes, and has checked them. Natural key (node, proposal). */
@@ -204,6 +215,14 @@ export interface Proposal {
   readonly thresholds?: readonly Threshold[];
   /** Its proposer has proposed one of these changes before, without success. From app version 7 on. */
   readonly repeated?: true;
+  /** For a connection or a token: the only Kubernetes user whom the approval serves. Like the next three, from app version 8 on. */
+  readonly caller?: string;
+  /** Earlier proposals for its changes, or for their objects, that voters rejected. */
+  readonly rejections?: readonly number[];
+  /** Voters rejected it: until then, no refusal opens a proposal for one of its changes. */
+  readonly rejectedUntilMs?: number;
+  /** Indexes of the changes that a stored change of their object has overtaken, ascending. */
+  readonly overtaken?: readonly number[];
   /** Hash of the body that lists the changes (details.ts); empty for a configuration. */
   readonly details: Hash | '';
   /** The first change in words. */

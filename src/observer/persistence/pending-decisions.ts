@@ -7,16 +7,21 @@ import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
 import type { ChangeUse } from '../../modules/proposals/types.ts';
 import { attestationAt } from '../log/stored-leaf.ts';
+import type { UnconfirmedDocument } from '../../modules/admission/overtaking.ts';
+import { unconfirmedKey } from '../../modules/admission/state-keys.ts';
+import { stateDocument } from '../../replica/state-document.ts';
 
 interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
-  readonly reader: Pick<LedgerReader, 'liveProposals' | 'use'>;
+  readonly reader: Pick<LedgerReader, 'liveProposals' | 'use' | 'stateGet'>;
   readonly store: Pick<Store, 'getBody' | 'readLeaf'>;
   readonly findBody: (hash: Hash) => Promise<Uint8Array | undefined>;
 }
 
-/** Reserved changes of the cluster that this organisation has not reported on. */
+type AwaitedReport = Pick<PendingDecision, 'decision' | 'decidedMs' | 'isEmergency'>;
+
+/** Reserved changes and unconfirmed emergency changes of the cluster that this organisation has not reported on. */
 export class PendingDecisions {
   readonly #deps: Deps;
   // They are listed many times a second, so what was read or fetched for them is kept.
@@ -29,33 +34,47 @@ export class PendingDecisions {
   }
 
   list(): readonly PendingDecision[] {
-    const { cluster, org, reader, store } = this.#deps;
+    const { store } = this.#deps;
     const pending: PendingDecision[] = [];
     const wanted = new Set<Hash>();
     const decisions = new Set<LeafIndex>();
-    for (const proposal of reader.liveProposals()) {
-      if (proposal.cluster !== cluster) continue;
-      for (const index of proposal.reserved) {
-        const use = reader.use(proposal.id, index);
-        if (use === undefined || use.leaseMs === null || hasReported(use, org)) continue;
-        const { decision } = use;
-        const attestation = this.#attestations.get(decision) ?? attestationAt(store, decision);
-        if (attestation === undefined) continue;
-        this.#attestations.set(decision, attestation);
-        decisions.add(decision);
-        const { attributes, bodyHash } = attestation;
-        wanted.add(bodyHash);
-        // Only the nodes whose hook was called have the body of an admitted review.
-        const body = this.#bodies.get(bodyHash) ?? store.getBody(bodyHash);
-        if (body === undefined) this.#search(bodyHash);
-        else this.#bodies.set(bodyHash, body);
-        const decidedMs = use.leaseMs - LEASE_MS;
-        pending.push({ decision, attributes, isSeen: isObserved(attestation), body, decidedMs });
-      }
+    for (const awaited of [...this.#reserved(), ...this.#emergencies()]) {
+      const { decision } = awaited;
+      const attestation = this.#attestations.get(decision) ?? attestationAt(store, decision);
+      if (attestation === undefined) continue;
+      this.#attestations.set(decision, attestation);
+      decisions.add(decision);
+      const { attributes, bodyHash } = attestation;
+      wanted.add(bodyHash);
+      // Only the nodes whose hook was called have the body of an admitted review.
+      const body = this.#bodies.get(bodyHash) ?? store.getBody(bodyHash);
+      if (body === undefined) this.#search(bodyHash);
+      else this.#bodies.set(bodyHash, body);
+      pending.push({ ...awaited, attributes, isSeen: isObserved(attestation), body });
     }
     for (const hash of this.#bodies.keys()) if (!wanted.has(hash)) this.#bodies.delete(hash);
     for (const decision of this.#attestations.keys()) if (!decisions.has(decision)) this.#attestations.delete(decision);
     return pending;
+  }
+
+  #reserved(): readonly AwaitedReport[] {
+    const { cluster, org, reader } = this.#deps;
+    return reader
+      .liveProposals()
+      .filter((proposal) => proposal.cluster === cluster)
+      .flatMap(({ id, reserved }) => reserved.flatMap((index) => reader.use(id, index) ?? []))
+      .flatMap((use) =>
+        use.leaseMs === null || hasReported(use, org)
+          ? []
+          : { decision: use.decision, decidedMs: use.leaseMs - LEASE_MS },
+      );
+  }
+
+  #emergencies(): readonly AwaitedReport[] {
+    const { cluster, org, reader } = this.#deps;
+    return (stateDocument<UnconfirmedDocument>(reader, unconfirmedKey(cluster))?.decisions ?? [])
+      .filter(({ persistedBy }) => !persistedBy.includes(org))
+      .map(({ leaf, atMs }) => ({ decision: leaf, decidedMs: atMs, isEmergency: true }));
   }
 
   /** One search at a time for each body: a peer that hangs holds every request for seconds, and refuses more than a few dozen. */

@@ -31,6 +31,8 @@ export interface PendingDecision {
   /** Body of the admitted review; undefined while it is not here. */
   readonly body: Uint8Array | undefined;
   readonly decidedMs: number;
+  /** It has no reservation, and only "stored" is reported: the record of a ticket may come long after its change. */
+  readonly isEmergency?: true;
 }
 
 interface Deps extends WatchesDeps {
@@ -89,7 +91,8 @@ export class PersistenceTracker {
       for (const decision of pending) {
         if (this.#reported.has(decision.decision)) continue;
         const result = await this.#judge(decision);
-        if (result !== null) results.push({ decision: decision.decision, ...result });
+        if (result?.persisted === false && decision.isEmergency) this.#reported.add(decision.decision);
+        else if (result !== null) results.push({ decision: decision.decision, ...result });
       }
       const awaited = new Set(pending.map(({ attributes }) => attributes.uid));
       this.watches.prune((uid) => awaited.has(uid));

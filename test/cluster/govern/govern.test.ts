@@ -1,3 +1,4 @@
 /** Governed namespaces. These scenarios share one playground, and run in this order. */
 
 import './shared-playground.ts';
+import './proposals.ts';

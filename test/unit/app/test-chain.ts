@@ -40,6 +40,8 @@ import { cometCertificate } from '../ledger/cometbft/certify.ts';
 import { chainParams } from '../ledger/fixtures.ts';
 import { MemorySource } from './memory-source.ts';
 import { rememberingBackend, rememberingSigner } from '../ledger/remembering.ts';
+import { targetsOf } from '../../../src/modules/proposals/targets.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 
 export const { sha256 } = nativeBackend;
 export const ORGS = ['alpha', 'beta', 'gamma', 'delta'] as const;
@@ -346,12 +348,19 @@ export class TestChain {
   propose(
     org: string,
     changes: readonly ProposedChange[],
-    more: { member?: string; nonce?: string; policies?: readonly Hash[]; digests?: readonly Hash[] } = {},
+    more: {
+      member?: string;
+      nonce?: string;
+      policies?: readonly Hash[];
+      digests?: readonly Hash[];
+      caller?: string;
+    } = {},
   ): string {
     this.#reviews += 1;
     const { member = 'ann', nonce = `nonce-${this.#reviews}` } = more;
     const details = this.details(changes);
     const reviews = reviewsOf(details, sha256);
+    const { appVersion } = this.app.info();
     return this.verdict({
       kind: 'proposal',
       org: org as OrgId,
@@ -364,6 +373,8 @@ export class TestChain {
       digests: more.digests ?? digestsOf(details, sha256),
       policies: more.policies ?? policiesOf(details, this.policies(), sha256),
       ...(reviews.length > 0 && { reviews }),
+      ...(appVersion >= SINCE_VERSION.deadProposals && { targets: targetsOf(details, sha256) }),
+      ...(more.caller !== undefined && { caller: more.caller }),
       config: [],
     });
   }

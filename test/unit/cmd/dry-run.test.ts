@@ -31,6 +31,7 @@ const commands = [
   'keys freeze',
   'keys rotate --passphrase-file=HOME/passphrase',
   'notarise HOME/ca.crt',
+  'propose again 3',
   'propose amendment RECORD --annotate=odd',
   'propose authority --hook=hook-0=https://192.0.2.1/admit --webhook-ca=HOME/ca.crt',
   'propose binding --kube-user=zoe --member=beta',
@@ -149,6 +150,8 @@ refused(made, 'v1', 'v2');
 const record = chain.blocks.at(-2)!.txs[0]!.leaf;
 refused(made, 'v1', 'v3');
 for (const org of ['beta', 'gamma']) chain.vote(org, 2);
+refused(made, 'v1', 'v4');
+for (const org of ['beta', 'gamma']) chain.vote(org, 3, { choice: 'reject' });
 const hooks = ['hook-0'].map((name) => ({ name, hash: hashOf(name), client: hashOf(name) }));
 for (const node of ['alpha', 'beta'] as ValidatorId[]) {
   chain.run({ kind: 'guard-seen', node, cluster: CLUSTER, sequence: 0, hooks, throughVersion: '9' });

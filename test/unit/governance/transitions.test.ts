@@ -36,6 +36,8 @@ const changeArrows = [
   'RESERVED>UNCERTAIN',
   'RESERVED>LAPSED',
   'RESERVED>REVOKED',
+  'LAPSED>RESERVED',
+  'REVOKED>RESERVED',
 ];
 
 function allowed<S extends string>(states: readonly S[], check: (from: S, to: S) => void): string[] {

@@ -4,7 +4,7 @@ import type { Proposal, Review } from '../../proposals/types.ts';
 import type { ReadDocuments } from '../../../machine/documents.ts';
 import { historyOf, validResultsOf, isOutdated, type ValidResults } from './history.ts';
 import { reviewedKey } from '../../proposals/state-keys.ts';
-import { absentAt, newestRequest, witnessedOf, type WaitingReview, type Witnessed } from './witnessed.ts';
+import { absentAt, newestRequest, seenAt, witnessedOf, type WaitingReview, type Witnessed } from './witnessed.ts';
 
 /** What the state has about one object. */
 export interface ObjectState {
@@ -60,11 +60,11 @@ export function hasReviewedBase(
   const isApproved = (): boolean => review.base === results.approved[0]?.object && mayRestore();
   const { voted } = results;
   const { rolledBack, resumed } = witnessed;
+  const seen = seenAt(review, attributes.version);
   // After a rollback, the same difference would make an object that nobody has seen.
-  if (by === 'delta')
-    return review.seen > Math.max(voted, rolledBack, resumed) || (rolledBack <= voted && isApproved());
+  if (by === 'delta') return seen > Math.max(voted, rolledBack, resumed) || (rolledBack <= voted && isApproved());
   // If it was gone before the vote, the review should have shown a CREATE.
-  return review.seen >= held.leaf || (base !== null && review.seen > Math.max(voted, resumed)) || isApproved();
+  return seen >= held.leaf || (base !== null && seen > Math.max(voted, resumed)) || isApproved();
 }
 
 /**

@@ -42,7 +42,7 @@ export const isRun = ({ attributes: { operation, group, resource } }: AttestedCh
 /** Each value excludes more voters than the one before it. */
 const EXCLUSIONS = ['none', 'person', 'org'];
 
-function isMet({ name, spec: { require } }: Policy, requirements: readonly ApprovedRequirement[]): boolean {
+export function isMet({ name, spec: { require } }: Policy, requirements: readonly ApprovedRequirement[]): boolean {
   const asked = requirements.find(({ policy }) => policy === name);
   return (
     asked !== undefined &&

@@ -9,6 +9,7 @@ import type { Execution } from '../../../machine/execution.ts';
 import { newestVersionFirst } from '../../../machine/resource-version.ts';
 import type { ValidResults } from './history.ts';
 import { witnessedKey } from '../state-keys.ts';
+import { SINCE_VERSION } from '../../../types/rules.ts';
 
 /** Enough for the writes of controllers while a prompt waits. A review that is on the chain needs none of them. */
 const REQUESTS_MAX = 8;
@@ -21,6 +22,8 @@ export interface WaitingReview extends Omit<Review, 'object'> {
   readonly proposal: number;
   /** Leaf of the last request that had its base as the old object; -1 if there was none. */
   readonly seen: number;
+  /** The first write of the object since the proposal, while `seen` is -1. `version`: the served version, if it was an UPDATE without votes. From app version 8 on. */
+  readonly firstWrite?: { readonly leaf: number; readonly version: string | null };
 }
 
 /** An admitted request for a whole object. It has no commitments if only the change itself could be approved. */
@@ -108,7 +111,8 @@ export function recordWitnessed(
 ): Witnessed {
   const object = objectHash(x.chain.sha256, change.attributes);
   const before = witnessedAt(x.docs, object);
-  const after = withRequest(before, state, change, admission);
+  const next = withRequest(before, state, change, admission);
+  const after = x.appVersion < SINCE_VERSION.servedVersions ? next : withFirstWrite(next, change, admission);
   // Most writes of a status change nothing here.
   if (canonicalText(after) !== canonicalText(before)) x.docs.put(witnessedKey(object), after);
   return after;
@@ -141,6 +145,24 @@ function withRequest(
     newest: typeof base === 'string' && isNewest ? { uid, resourceVersion } : before.newest,
     reviews: before.reviews.map((review) => (review.base === base ? { ...review, seen: leaf } : review)),
   };
+}
+
+function withFirstWrite(witnessed: Witnessed, { attributes }: AttestedChange, { leaf, as }: Admission): Witnessed {
+  if (attributes.subresource !== '') return witnessed;
+  const firstWrite = { leaf, version: as === 'free' && attributes.operation === 'UPDATE' ? attributes.version : null };
+  return {
+    ...witnessed,
+    reviews: witnessed.reviews.map((review) => (review.seen < 0 ? { firstWrite, ...review } : review)),
+  };
+}
+
+/**
+ * Leaf of the last request that had the base of a review; -1 if there was none. Commitments to two served versions of a kind cannot be compared, so
+ * the write that should have had the base counts if it was in another version.
+ */
+export function seenAt({ seen, firstWrite }: WaitingReview, version: string): number {
+  const isIncomparable = typeof firstWrite?.version === 'string' && firstWrite.version !== version;
+  return seen < 0 && isIncomparable ? firstWrite.leaf : seen;
 }
 
 function creationsAfter(

@@ -110,6 +110,31 @@ function claims(chain: Recorder): void {
   chain.request(changes[0]);
 }
 
+function deadProposals(chain: Recorder): void {
+  const name = chain.fresh('web');
+  const [older, newer] = [chain.change({ name }), chain.change({ name })];
+  const overtaken = chain.request(older, 'REFUSED').proposal;
+  chain.approve(chain.request(newer, 'REFUSED').proposal);
+  chain.report(persisted(chain.request(newer, 'ADMITTED').leaf));
+  chain.must(chain.proposal(overtaken).state, 'SUPERSEDED');
+
+  const shell = chain.change({ name, operation: 'CONNECT' });
+  const rejected = chain.request(shell, 'REFUSED').proposal;
+  chain.held(rejected).send(...['beta', 'gamma'].map((org) => chain.ballot(org, rejected, { choice: 'reject' })));
+  chain.must(chain.review(shell).result.code, 'GOVERNANCE_REJECTED');
+  chain.must(chain.propose('alpha', [shell], { caller: shell.attributes.user }));
+  chain.approve(chain.newest);
+  chain.request({ ...shell, attributes: { ...shell.attributes, user: 'ci' } }, 'REFUSED');
+  chain.request(shell, 'ADMITTED');
+
+  const steps = [chain.change({ name, operation: 'DELETE' }), chain.change({ name, operation: 'CREATE' })] as const;
+  chain.must(chain.propose('alpha', steps));
+  const { executionMs } = chain.proposal(chain.approve(chain.newest));
+  chain.report(persisted(chain.request(steps[0], 'ADMITTED').leaf));
+  chain.pass(executionMs + 1_000);
+  chain.report(persisted(chain.request(steps[1], 'ADMITTED').leaf));
+}
+
 function deadlines(chain: Recorder): void {
   const opened = (user = 'ann@alpha'): number => chain.request(chain.change({ user }), 'REFUSED').proposal;
   const [unavailable, unvoted, unclaimed, unused] = [opened(), opened(), opened('ci'), chain.approve(opened())];
@@ -134,13 +159,13 @@ function policies(chain: Recorder): void {
   const change = chain.change({ namespace: 'bank' });
   chain.approve(chain.request(change).proposal);
 
-  // Both replace the same policy, so the second one fails.
+  // Both replace the same policy, so the second one fails, or closes.
   const [first, second] = [1, 3].map((approvals) => {
     chain.must(chain.configure('alpha', [put({ require: { approvals, excludeAuthor: 'person' } })]));
     return chain.newest;
   }) as [number, number];
   chain.must(chain.carry(first), 'EXECUTED');
-  chain.must(chain.carry(second), 'FAILED');
+  chain.must(chain.carry(second), chain.app.info().appVersion < 8 ? 'FAILED' : 'SUPERSEDED');
   chain.request(change, 'REFUSED');
   chain.configure('alpha', [put({ require: { approvals: 9 } })]);
 
@@ -251,6 +276,7 @@ export const CHANGES: readonly Scene[] = [
   { name: 'policies', since: 1, play: policies },
   { name: 'approved results', since: 3, play: results },
   { name: 'receipts', since: 6, play: receipts },
+  { name: 'overtaking, rejections, callers and a late recreation', since: 8, play: deadProposals },
   { name: 'pages of reviews', since: 7, play: reviewPages },
   { name: 'a write of the open zone without a quorum', since: 8, play: undecidedWrite },
 ];

@@ -3,6 +3,7 @@ import { PendingDecisions } from '../../../../src/observer/persistence/pending-d
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
 import { alone, changeOf, CLUSTER } from '../../app/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
+import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 
 test('the body of a pending change is searched for once at a time, and again if nobody had it', async () => {
   const chain = alone().ready();
@@ -16,7 +17,7 @@ test('the body of a pending change is searched for once at a time, and again if 
   const { store, app: reader } = await Node.of(decided);
   const searches: ((answer: Promise<Uint8Array | undefined> | undefined) => void)[] = [];
   const findBody = (_hash: Hash): Promise<Uint8Array | undefined> => new Promise((resolve) => searches.push(resolve));
-  const pending = new PendingDecisions({ cluster: CLUSTER, org: 'alpha' as OrgId, reader, store, findBody });
+  const pending = new PendingDecisions({ cluster: CLUSTER, persisted, org: 'alpha' as OrgId, reader, store, findBody });
   const list = async (): Promise<unknown> => {
     await new Promise(setImmediate);
     return [pending.list().map(({ decision, body }) => [decision, body]), searches.length];
@@ -31,4 +32,18 @@ test('the body of a pending change is searched for once at a time, and again if 
   const body = new Uint8Array([1]);
   searches[2]?.(Promise.resolve(body));
   expect(await list()).toEqual([[[leaf, body]], 3]);
+});
+
+test('a change by break-glass that overtakes a proposal is pending for the observers that have not seen it stored', async () => {
+  const chain = new TestChain(emergencyGenesis({ appVersion: 8 })).ready();
+  chain.review(changeOf('waiting'));
+  openBreakGlass(chain);
+  const { leaf } = chain.review(changeOf('repair', { user: 'ann@alpha' }));
+  chain.observe('beta', [persisted(leaf)]);
+  const decided = new DecidedChain(chain);
+  decided.note();
+  const { store, app: reader } = await Node.of(decided);
+  const deps = { cluster: CLUSTER, reader, store, findBody: () => Promise.resolve(undefined) };
+  const lists = ['alpha', 'beta'].map((org) => new PendingDecisions({ ...deps, org: org as OrgId }).list());
+  expect(lists).toMatchObject([[{ decision: leaf, isEmergency: true }], []]);
 });

@@ -35,11 +35,11 @@ export const STAMP = '/metadata/annotations/edited-at';
 const given = (key: string, values: object): object =>
   Object.values(values).some((value) => value !== undefined) ? { [key]: values } : {};
 
-function objectOf({ group }: Kind, content: Content, uid: string, version: number): JsonObject {
+function objectOf(apiVersion: string, content: Content, uid: string, version: number): JsonObject {
   const { image, team, privileged, hash, hook, stamp, finalizer, restartedAt, status, replicas } = content;
   const annotations = given('annotations', { 'kubectl.kubernetes.io/restartedAt': restartedAt });
   const object = {
-    apiVersion: `${group}/v1`,
+    apiVersion,
     kind: 'App',
     metadata: {
       ...{ name: 'web', namespace: 'prod-web', uid, resourceVersion: String(version) },
@@ -73,6 +73,8 @@ export class GovernedObject {
   readonly chain: TestChain;
   live: Content | null = null;
   uid = '';
+  /** The served version of the next requests. */
+  servedVersion = 'v1';
   #version = 1;
   #requests = 0;
   #unreported: number[] = [];
@@ -95,14 +97,15 @@ export class GovernedObject {
   change(old: Content | null, wanted: Content | null, user = 'ann@alpha'): ProposedChange {
     const uid = old === null ? `uid-${(this.#requests += 1)}` : this.uid;
     const { group, resource } = this.#kind;
+    const version = this.servedVersion;
     const request = {
       ...{ uid: 'review', name: 'web', namespace: 'prod-web', dryRun: false, options: null },
-      kind: { group, version: 'v1', kind: 'App' },
-      resource: { group, version: 'v1', resource },
+      kind: { group, version, kind: 'App' },
+      resource: { group, version, resource },
       operation: old === null ? 'CREATE' : wanted === null ? 'DELETE' : 'UPDATE',
       userInfo: { username: user, groups: [] },
-      object: wanted && objectOf(this.#kind, wanted, uid, this.#version),
-      oldObject: old && objectOf(this.#kind, old, uid, this.#version),
+      object: wanted && objectOf(`${group}/${version}`, wanted, uid, this.#version),
+      oldObject: old && objectOf(`${group}/${version}`, old, uid, this.#version),
     };
     const { appVersion } = this.chain.app.info();
     const context = { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion, policies: this.chain.policies() };

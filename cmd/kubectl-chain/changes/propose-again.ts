@@ -1,0 +1,114 @@
+import { renderDiff } from '../../../src/change/index.ts';
+import { changeTitle } from '../../../src/codec/change-title.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { bindingOf, matchedPolicies } from '../../../src/governance/match.ts';
+import { isLive } from '../../../src/governance/transitions.ts';
+import { historyOf, isOutdated, validResultsOf } from '../../../src/modules/admission/results/history.ts';
+import { changesOf } from '../../../src/modules/proposals/details.ts';
+import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { identityOf, type Identity } from '../chain/identity.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
+import { withSession, type Session } from '../chain/session.ts';
+import { evaluateOnState } from '../chain/state-documents.ts';
+import type { SigningOptions } from '../output/options.ts';
+import type { PagerOptions } from '../output/pager.ts';
+import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
+import { otherRecreationStep } from '../proposals/recreation-steps.ts';
+import { describeRejection, rejectionLines } from '../proposals/rejections.ts';
+import { allBodies } from '../records/bodies.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { printTitles, shortTitle } from './governed-changes.ts';
+import { proposeChanges } from './propose-requests.ts';
+import type { ShownChange } from './submit-proposal.ts';
+
+const { sha256 } = nativeBackend;
+
+const refused = ({ id }: Proposal, reason: string): ChainError =>
+  new ChainError('CLI_PROPOSE_AGAIN', { proposal: id, reason });
+
+/** Proposes the unused changes of an ended proposal, from its bodies. So it also works for what no file describes: a shell, a token, a scale. */
+export async function proposeAgain(
+  terminal: Terminal,
+  [word = '', ...objects]: readonly string[],
+  options: SigningOptions & PagerOptions,
+): Promise<void> {
+  const id = Number(proposalNumber(word));
+  await withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
+    const { proposal, details, uses } = await loadProposal(session.reader, id);
+    if (proposal.kind !== 'change') throw refused(proposal, 'it changes the configuration of the chain');
+    if (proposal.release !== undefined) throw refused(proposal, 'it is a part of a release for several clusters');
+    if (isLive(proposal)) throw refused(proposal, `it is still ${proposal.state}`);
+    if (details === undefined) throw refused(proposal, 'no node has its body any more');
+    checkedTerms(session.chain.genesisHash, proposal, details);
+    const unused = changesOf(details, sha256).filter((_, index) => uses[index] === undefined);
+    if (unused.length === 0) throw refused(proposal, 'all its approvals were used');
+    const changes = await withoutOutdated(session, proposal, selected(proposal, unused, objects));
+    const found = await governed(session, identity, id, changes);
+    for (const line of rejectionLines(describeRejection(proposal)))
+      terminal.stderr(`note: rejected before: ${printable(line)}\n`);
+    if (proposal.caller !== undefined)
+      terminal.stderr(`note: the approval will serve only user ${printable(proposal.caller)}\n`);
+    await proposeChanges(session, identity, details.cluster, found, options);
+  });
+}
+
+/** All changes if no object is named. Throws CLI_USAGE. */
+function selected(
+  { id }: Proposal,
+  changes: readonly ProposedChange[],
+  objects: readonly string[],
+): readonly ProposedChange[] {
+  const known = [...new Set(changes.map(shortTitle))];
+  const unknown = objects.find((object) => !known.includes(object));
+  if (unknown !== undefined)
+    throw new ChainError('CLI_USAGE', {
+      problem: `proposal/${id} has no unused change of ${unknown}; it has ${known.join(', ')}`,
+    });
+  return changes.filter((change) => objects.length === 0 || objects.includes(shortTitle(change)));
+}
+
+/** An approval would not count for a change whose old object a later vote has replaced. Throws CLI_PROPOSE_AGAIN. */
+async function withoutOutdated(
+  { reader, terminal }: Session,
+  proposal: Proposal,
+  changes: readonly ProposedChange[],
+): Promise<readonly ProposedChange[]> {
+  const held = { leaf: proposal.openedLeaf, isUsed: false };
+  const outdated = await evaluateOnState(reader, (docs) =>
+    changes.filter(
+      ({ attributes, digest }) =>
+        digest.result !== undefined && isOutdated(validResultsOf(historyOf(docs, sha256, attributes)), proposal, held),
+    ),
+  );
+  if (outdated.length === changes.length) throw refused(proposal, 'the object has changed since');
+  printTitles(terminal, outdated.map(shortTitle), 'has changed since, and is left out');
+  return changes.filter((change) => !outdated.includes(change));
+}
+
+/** The changes that need votes under the policies in force. Throws CLI_BODY. */
+async function governed(
+  session: Session,
+  identity: Identity,
+  id: number,
+  changes: readonly ProposedChange[],
+): Promise<readonly ShownChange[]> {
+  const policies = await policiesInForce(session);
+  const titled = changes.map((change) => ({ ...change, title: changeTitle(change.attributes) }));
+  const diffs = (await allBodies(session, identity, id, titled)).map((body) => renderDiff(body));
+  const steps = changes.map(({ attributes }) => attributes);
+  return changes.flatMap((change, i) => {
+    const { attributes, digest } = change;
+    const matched = matchedPolicies(policies, attributes);
+    if (matched.length === 0) return [];
+    return {
+      change: { ...change, binding: bindingOf(matched, attributes, digest.result !== undefined) },
+      diff: diffs[i] ?? [],
+      policies: matched.map((policy) => policy.digest),
+      isRecreated: otherRecreationStep(steps, attributes) >= 0,
+      remarks: [],
+    };
+  });
+}

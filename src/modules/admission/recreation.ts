@@ -1,0 +1,77 @@
+import { boundDigest } from '../../codec/change-digest.ts';
+import type { Policy } from '../../governance/policy.ts';
+import type { Expiring, ReadDocuments } from '../../machine/documents.ts';
+import type { Execution } from '../../machine/execution.ts';
+import { putExpiring } from '../../machine/expiry.ts';
+import type { Sha256 } from '../../ports/crypto.ts';
+import type { AttestedChange, BindingMode, ChangeAttributes } from '../../types/change.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { digestsOfProposal, readProposal, useOf } from '../proposals/proposals.ts';
+import type { Proposal } from '../proposals/types.ts';
+import { isOutdated } from './results/history.ts';
+import { objectStateOf } from './results/reviewed-base.ts';
+import { isMet } from './results/valid-result.ts';
+import { deletedKey } from './state-keys.ts';
+
+/** Bounded, because creating a Job runs it: nobody may save an approved migration for next year. */
+const SECOND_STEP_MS = 30 * 86_400_000;
+
+/** Stored under `deleted/<object>`: the approved deletion that may be the first step of a recreation. From app version 8 on. */
+interface DeletedDocument extends Expiring {
+  readonly proposal: number;
+  readonly index: number;
+}
+
+interface Step {
+  readonly proposal: Proposal;
+  readonly index: number;
+}
+
+/** Call this when an approval (`used`) or an emergency admits a change. The chain knows only digests, so any deletion in a list may be a first step. */
+export function noteRecreationStep(x: Execution, attributes: ChangeAttributes, used: Step | undefined): void {
+  const { operation, subresource } = attributes;
+  if (x.appVersion < SINCE_VERSION.wholeRecreations || subresource !== '') return;
+  const key = deletedKey(x.chain.sha256, attributes);
+  if (operation === 'DELETE' && used?.proposal.origin === 'propose' && used.proposal.changeCount > 1) {
+    const deleted: DeletedDocument = {
+      untilMs: x.timeMs + SECOND_STEP_MS,
+      proposal: used.proposal.id,
+      index: used.index,
+    };
+    putExpiring(x, key, deleted);
+  } else if (operation === 'CREATE') {
+    const deleted = x.docs.get<DeletedDocument>(key);
+    if (deleted !== undefined && deleted.proposal !== used?.proposal.id) x.docs.delete(key);
+  }
+}
+
+/**
+ * The unused approval for this CREATE in the proposal that deleted the object. It outlasts the deadline of the proposal, and an edit of a policy that
+ * requires no more: its voters approved a replacement, not a deletion.
+ */
+export function secondStepOf(
+  docs: ReadDocuments,
+  sha256: Sha256,
+  matched: readonly Policy[],
+  { attributes, digest }: AttestedChange,
+  binding: BindingMode,
+  timeMs: number,
+): Step | undefined {
+  if (attributes.operation !== 'CREATE' || attributes.subresource !== '') return undefined;
+  const deleted = docs.get<DeletedDocument>(deletedKey(sha256, attributes));
+  if (deleted === undefined || timeMs > deleted.untilMs) return undefined;
+  const proposal = readProposal(docs, deleted.proposal);
+  // A deletion that was never stored has lost its use.
+  const deletion = useOf(docs, deleted.proposal, deleted.index);
+  if (proposal === undefined || deletion === undefined || !keepsSecondSteps(proposal)) return undefined;
+  const index = digestsOfProposal(docs, proposal.id).indexOf(boundDigest(digest, binding));
+  if (index < 0 || useOf(docs, proposal.id, index) !== undefined) return undefined;
+  const { results, hadReview } = objectStateOf(docs, sha256, attributes);
+  const leaf = deletion.decision;
+  if (hadReview({ proposal, index, leaf }) || isOutdated(results, proposal, { leaf, isUsed: false })) return undefined;
+  return matched.every((policy) => isMet(policy, proposal.requirements)) ? { proposal, index } : undefined;
+}
+
+/** Whether the unused approvals of a proposal have ended for a reason that spares the second step of a recreation. */
+export const keepsSecondSteps = ({ unused, endCode }: Proposal): boolean =>
+  unused === 'LAPSED' || (unused === 'REVOKED' && endCode === 'GOVERNANCE_POLICY_CHANGED');
