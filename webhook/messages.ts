@@ -10,6 +10,7 @@ import { awaitsClaim } from '../src/governance/author.ts';
 import type { AdmissionOutcome, Count, Outage, Warned } from '../src/ports/admission-ledger.ts';
 import type { Answer, Cause } from './answer.ts';
 import { reopeningCommands, reviewLines, standingLines } from './review-lines.ts';
+import { exemptionHint } from './exemption-hint.ts';
 import type { ReviewSubject } from './review/read-review.ts';
 
 type Refused = Extract<AdmissionOutcome, { kind: 'refused' }>;
@@ -27,7 +28,11 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
   const annotations = annotationsOf({ proposal: proposal?.id ?? null, digest: shownDigest, height, leaf });
   if (proposal === null) {
     const why = outcome.brake ? `is stopped: ${brakeText(outcome.brake)}` : 'is refused';
-    const message = linesOf(`${changeTitle(attributes)} ${why} (${code}).`, registry[code].remedy);
+    const message = linesOf(
+      `${changeTitle(attributes)} ${why} (${code}).`,
+      registry[code].remedy,
+      ...(outcome.brake ? [] : exemptionHint(attributes, null, leaf)),
+    );
     return refusal(403, FORBIDDEN, message, [cause(code, changeTitle(attributes), '')], {
       outcome: 'refused',
       annotations,
@@ -56,6 +61,7 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
     ...(isRepeatedOnly(proposal, attributes) ? ['after approval, run the same command again'] : []),
     ...(commands.length === 0 ? [freeText(leaseMs) ?? registry[code].remedy] : []),
     ...(passing === undefined || proposal.state !== 'OPEN' ? [] : [passing]),
+    ...exemptionHint(attributes, proposal, leaf),
   ];
   const causes = [
     cause(code, changeTitle(attributes), ''),

@@ -6,6 +6,7 @@ import { committeeCommands } from './committee/commands.ts';
 import { emergencyCommands } from './emergency/commands.ts';
 import { engineCommands } from './engine/commands.ts';
 import { evidenceCommands } from './evidence/commands.ts';
+import { exemptionCommands } from './exemptions/commands.ts';
 import { feedCommands } from './feed/commands.ts';
 import { findingCommands } from './findings/commands.ts';
 import { foundingCommands } from './founding/commands.ts';
@@ -43,6 +44,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   'Configuration Commands:': [
     governCommands,
     policyCommands,
+    exemptionCommands,
     clusterRecordCommands,
     storeCommands,
     committeeCommands,

@@ -1,3 +1,4 @@
+import type { JsonObject } from '../types/json.ts';
 import type { Owner } from '../modules/admission/types.ts';
 import { at, isList, textAt } from './json.ts';
 import { NAME_CHARS_MAX, OBJECT_NAME_CHARS_MAX, OWNERS_MAX, UID_CHARS_MAX } from './limits.ts';
@@ -24,6 +25,17 @@ export function ownersOf({ object, oldObject }: Pick<Review, 'object' | 'oldObje
     .filter(isBounded)
     .sort((a, b) => Number(b.controller) - Number(a.controller))
     .slice(0, OWNERS_MAX);
+}
+
+/** `Kind.group` of the first owner, if that is a custom resource and the change keeps it. So a program cannot make an object its own by adopting it. */
+export function customOwnerOf(sides: readonly (JsonObject | null)[]): string | undefined {
+  const [first, ...others] = sides.flatMap((object) =>
+    object === null ? [] : [ownersOf({ object, oldObject: null })[0]],
+  );
+  const title = (owner: Owner | undefined): string => `${owner?.kind}.${owner?.group}`;
+  const isKept = others.every((other) => title(other) === title(first));
+  const isCustom = first !== undefined && /^\w+$/.test(first.kind) && /^[-a-z0-9]+\.[-.a-z0-9]+$/.test(first.group);
+  return isCustom && isKept && title(first).length <= NAME_CHARS_MAX ? title(first) : undefined;
 }
 
 function isBounded({ group, kind, name, uid }: Owner): boolean {

@@ -4,6 +4,7 @@ import type { Json, JsonObject } from '../types/json.ts';
 import { isEviction } from '../governance/effects.ts';
 import { at, isList, isObject, textAt } from './json.ts';
 import { NAME_CHARS_MAX } from './limits.ts';
+import { customOwnerOf } from './owners.ts';
 
 type Target = Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'name'>;
 
@@ -14,6 +15,16 @@ const NAME_LABELS = ['kubernetes.io/metadata.name', 'name'];
 
 /** `sides`: the object before and after the change, normalised. */
 export function traitsOf(
+  target: Target,
+  sides: readonly (JsonObject | null)[],
+): Pick<ChangeAttributes, 'secretType' | 'trait' | 'owner'> {
+  // The object of another subresource, such as an Eviction, has whatever metadata its sender likes.
+  const owner =
+    ['', 'status'].includes(target.subresource) && target.resource !== 'bindings' ? customOwnerOf(sides) : undefined;
+  return { ...traitsOfKind(target, sides), ...(owner !== undefined && { owner }) };
+}
+
+function traitsOfKind(
   target: Target,
   sides: readonly (JsonObject | null)[],
 ): Pick<ChangeAttributes, 'secretType' | 'trait'> {
@@ -37,8 +48,9 @@ export function traitsOf(
 
 /** Whether the objects show what the attributes state. Only the cluster can show that an evicted Pod is replaced. */
 export function hasStatedTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): boolean {
-  const { secretType, trait } = traitsOf(attributes, sides);
+  const { secretType, trait, owner } = traitsOf(attributes, sides);
   return (
+    [undefined, owner].includes(attributes.owner) &&
     [undefined, secretType].includes(attributes.secretType) &&
     [undefined, isEviction(attributes) ? 'replaced-pod' : trait].includes(attributes.trait)
   );

@@ -21,6 +21,8 @@ export function configTitle(change: ConfigChange): string {
     case 'policy-put':
     case 'policy-delete':
       return `${change.type} ${change.name}`;
+    case 'exemption-put':
+      return `${change.type} ${change.policy}`;
     case 'cluster-put':
       return `${change.type} ${change.cluster.name}`;
     case 'binding-put':

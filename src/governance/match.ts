@@ -141,6 +141,7 @@ function selects(selector: Selector, change: ChangeAttributes, pathRule: PathRul
     (selector.names === undefined || matchesAnyGlob(selector.names, change.name)) &&
     (selector.scopes === undefined || change.namespace === '' || isCore(change, 'namespaces')) &&
     (selector.traits?.some((trait) => trait === change.trait) ?? true) &&
+    (selector.owners === undefined || (change.owner !== undefined && matchesAnyGlob(selector.owners, change.owner))) &&
     (selector.secretTypes === undefined || secretFits(selector.secretTypes, change, pathRule === 'some path')) &&
     actorFits(selector, change) &&
     (selector.paths === undefined ||

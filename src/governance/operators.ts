@@ -1,4 +1,5 @@
 import type { OperatorWrites } from '../types/chain.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import type { Selector } from './policy.ts';
 
 /**
@@ -44,12 +45,15 @@ const RUNNING: readonly string[] = ['configmaps', 'pods', 'podtemplates', 'repli
 const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-public'];
 
 /** Why these writes cannot be left to an operator; undefined if they can. */
-export function operatorProblem(writes: OperatorWrites): string | undefined {
-  const { user, group, resources, names = [], namespaces } = writes;
+export function operatorProblem(writes: OperatorWrites, appVersion = 1): string | undefined {
+  const { user, group, resources, names = [], namespaces, ownerKinds = [] } = writes;
+  const isEarlier = appVersion < SINCE_VERSION.exemptions;
+  if (isEarlier && ownerKinds.length > 0)
+    return `${user}: ownerKinds needs version ${SINCE_VERSION.exemptions} of the rules`;
   if (!NAME.test(user)) return `"${user}" is not the exact name of a user`;
   if (NO_OPERATORS.includes(user) || NO_OPERATOR.test(user)) return `${user} is not the name of one operator`;
   if (!GROUP.test(group)) return `${user}: "${group}" is not the exact name of an API group`;
-  const unnamed = [...names, ...(namespaces ?? [])].find((name) => !NAME.test(name));
+  const unnamed = [...names, ...ownerKinds, ...(namespaces ?? [])].find((name) => !NAME.test(name));
   if (unnamed !== undefined) return `${user}: "${unnamed}" is not an exact name`;
   for (const written of resources) {
     const [resource = '', ...subresources] = written.split('/');
@@ -58,8 +62,8 @@ export function operatorProblem(writes: OperatorWrites): string | undefined {
     const what = group === '' ? written : `${written}.${group}`;
     if (DECIDING_GROUPS.includes(group) || (group === '' && DECIDING.includes(resource)))
       return `${user}: ${what} decides who may do what, and always needs the chain`;
-    if (subresources.length > 0 && !isPart)
-      return `${user}: of subresources only ${SUBRESOURCES.join(' and ')} can be left out, not ${what}`;
+    if (subresources.length > 0 && !isPart && (isEarlier || written !== `${resource}/scale`))
+      return `${user}: of subresources only ${isEarlier ? '' : 'scale, '}${SUBRESOURCES.join(' and ')} can be left out, not ${what}`;
     const isRunning = !isPart && (RUNNING_GROUPS.includes(group) || (group === '' && RUNNING.includes(resource)));
     if (isRunning && (namespaces ?? SYSTEM_NAMESPACES).some((name) => SYSTEM_NAMESPACES.includes(name)))
       return `${user}: ${what} can be left out only in namespaces that are named, and not in ${SYSTEM_NAMESPACES.join(' or ')}`;
@@ -81,6 +85,7 @@ export function isLeftOut(selector: Selector, operators: readonly OperatorWrites
         operators.some(
           (writes) =>
             writes.user === user &&
+            writes.ownerKinds === undefined &&
             writes.operations.includes(operation) &&
             writes.group === group &&
             writes.resources.includes(resource) &&

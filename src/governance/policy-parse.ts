@@ -3,6 +3,7 @@ import type { OrgId } from '../types/brand.ts';
 import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { durationMs } from './duration.ts';
+import type { ExemptionChange } from './exemptions.ts';
 import {
   CONFIGURATION_POLICY,
   type AuthorExclusion,
@@ -15,7 +16,10 @@ const OPERATIONS: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT
 const TRAITS: readonly Trait[] = ['replaced-pod', 'empty-namespace'];
 /** Bounds of one policy: matching costs selectors x patterns for every change of every block. */
 const SELECTORS_MAX = 32;
-const PATTERNS_MAX = 64;
+/** From app version 8 on: the exemption of one program has up to ten entries. */
+const EXCLUDES_MAX = 128;
+const LATER_IN_EXCLUDE = ['secretTypes', 'traits', 'owners'];
+export const PATTERNS_MAX = 64;
 const PATTERN_LENGTH_MAX = 256;
 const CONDITION_LENGTH_MAX = 2_048;
 /** More stars, or `**` segments, make matching expensive and the pattern unreadable. */
@@ -51,7 +55,13 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
   return {
     clusters: globs(needed(spec, 'clusters', 'spec'), 'spec.clusters'),
     match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1, sinceNamespaces('secretTypes', 'scopes')),
-    exclude: selectors(spec['exclude'] ?? [], 'spec.exclude', 0, sinceNamespaces('secretTypes', 'traits')),
+    exclude: selectors(
+      spec['exclude'] ?? [],
+      'spec.exclude',
+      0,
+      sinceNamespaces(...LATER_IN_EXCLUDE),
+      appVersion < SINCE_VERSION.exemptions ? SELECTORS_MAX : EXCLUDES_MAX,
+    ),
     ...(spec['when'] !== undefined && { when: condition(spec['when']) }),
     require: {
       approvals: approvals(needed(require, 'approvals', 'spec.require')),
@@ -79,13 +89,29 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
   };
 }
 
+/** Throws as `parsePolicySpec` does, also for an entry that names no user. */
+export function parseExemptions({ added, removed }: ExemptionChange<unknown>): ExemptionChange {
+  const entries = (value: unknown, path: string): readonly Selector[] => {
+    const all = selectors(value, path, 0, LATER_IN_EXCLUDE, EXCLUDES_MAX);
+    all.forEach(({ users }, i) => needed({ users }, 'users', `${path}[${i}]`));
+    return all;
+  };
+  return { added: entries(added, 'added'), removed: entries(removed, 'removed') };
+}
+
 /** Throws GOVERNANCE_POLICY_NAME unless the name is an RFC 1123 label that is not reserved. */
 export function checkPolicyName(name: string): void {
   if (!LABEL.test(name) || name === CONFIGURATION_POLICY) throw new ChainError('GOVERNANCE_POLICY_NAME', { name });
 }
 
-function selectors(value: unknown, path: string, least: number, later: readonly string[]): readonly Selector[] {
-  return list(value, path, least, SELECTORS_MAX).map((item, i) => selector(item, `${path}[${i}]`, later));
+function selectors(
+  value: unknown,
+  path: string,
+  least: number,
+  later: readonly string[],
+  most = SELECTORS_MAX,
+): readonly Selector[] {
+  return list(value, path, least, most).map((item, i) => selector(item, `${path}[${i}]`, later));
 }
 
 function selector(value: unknown, path: string, later: readonly string[]): Selector {
@@ -100,6 +126,7 @@ function selector(value: unknown, path: string, later: readonly string[]): Selec
     ...(given('paths') && { paths: pathPatterns(fields['paths'], `${path}.paths`) }),
     ...(given('users') && { users: globs(fields['users'], `${path}.users`) }),
     ...(given('groups') && { groups: globs(fields['groups'], `${path}.groups`) }),
+    ...(given('owners') && { owners: globs(fields['owners'], `${path}.owners`) }),
     ...(given('secretTypes') && { secretTypes: globs(fields['secretTypes'], `${path}.secretTypes`) }),
     ...(given('scopes') && { scopes: someOf(fields['scopes'], `${path}.scopes`, ['Cluster'] as const) }),
     ...(given('traits') && { traits: someOf(fields['traits'], `${path}.traits`, TRAITS) }),

@@ -22,6 +22,8 @@ export interface Selector {
   readonly scopes?: readonly 'Cluster'[];
   /** Only in `exclude`. */
   readonly traits?: readonly Trait[];
+  /** Only in `exclude`: objects that a custom resource owns, by its `Kind.group`. */
+  readonly owners?: readonly string[];
 }
 
 export type AuthorExclusion = 'org' | 'person' | 'none';
@@ -55,6 +57,8 @@ export interface Policy {
   readonly name: string;
   readonly spec: PolicySpec;
   readonly digest: Hash;
+  /** Earlier versions, newest first, since which only exemptions were voted on. Their proposals stay valid. From app version 8 on. */
+  readonly formerDigests?: readonly Hash[];
 }
 
 /** All policies in force are read for each change; more would let a vote slow every block. */

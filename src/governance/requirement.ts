@@ -38,13 +38,20 @@ export function deadlinesOf(matched: readonly Policy[]): { readonly votingMs: nu
   return { votingMs: shortest('voting'), executionMs: shortest('execution') };
 }
 
-/** True if every policy that matches now was voted on as it is now. */
+/** The versions of a policy whose proposals are valid, newest first. */
+export const digestsOfPolicy = ({ digest, formerDigests = [] }: Policy): readonly Hash[] => [digest, ...formerDigests];
+
+/** The digest in force for one that a live proposal names. */
+export const currentDigest = (policies: readonly Policy[], digest: Hash): Hash =>
+  policies.find((policy) => digestsOfPolicy(policy).includes(digest))?.digest ?? digest;
+
+/** True if every policy that matches now was voted on as it is now, apart from its exemptions. */
 export function coversPolicies(
   requirements: readonly Pick<Requirement, 'policy' | 'policyDigest'>[],
   matched: readonly Policy[],
 ): boolean {
   return matched.every((policy) =>
-    requirements.some((r) => r.policy === policy.name && r.policyDigest === policy.digest),
+    requirements.some((r) => r.policy === policy.name && digestsOfPolicy(policy).includes(r.policyDigest)),
   );
 }
 

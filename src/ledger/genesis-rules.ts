@@ -169,7 +169,7 @@ function checkClusters({ appVersion, clusters, orgs }: Genesis): void {
       observers.add(`${path}/observers/${k}`, org);
     });
     cluster.operators?.forEach((writes, k) => {
-      const reason = operatorProblem(writes);
+      const reason = operatorProblem(writes, appVersion);
       if (reason !== undefined)
         throw new ChainError('LEDGER_GENESIS_OPERATOR', { path: `${path}/operators/${k}`, reason });
     });

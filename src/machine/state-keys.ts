@@ -19,6 +19,8 @@ export const heightExpiryKey = (height: number): string => `passing/${height}`;
 export const userBindingsKey = (cluster: string): string => `list/bindings/${cluster}`;
 export const orgKey = (org: string): string => `org/${org}`;
 export const clusterKey = (cluster: string): string => `cluster/${cluster}`;
+/** A version that a vote on exemptions made. No record contains it, and evidence of its approvals needs it. */
+export const policyVersionKey = (digest: string): string => `policy-version/${digest}`;
 export const policyKey = (name: string): string => `policy/${name}`;
 /** A body that was erased by vote. */
 export const tombstoneKey = (body: Hash): string => `tombstone/${body}`;

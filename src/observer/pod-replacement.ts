@@ -1,5 +1,6 @@
 /** Whether a Pod would come back after its eviction. The review of an eviction shows only a name, so the webhook asks this node's observer. */
 import { at, isList, textAt } from '../change/index.ts';
+import { customOwnerOf } from '../change/owners.ts';
 import { matchedPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { ApiResource } from '../kube/discovery.ts';
@@ -60,7 +61,8 @@ async function staysDown(deps: LogDeps, eviction: ChangeAttributes, pod: JsonObj
   const owner = controllerOf(PODS, eviction.name, pod);
   if (owner === undefined) return true;
   if (builtInResourceOf(owner) !== undefined) return false;
-  const creation = { ...eviction, subresource: '' };
+  const ownerKind = customOwnerOf([pod]);
+  const creation = { ...eviction, subresource: '', ...(ownerKind !== undefined && { owner: ownerKind }) };
   const creator = await creatorOf(deps, eviction, textAt(pod, 'metadata', 'uid'));
   const actors = creator ? [creator] : likelyOperators(deps, owner).map((user) => ({ user, groups: [] }));
   return actors.every(
@@ -92,11 +94,12 @@ function likelyOperators(deps: LogDeps, { apiVersion }: ControllerRef): readonly
   });
 }
 
-function coversCreation(writes: OperatorWrites, { namespace, name }: ChangeAttributes): boolean {
+function coversCreation(writes: OperatorWrites, { namespace, name, owner = '' }: ChangeAttributes): boolean {
   const { operations, group, resources, namespaces = [namespace], names = [name] } = writes;
   return (
     names.includes(name) &&
     operations.includes('CREATE') &&
+    (writes.ownerKinds?.some((kind) => owner.startsWith(`${kind}.`)) ?? true) &&
     group === '' &&
     resources.includes('pods') &&
     namespaces.includes(namespace)

@@ -97,6 +97,7 @@ export const operatorSchema: z.ZodType<OperatorWrites> = z.strictObject({
   resources: someOf(name),
   names: someOf(z.string().min(1).max(OBJECT_NAME_MAX)).exactOptional(),
   namespaces: someOf(name).exactOptional(),
+  ownerKinds: someOf(name).exactOptional(),
   reason: z.string().min(1).max(OPERATOR_REASON_MAX),
 });
 

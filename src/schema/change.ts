@@ -44,6 +44,7 @@ const ofChange = {
   paths: z.array(text(PATH_MAX)).max(PATHS_MAX),
   pathsTruncated: z.boolean(),
   secretType: z.exactOptional(name),
+  owner: z.exactOptional(name),
   trait: z.exactOptional(z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects'])),
 };
 /** In app versions before 4 there are no conditions. */

@@ -73,6 +73,8 @@ export interface OperatorWrites {
   readonly names?: readonly string[];
   /** Absent: any namespace, and objects without one. */
   readonly namespaces?: readonly string[];
+  /** Only objects whose controller is of one of these kinds. Observers check that it exists. From app version 8 on. */
+  readonly ownerKinds?: readonly string[];
   /** A reason for the voters. */
   readonly reason: string;
 }

@@ -41,6 +41,8 @@ export interface ChangeAttributes {
   /** The `type` of a Secret. From app version 8 on, as is `trait`. */
   readonly secretType?: string;
   readonly trait?: Trait;
+  /** `Kind.group` of the custom resource that owns the object, both before and after the change. From app version 8 on. */
+  readonly owner?: string;
 }
 
 /** One hash for each binding mode. For CREATE and CONNECT `diff` and `strict` cover the same content. */

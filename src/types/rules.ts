@@ -50,6 +50,8 @@ export const SINCE_VERSION = {
   wholeRecreations: 8,
   /** A write without votes in another served version of a kind voids no approval. */
   servedVersions: 8,
+  /** Votes on single exemptions, which end no approval; operators that scale, or write only what they own. */
+  exemptions: 8,
   /** What a policy for a whole namespace needs: baselines, types of Secrets, and no votes on evictions or metrics. */
   governedNamespaces: 8,
 } as const;

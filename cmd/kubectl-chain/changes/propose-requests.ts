@@ -1,3 +1,5 @@
+import type { Policy } from '../../../src/governance/policy.ts';
+import { currentDigest } from '../../../src/governance/requirement.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
@@ -107,6 +109,7 @@ async function proposeParts(
   const replaces = replacedBy(
     parts,
     earlier.map(({ proposal }) => proposal),
+    earlier.length === 0 ? [] : await policiesInForce(session),
   );
   const plans = parts.map((part) => planProposal(part, replaces));
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
@@ -178,11 +181,15 @@ function checkRecreations(found: readonly ShownChange[], elsewhere: ProposalPlan
 }
 
 /** The earlier proposals that this release may replace: those whose policies are all among its own. None if nothing is new. */
-function replacedBy(parts: readonly ClusterChanges[], earlier: readonly Proposal[]): readonly number[] {
+function replacedBy(
+  parts: readonly ClusterChanges[],
+  earlier: readonly Proposal[],
+  inForce: readonly Policy[],
+): readonly number[] {
   if (parts.every((part) => planProposal(part, []).fresh.length === 0)) return [];
   const stated = new Set(parts.flatMap(({ found }) => found.flatMap(({ policies }) => policies)));
   return earlier.flatMap(({ id, requirements }) =>
-    requirements.every(({ policyDigest }) => stated.has(policyDigest)) ? [id] : [],
+    requirements.every(({ policyDigest }) => stated.has(currentDigest(inForce, policyDigest))) ? [id] : [],
   );
 }
 

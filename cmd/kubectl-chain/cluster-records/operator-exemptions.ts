@@ -1,13 +1,14 @@
 import { builtInOperator, isInstallable } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { operatorProblem } from '../../../src/governance/operators.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import type { OperatorWrites } from '../../../src/types/chain.ts';
 
 /** Reports exemptions that the chain would refuse, with the reason, and those that it does not know. Throws GOVERNANCE_CONFIG_INVALID. */
 export function checkOperators(operators: readonly OperatorWrites[]): void {
   const builtIn = builtInOperator(operators);
   const reason =
-    operators.map(operatorProblem).find((problem) => problem !== undefined) ??
+    operators.map((writes) => operatorProblem(writes, APP_VERSION_NEWEST)).find((problem) => problem !== undefined) ??
     (builtIn === undefined ? undefined : `${builtIn} is of the control plane: what it may write is built in`) ??
     (isInstallable(operators)
       ? undefined
@@ -15,8 +16,15 @@ export function checkOperators(operators: readonly OperatorWrites[]): void {
   if (reason !== undefined) throw new ChainError('GOVERNANCE_CONFIG_INVALID', { type: 'cluster-put', reason });
 }
 
-export function describeWrites({ operations, group, resources, names, namespaces }: OperatorWrites): string {
+export function describeWrites({
+  operations,
+  group,
+  resources,
+  names,
+  namespaces,
+  ownerKinds,
+}: OperatorWrites): string {
   const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(',');
   const where = namespaces === undefined ? '' : ` in ${namespaces.join(',')}`;
-  return `${operations.join(',')} ${what}${names === undefined ? '' : ` ${names.join(',')}`}${where}`;
+  return `${operations.join(',')} ${what}${names === undefined ? '' : ` ${names.join(',')}`}${ownerKinds === undefined ? '' : ` owned by ${ownerKinds.join(',')}`}${where}`;
 }

@@ -144,7 +144,7 @@ async function withPlatform(
   return operators;
 }
 
-function clusterPut(
+export function clusterPut(
   before: ClusterRecord | undefined,
   { operators = [], ...record }: ClusterRecord,
   appVersion: number,

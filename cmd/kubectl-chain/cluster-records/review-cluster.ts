@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { canaryNamespace } from '../../../src/change/index.ts';
+import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { recoveryNamespaces, requiredScope } from '../../../src/governance/zone.ts';
 import { clusterKey, userBindingKey } from '../../../src/machine/state-keys.ts';
@@ -8,6 +9,7 @@ import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../src/ty
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare, versionOf } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
+import { withStandIns } from '../config/stand-in-review.ts';
 import { recoverySetText } from '../policies/zone-notes.ts';
 
 export async function reviewCluster(
@@ -16,7 +18,7 @@ export async function reviewCluster(
 ): Promise<PartialReview> {
   const inForce = await context.document<ClusterRecord>(clusterKey(cluster.name));
   const after = votedCluster(inForce, cluster);
-  return compare(context, {
+  const review = await compare(context, {
     subject: `cluster ${cluster.name}`,
     inForce,
     replaces,
@@ -37,11 +39,14 @@ export async function reviewCluster(
       ),
       notes: when(
         before !== undefined &&
-          !isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])),
+          (!isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])) ||
+            canonicalText(before.operators ?? []) !== canonicalText(cluster.operators ?? [])),
         'after the vote, a cluster administrator must run kubectl chain install',
       ),
     }),
   });
+  const exempted = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce)).map(({ user }) => user);
+  return withStandIns(context, review, exempted, [cluster.name]);
 }
 
 export function clusterWeakenings(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
@@ -90,11 +95,12 @@ function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly s
 const isExempt = (writes: OperatorWrites, cluster: ClusterRecord | undefined): boolean =>
   cluster?.operators?.some((old) => isDeepStrictEqual({ ...old, reason: '' }, { ...writes, reason: '' })) ?? false;
 
-function exemption({ user, operations, group, resources, names, namespaces }: OperatorWrites): string {
+function exemption({ user, operations, group, resources, names, namespaces, ownerKinds }: OperatorWrites): string {
   const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
+  const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;
   const where = namespaces === undefined ? 'all namespaces' : namespaces.join(', ');
-  return `new exemption: ${user} may ${operations.join(', ')} ${what}${which} in ${where} without votes`;
+  return `new exemption: ${user} may ${operations.join(', ')} ${what}${which}${owned} in ${where} without votes`;
 }
 
 export async function reviewBinding(

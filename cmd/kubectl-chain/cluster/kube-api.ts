@@ -230,6 +230,12 @@ export class KubeApi {
     });
   }
 
+  /** Those of all its versions. */
+  async resourcesOfGroup(group: string): Promise<readonly ServedResource[]> {
+    const versions = ((await this.get(`/apis/${group}`))?.['versions'] ?? []) as readonly Json[];
+    return (await Promise.all(versions.map((version) => this.#resources(textAt(version, 'groupVersion'))))).flat();
+  }
+
   #resources(apiVersion: string): Promise<readonly ServedResource[]> {
     let known = this.#served.get(apiVersion);
     if (known === undefined) {

@@ -12,6 +12,7 @@ import { ReviewContext } from './review-context.ts';
 import { reviewBrake, reviewBreakGlass, reviewTickets } from '../emergency/review-emergency.ts';
 import { reviewEngine } from '../engine/review-engine.ts';
 import { reviewFinding } from '../findings/review-finding.ts';
+import { reviewExemption } from '../exemptions/review-exemption.ts';
 import { reviewHook } from '../gate/review-hook.ts';
 import { reviewCorrection, reviewTariff } from '../metering/review-tariff.ts';
 import { reviewConfigPolicy, reviewParams } from '../parameters/review-params.ts';
@@ -30,6 +31,7 @@ type ChangeView<C> = (
 const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<T>> } = {
   'policy-put': reviewPolicyWithHoles,
   'policy-delete': reviewPolicyWithHoles,
+  'exemption-put': reviewExemption,
   'cluster-put': reviewCluster,
   'binding-put': reviewBinding,
   'binding-delete': reviewBinding,

@@ -18,6 +18,8 @@ export class ReviewContext {
   readonly session: Session;
   /** What earlier changes of the same proposal made of their subjects: they are executed in order. */
   readonly changed = new Map<string, unknown>();
+  /** Exempt users of whom the review has said who can act as them. */
+  readonly describedUsers = new Set<string>();
   /** Asks for the user's key, so it is called only to read contents. */
   readonly identity: () => Promise<Identity | undefined>;
   /** Undefined while it is not proposed yet. */

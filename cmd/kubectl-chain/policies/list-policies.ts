@@ -1,5 +1,6 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
+import type { PolicyDocument } from '../../../src/machine/active-config.ts';
 import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import { conditionWarnings } from '../chain/condition-warnings.ts';
@@ -54,7 +55,8 @@ const policyView: View<PolicyJson> = {
 
 export async function policies(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
-    const all = await listedDocuments<PolicyJson>(reader, KEY.policies, policyKey);
+    const stored = await listedDocuments<PolicyDocument>(reader, KEY.policies, policyKey);
+    const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
     const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
     for (const warning of conditionWarnings(found, await appVersionInForce(reader)))
       terminal.stderr(`warning: ${printable(warning)}\n`);

@@ -89,6 +89,7 @@ const COVERS: { readonly [Field in keyof Selector]-?: (wide: Entry<Field>, narro
   users: matchesGlob,
   groups: matchesGlob,
   secretTypes: matchesGlob,
+  owners: matchesGlob,
   scopes: (wide, narrow) => wide === narrow,
   traits: (wide, narrow) => wide === narrow,
 };
@@ -102,7 +103,7 @@ function coversField(field: keyof Selector, wide: Selector, narrow: Selector): b
   return wider === undefined || (narrower?.every((entry) => wider.some((one) => covers(one, entry))) ?? false);
 }
 
-const uncovered = (selectors: readonly Selector[], by: readonly Selector[]): readonly Selector[] =>
+export const uncovered = (selectors: readonly Selector[], by: readonly Selector[]): readonly Selector[] =>
   selectors.filter((narrow) => !by.some((wide) => FIELDS.every((field) => coversField(field, wide, narrow))));
 
 /** An entry that was edited in place is described by the fields that shrank. */

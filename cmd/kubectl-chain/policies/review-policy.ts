@@ -1,16 +1,18 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
+import { usersIn } from '../../../src/governance/exemptions.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY, policyKey, policyVersionKey } from '../../../src/machine/state-keys.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { listedDocuments } from '../chain/state-documents.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
-import { policyWeakenings } from './policy-weakenings.ts';
+import { withStandIns } from '../config/stand-in-review.ts';
+import { policyWeakenings, uncovered } from './policy-weakenings.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 
 /** Undefined for a spec that this version cannot read. */
@@ -26,13 +28,15 @@ export async function reviewPolicy(
     ? await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey)
     : [];
   const zone = after && zoneNotes(clusters, after);
-  return compare<PolicySpec>(context, {
+  const inForce = (await context.document<Policy>(policyKey(name)))?.spec;
+  const review = await compare<PolicySpec>(context, {
     subject: `policy ${name}`,
-    inForce: (await context.document<Policy>(policyKey(name)))?.spec,
+    inForce,
     replaces,
     after,
     versionOf: (spec) => policyDigest(nativeBackend.sha256, name, spec),
     async *candidates() {
+      yield* canonical((await context.document<Policy>(policyVersionKey(replaces ?? '')))?.spec);
       const { genesis } = await context.session.reader.genesis();
       for (const first of genesis.policies) if (first.name === name) yield* canonical(first.spec);
       for await (const [earlier] of context.earlierChanges())
@@ -53,6 +57,8 @@ export async function reviewPolicy(
       };
     },
   });
+  const exempted = usersIn(uncovered(after?.exclude ?? [], inForce?.exclude ?? []));
+  return withStandIns(context, review, exempted, after?.clusters ?? []);
 }
 
 /** The spec as the chain stores it, with every default; nothing if it is invalid. Later rules refuse some specs that earlier ones took. */

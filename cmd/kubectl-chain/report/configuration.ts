@@ -1,5 +1,7 @@
 import { configTitle } from '../../../src/client/config-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import { withExemptions } from '../../../src/governance/exemptions.ts';
+import { parseExemptions } from '../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
@@ -114,6 +116,12 @@ export class Configuration {
           weakenings: before === undefined ? [] : policyWeakenings(before, spec),
           diff: yamlDiff(before, spec),
         };
+      }
+      case 'exemption-put': {
+        const before = this.policies.at(change.policy, timeMs);
+        if (before === undefined) return {};
+        const spec = withExemptions(before.spec, parseExemptions(change));
+        return this.#apply({ type: 'policy-put', name: before.name, spec, replaces: before.digest }, timeMs, proposal);
       }
       case 'cluster-put': {
         const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);

@@ -26,6 +26,8 @@ export interface Exclusion {
   /** Only the single steps of a deletecollection, whose requests have no name. */
   readonly unnamed?: true;
   readonly where?: Condition;
+  /** Of an operator, whose `where` then demands such a controller. */
+  readonly ownerKinds?: readonly string[];
   /** A fact that the actor has checked in the cluster before its request; an observer may find that it is false. */
   readonly precondition?: ControllerPrecondition['kind'];
   /** Only a starting API server makes this write. The entry is too wide to justify a stored object without proof of a start. */

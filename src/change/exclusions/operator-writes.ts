@@ -1,6 +1,6 @@
 import type { OperatorWrites } from '../../types/chain.ts';
 import { celTest } from './cel-test.ts';
-import type { Condition } from './exclusion-conditions.ts';
+import { allOf, controlledBy, type Condition } from './exclusion-conditions.ts';
 import type { Exclusion } from './exclusion.ts';
 import { at, jsonEqual } from '../json.ts';
 
@@ -26,5 +26,6 @@ const keepsOwners: Condition = {
 
 /** The writes that the committee exempted for an operator. Like those of the control plane, they are recorded without a decision. */
 export function operatorExclusion({ user, ...writes }: OperatorWrites): Exclusion {
-  return { class: 'record', actor: { user }, ...writes, where: keepsOwners };
+  const where = writes.ownerKinds === undefined ? keepsOwners : allOf(keepsOwners, controlledBy(...writes.ownerKinds));
+  return { class: 'record', actor: { user }, ...writes, where };
 }

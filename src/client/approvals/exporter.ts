@@ -18,7 +18,7 @@ import {
   verifyStateEntry,
 } from '../../ledger/index.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
-import { KEY, orgKey, policyKey } from '../../machine/state-keys.ts';
+import { KEY, orgKey, policyKey, policyVersionKey } from '../../machine/state-keys.ts';
 import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
 import { encodeDetails } from '../../modules/proposals/details.ts';
 import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-keys.ts';
@@ -172,8 +172,10 @@ export class ApprovalExporter {
   async #find<T>(known: ReadonlyMap<string, T>, hash: string, stateKey: string): Promise<T> {
     if (!known.has(hash)) {
       const { orgs, policies } = (await this.#heads.genesis()).genesis;
-      const now = documentOf<Organisation | Policy>((await this.#reader.state([stateKey])).values, stateKey);
-      for (const one of [...orgs, ...policies, ...(now === undefined ? [] : [now])])
+      const keys = [stateKey, policyVersionKey(hash)];
+      const { values } = await this.#reader.state(keys);
+      const now = keys.flatMap((key) => documentOf<Organisation | Policy>(values, key) ?? []);
+      for (const one of [...orgs, ...policies, ...now])
         if ('members' in one) this.#noteKeys(one.members);
         else this.#notePolicy(one.name, one.spec);
     }

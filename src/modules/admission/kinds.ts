@@ -70,7 +70,8 @@ export const configChanges = {};
 
 export const dueTransitions = {};
 
-const hasTraits = ({ secretType, trait }: ChangeAttributes): boolean => (secretType ?? trait) !== undefined;
+const hasTraits = ({ secretType, trait, owner }: ChangeAttributes): boolean =>
+  (secretType ?? trait ?? owner) !== undefined;
 
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;

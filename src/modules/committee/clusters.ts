@@ -25,7 +25,7 @@ export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['c
   const unknownOrg = [...inHooks, ...cluster.observers].find((org) => organisation(x.docs, org) === undefined);
   if (unknownOrg !== undefined) throw refuse(`there is no organisation ${unknownOrg}`);
   for (const writes of cluster.operators ?? []) {
-    const problem = operatorProblem(writes);
+    const problem = operatorProblem(writes, x.appVersion);
     if (problem !== undefined) throw refuse(problem);
     const person = userBindingOf(x.docs, x.chain, cluster.name, writes.user)?.member ?? null;
     if (person !== null) throw refuse(`${writes.user} belongs to member ${person}, so it cannot be an operator`);

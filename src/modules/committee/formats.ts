@@ -91,6 +91,12 @@ export const configChanges = {
     replaces: hash.nullable(),
   }),
   'policy-delete': z.strictObject({ type: z.literal('policy-delete'), name: label, replaces: hash }),
+  'exemption-put': z.strictObject({
+    type: z.literal('exemption-put'),
+    policy: label,
+    added: z.array(z.unknown()),
+    removed: z.array(z.unknown()),
+  }),
   'cluster-put': z.strictObject({
     type: z.literal('cluster-put'),
     cluster: chainSchemas.cluster,

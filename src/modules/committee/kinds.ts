@@ -2,6 +2,7 @@ import { hasZoneFields } from '../../ledger/genesis-rules.ts';
 import type { SignerRule, MempoolCheck, Kinds } from '../../machine/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
 import { byMember, byNode } from '../../machine/signers.ts';
+import { putExemptions } from './exemptions.ts';
 import { freezingKey } from './member-keys.ts';
 import type { ClusterRecord, Joiner } from '../../types/chain.ts';
 import { joinerKey } from './state-keys.ts';
@@ -126,8 +127,17 @@ export const configChanges = {
     isAlone: false,
     apply: deletePolicy,
   },
+  'exemption-put': {
+    since: SINCE_VERSION.exemptions,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: 'none',
+    isAlone: false,
+    apply: putExemptions,
+  },
   'cluster-put': {
     since: ({ cluster }) => {
+      if (cluster.operators?.some(({ ownerKinds }) => ownerKinds !== undefined)) return SINCE_VERSION.exemptions;
       if (hasZoneFields(cluster) || cluster.namespaces !== undefined) return SINCE_VERSION.zones;
       return hasLongList(cluster) ? SINCE_VERSION.largeCommittees : 1;
     },

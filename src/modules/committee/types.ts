@@ -81,6 +81,13 @@ declare module '../../types/config-change.ts' {
       readonly replaces: Hash | null;
     };
     'policy-delete': { readonly type: 'policy-delete'; readonly name: string; readonly replaces: Hash };
+    /** Adds and removes entries of a policy's `exclude` that name users. From app version 8 on. */
+    'exemption-put': {
+      readonly type: 'exemption-put';
+      readonly policy: string;
+      readonly added: readonly unknown[];
+      readonly removed: readonly unknown[];
+    };
     'cluster-put': { readonly type: 'cluster-put'; readonly cluster: ClusterRecord; readonly replaces: Hash | null };
     'binding-put': { readonly type: 'binding-put'; readonly binding: UserBinding; readonly replaces: Hash | null };
     'binding-delete': {

@@ -1,3 +1,4 @@
+import { currentDigest } from '../../governance/requirement.ts';
 import type { BindingMode } from '../../types/change.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { DetailedChange, Proposal, ProposalDetails, ProposedChange } from './types.ts';
@@ -112,7 +113,7 @@ export function checkDetails(
     if (proposal.reviews !== undefined && binding === 'result' && commitment.base === undefined)
       throw refuse(`the missing old object of ${title}`);
   }
-  const stated = proposal.requirements.map(({ policyDigest }) => policyDigest).sort();
+  const stated = proposal.requirements.map(({ policyDigest }) => currentDigest(policies, policyDigest)).sort();
   const found = policiesOf(details, policies, sha256);
   if (stated.length !== found.length || found.some((digest, i) => digest !== stated[i])) throw refuse('its policies');
 }

@@ -1,3 +1,8 @@
+import { usersIn } from '../../governance/exemptions.ts';
+import { matchesAnyGlob } from '../../governance/pattern.ts';
+import { parseExemptions } from '../../governance/policy-parse.ts';
+import { digestsOfPolicy } from '../../governance/requirement.ts';
+import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Proposal } from './types.ts';
 import { readPolicies } from '../../machine/active-config.ts';
 import type { Execution } from '../../machine/execution.ts';
@@ -12,7 +17,7 @@ import { scopedDigest } from '../../codec/caller.ts';
  * notices at their admission if a policy newly matches them (admission/approval-status.ts).
  */
 export function reconcileProposals(x: Execution): void {
-  const inForce = new Set(readPolicies(x.docs).map(({ digest }) => digest));
+  const inForce = new Set(readPolicies(x.docs).flatMap(digestsOfPolicy));
   for (const id of liveProposalIds(x.docs)) {
     const proposal = proposalById(x, id);
     if (proposal.kind !== 'change') continue;
@@ -45,4 +50,19 @@ export function endIfReplaced(x: Execution, { id, cluster, caller, overtaken, re
       x.docs.get<DigestDocument>(digestKey(cluster, scopedDigest(x.chain.sha256, digest, caller)))?.proposal === id,
   );
   if (!isLeft) endOutdated(x, proposalById(x, id), 'GOVERNANCE_OBJECT_CHANGED');
+}
+
+/**
+ * Closes what refusals opened for the users whose exemptions have changed. The chain cannot tell which of these writes still need votes: the next retry
+ * opens those again. After a removal, a proposal may lack the policy.
+ */
+export function closeExempted(x: Execution, change: ConfigChanges['exemption-put']): void {
+  const { added, removed } = parseExemptions(change);
+  for (const id of liveProposalIds(x.docs)) {
+    const proposal = proposalById(x, id);
+    const { state, origin, requester, requirements } = proposal;
+    const changed = requirements.some(({ policy }) => policy === change.policy) ? added : removed;
+    if (state === 'OPEN' && origin === 'refusal' && matchesAnyGlob(usersIn(changed), requester.user))
+      endOutdated(x, proposal);
+  }
 }

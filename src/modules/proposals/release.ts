@@ -1,7 +1,8 @@
+import { currentDigest } from '../../governance/requirement.ts';
 import type { Proposal, Release, ProposalPayload } from './types.ts';
 import { isLive } from '../../governance/transitions.ts';
 import { RELEASED_MAX } from '../../schema/limits.ts';
-import { metaOf } from '../../machine/active-config.ts';
+import { activePolicies, metaOf } from '../../machine/active-config.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import type { Execution } from '../../machine/execution.ts';
 import { proposalById, readProposal, takeDigests } from './proposals.ts';
@@ -36,7 +37,8 @@ export function noteRelease(x: Execution, payload: ProposalPayload): Release | u
   // Otherwise the votes for a development cluster could take approvals from production.
   const stated = new Set(parts.flatMap(({ policies }) => policies));
   const mayEnd = (earlier: Proposal | undefined): boolean =>
-    earlier?.release !== undefined && earlier.requirements.every(({ policyDigest }) => stated.has(policyDigest));
+    earlier?.release !== undefined &&
+    earlier.requirements.every(({ policyDigest }) => stated.has(currentDigest(activePolicies(x), policyDigest)));
   return {
     proposals: added.map(({ proposal }) => proposal),
     replaces: payload.release.replaces.filter((id) => mayEnd(readProposal(x.docs, id))),

@@ -13,7 +13,7 @@ import { addDue } from '../../machine/due.ts';
 import { epochOf, postpone } from '../receipts/epoch.ts';
 import { attempt, type Execution } from '../../machine/execution.ts';
 import { closeProposal, dueId, othersOfRelease, proposalById, saveProposal, withUnused } from './proposals.ts';
-import { reconcileProposals } from './reconcile.ts';
+import { closeExempted, reconcileProposals } from './reconcile.ts';
 import { replaceEarlier } from './release.ts';
 import { revoke } from './revoke.ts';
 import { updateSignatures } from './signatures.ts';
@@ -105,6 +105,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
     };
     return closeProposal(x, { ...proposal, ...names }, 'FAILED', error.code);
   }
+  for (const change of proposal.config) if (change.type === 'exemption-put') closeExempted(x, change);
   const executed = saveProposal(x, proposal, { ...proposal, state: 'EXECUTED', endCode: 'OK' });
   reconcileProposals(x);
   if (x.appVersion >= SINCE_VERSION.deadProposals) closeConflicting(x);

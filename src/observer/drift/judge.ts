@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { isBootstrapRole } from './bootstrap-versions.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
-import { isExcludedWrite } from './excluded-writes.ts';
+import { excludedWrites, isExcludedWrite } from './excluded-writes.ts';
 import { withoutNullTimestamps } from '../watch/comparable.ts';
 import { contentText } from '../watch/normalised-object.ts';
 import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
@@ -74,7 +74,13 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
   const { whole, partial, missing } = search;
   // It was there before this observer watched, so its owner may be gone, and its content may be older than the log.
   const isUnseen = base === undefined && !version.isNew;
-  if (base === undefined && isExcludedWrite(deps.operators, 'CREATE', resource, object, null)) return 'derived';
+  const creators = base === undefined ? [...excludedWrites(deps.operators, 'CREATE', resource, object, null)] : [];
+  if (creators.length > 0) {
+    const needsOwner =
+      !(isUnseen && isDeleting) && creators.every(({ exclusion }) => exclusion.ownerKinds !== undefined);
+    // An owner that exists is judged by itself.
+    return needsOwner && (await trace(deps, tracked.name, resource, object)) === 'absent' ? 'absent' : 'derived';
+  }
   const isExcluded = base === undefined && isExcludedWrite(deps.exclusions, 'CREATE', resource, object, null);
   if (isExcluded && !isBootstrapRole(tracked, version)) {
     const found = await trace(deps, tracked.name, resource, object);
@@ -191,6 +197,7 @@ async function canFollow(
   const isRest =
     canonicalText(stable(scaled)) === canonicalText(stable(before)) ||
     isExcludedWrite(exclusions, 'UPDATE', resource, scaled, before);
+  if (isRest && isExcludedWrite(operators, 'UPDATE', resource, scaled, before, ['scale'])) return true;
   return isRest && (await isScaled(namespace, textAt(after, 'kind'), name));
 }
 

@@ -40,6 +40,7 @@ const commands = [
   'propose cluster --platform=kops',
   'propose delete deploy/web -n=prod-web',
   'propose erasure RECORD',
+  'propose exemption --serviceaccount=tools:reloader -n=prod-web',
   'propose member --delete=beta/eve',
   'propose params -f=HOME/params.yaml',
   'propose policy --delete=production',

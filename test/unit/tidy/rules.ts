@@ -75,7 +75,18 @@ const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'ap
 const pluginFolders = [
   ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],
   'coverage',
-  ...['policies', 'parameters', 'committee', 'keys', 'emergency', 'findings', 'cluster-records', 'gate', 'votes'],
+  ...[
+    'policies',
+    'parameters',
+    'committee',
+    'keys',
+    'emergency',
+    'findings',
+    'cluster-records',
+    'exemptions',
+    'gate',
+    'votes',
+  ],
   ...[
     'changes',
     'releases',

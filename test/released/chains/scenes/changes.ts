@@ -180,6 +180,24 @@ function policies(chain: Recorder): void {
   chain.decide({ type: 'policy-delete', name, replaces: digest() ?? hashOf('') });
 }
 
+function exemptions(chain: Recorder): void {
+  const policy = chain.fresh('policy');
+  chain.decide({ type: 'policy-put', name: policy, spec: policyFor('data'), replaces: null });
+  const release = chain.change({ namespace: 'data' });
+  chain.approve(chain.request(release, 'REFUSED').proposal);
+  const owned = () => chain.change({ namespace: 'data', user: 'operator', owner: 'Cluster.db.example' });
+  const needless = chain.request(owned(), 'REFUSED').proposal;
+  const entries = [{ users: ['operator'], owners: ['*.db.example'] }];
+  chain.decide({ type: 'exemption-put', policy, added: entries, removed: [] });
+  chain.must(chain.proposal(needless).state, 'SUPERSEDED');
+  chain.request(owned(), 'ADMITTED');
+  chain.request(release, 'ADMITTED');
+  chain.decide({ type: 'exemption-put', policy, added: [], removed: entries });
+  chain.request(owned(), 'REFUSED');
+  const replaces = chain.policies().find(({ name }) => name === policy)?.digest ?? hashOf('');
+  chain.decide({ type: 'policy-delete', name: policy, replaces });
+}
+
 /** Objects of a new kind, under a policy that approves results. */
 function objectsOfNewKind(chain: Recorder): (resource: string) => GovernedObject {
   const group = `${chain.fresh('shop')}.example`;
@@ -278,5 +296,6 @@ export const CHANGES: readonly Scene[] = [
   { name: 'receipts', since: 6, play: receipts },
   { name: 'overtaking, rejections, callers and a late recreation', since: 8, play: deadProposals },
   { name: 'pages of reviews', since: 7, play: reviewPages },
+  { name: 'exemptions', since: 8, play: exemptions },
   { name: 'a write of the open zone without a quorum', since: 8, play: undecidedWrite },
 ];

@@ -76,7 +76,7 @@ export function descriptorContent(validator: Validator): NodeDescriptor {
 export const signed = (content: NodeDescriptor): string =>
   utf8Decode(signDescriptor(content, keysOf(content.validator).map(signerByKey), sha256));
 
-const selector: Required<Omit<Selector, 'scopes' | 'traits'>> = {
+const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners'>> = {
   operations: ['UPDATE'],
   resources: [{ group: 'apps', resource: 'deployments' }],
   namespaces: ['prod-web'],
@@ -112,10 +112,17 @@ type Samples = {
 const SAMPLES: Samples = {
   'policy-put': ({ chain }) => ({ name: 'production', spec, replaces: chain.policies()[0]!.digest }),
   'policy-delete': ({ chain }) => ({ name: 'production', replaces: chain.policies()[0]!.digest }),
+  'exemption-put': ({ chain }) => {
+    const removed = [{ users: ['retired'] }];
+    voteOn(chain, [{ type: 'exemption-put', policy: 'production', added: removed, removed: [] }]);
+    return { policy: 'production', added: [{ ...selector, owners: ['Pool.example.com'] }], removed };
+  },
   'cluster-put': ({ chain }) => {
     const before = stored<ClusterRecord>(chain, clusterKey(CLUSTER));
     const writes = { user: 'driver', operations: ['CREATE'] as const, group: 'example.com', resources: ['blocks'] };
-    const operators = [{ ...writes, names: ['one'], namespaces: ['net'], reason: 'addresses of pods' }];
+    const operators = [
+      { ...writes, names: ['one'], namespaces: ['net'], ownerKinds: ['Pool'], reason: 'addresses of pods' },
+    ];
     const zones = { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['csi'] } as const;
     const cluster = { ...before, hooks: before.hooks.slice(0, 1), observers: [alpha], operators, ...zones };
     return { cluster, replaces: versionOf(before) };

@@ -1,0 +1,123 @@
+/** Reads the words and flags of `propose exemption`. Every function throws CLI_USAGE for bad input. */
+import { reachOf } from '../../../src/change/index.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { ACCOUNT_PREFIX, accountOf, shortUser } from '../../../src/governance/accounts.ts';
+import type { Selector } from '../../../src/governance/policy.ts';
+import { changesOf } from '../../../src/modules/proposals/details.ts';
+import type { ChangeAttributes, Operation } from '../../../src/types/change.ts';
+import type { Session } from '../chain/session.ts';
+import { checkNamespace, resourceType } from '../cluster/resource-types.ts';
+import type { SigningOptions } from '../output/options.ts';
+import { loadProposal, proposalNumber } from '../proposals/proposal.ts';
+import { recordByIndex, recordIndex } from '../records/record-reference.ts';
+import { PROFILES, type Profile } from './profiles.ts';
+import { distinct, WRITE } from './selectors.ts';
+
+export interface ExemptionOptions extends SigningOptions {
+  readonly serviceaccount?: readonly string[];
+  readonly actor?: readonly string[];
+  readonly namespace?: readonly string[];
+  readonly profile?: string;
+  readonly resource?: readonly string[];
+  readonly operation?: readonly string[];
+  readonly name?: readonly string[];
+  readonly path?: readonly string[];
+  readonly policy?: readonly string[];
+  readonly withoutQuorum?: boolean;
+  readonly remove?: boolean;
+}
+
+export interface Flags {
+  readonly users: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly profile: Profile | undefined;
+  /** One for each `--resource`, without user and namespace. */
+  readonly entries: readonly Selector[];
+}
+
+export const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+export const deployerError = (user: string): ChainError =>
+  usage(
+    `${shortUser(user)} looks like a deployer: with an exemption, whoever can change its repository or pipeline needs no votes. Vote on its releases with kubectl chain propose change, or name single writes with kubectl chain propose exemption --resource`,
+  );
+
+/** `NAMESPACE:NAME`, `NAMESPACE/NAME`, or the whole user name. */
+export function userOfAccount(text: string): string {
+  const user = text.startsWith(ACCOUNT_PREFIX) ? text : ACCOUNT_PREFIX + text.replace('/', ':');
+  if (accountOf(user) === undefined) throw usage(`"${text}" is not a ServiceAccount: write NAMESPACE:NAME`);
+  return user;
+}
+
+const listed = (values: readonly string[] = []): readonly string[] => distinct(values.flatMap((one) => one.split(',')));
+
+export function readFlags(words: readonly string[], options: ExemptionOptions): Flags {
+  const actors = (options.actor ?? []).map((user) =>
+    user.startsWith(ACCOUNT_PREFIX) && !options.remove ? userOfAccount(user) : user,
+  );
+  const users = distinct([...listed(options.serviceaccount).map(userOfAccount), ...actors]);
+  if (words.length + users.length === 0)
+    throw usage('name a refusal (proposal/7 or record/12), or give --serviceaccount NAMESPACE:NAME');
+  const namespaces = listed(options.namespace);
+  for (const namespace of namespaces) checkNamespace(namespace, true);
+  const profile = PROFILES.find(({ name }) => name === options.profile);
+  if (profile?.name !== options.profile)
+    throw usage(`--profile ${options.profile}: must be one of ${PROFILES.map(({ name }) => name).join(', ')}`);
+  if (profile !== undefined && options.resource !== undefined) throw usage('use either --profile or --resource');
+  if (options.resource === undefined && (options.operation ?? options.name ?? options.path) !== undefined)
+    throw usage('--operation, --name and --path need --resource');
+  if (options.remove === true && (profile ?? options.path) !== undefined)
+    throw usage('--remove takes neither --profile nor --path');
+  return { users, namespaces, profile, entries: listed(options.resource).map((type) => entryOf(type, options)) };
+}
+
+const OPERATIONS: readonly Operation[] = [...WRITE, 'CONNECT'];
+
+function entryOf(text: string, { operation, name, path }: ExemptionOptions): Selector {
+  // Both `deployments.apps/scale` and `deployments/scale.apps` are in use.
+  const [, type, subresource = '', suffix = ''] = /^([^/]+)(?:(\/[^/.]+)(\.[^/]+)?)?$/.exec(text) ?? [];
+  if (type === undefined) throw usage(`--resource ${text}: write TYPE or TYPE/SUBRESOURCE`);
+  const { group, resource: plural } =
+    type + suffix === '*' ? { group: '*', resource: '*' } : resourceType(type + suffix);
+  const resource = plural + subresource;
+  const asked = distinct(listed(operation).map(operationOf));
+  if (path !== undefined && asked.some((one) => one !== 'UPDATE')) throw usage('--path fits only --operation UPDATE');
+  const wanted: readonly Operation[] = path !== undefined ? ['UPDATE'] : asked.length > 0 ? asked : OPERATIONS;
+  const operations = wanted.filter((one) => reachOf(group, resource, one).kind === 'asked');
+  if (operations.length === 0) {
+    const reach = reachOf(group, resource, wanted[0] ?? 'UPDATE');
+    throw usage(
+      `--resource ${text}: ${reach.kind === 'never' ? reach.reason : 'the API server asks no webhook about it, so nobody sees who writes it'}`,
+    );
+  }
+  return {
+    operations,
+    resources: [{ group, resource }],
+    ...(name && { names: listed(name) }),
+    ...(path && { paths: distinct(path) }),
+  };
+}
+
+function operationOf(text: string): Operation {
+  const found = OPERATIONS.find((one) => one === text.toUpperCase().replace('PATCH', 'UPDATE'));
+  if (found === undefined) throw usage(`--operation ${text}: must be one of ${OPERATIONS.join(', ')}`);
+  return found;
+}
+
+/** The requests of `record/12`, or of `proposal/7`, which a bare number means too. */
+export async function writesAt(session: Session, word: string): Promise<readonly ChangeAttributes[]> {
+  if (word.startsWith('record')) {
+    const { payload } = (await recordByIndex(session, recordIndex(word))).transaction;
+    if (payload.kind !== 'mutation')
+      throw usage(`${word} is not a request to a cluster: list those with kubectl chain audit --decision REFUSED`);
+    return [payload.attestation.attributes];
+  }
+  if (!/^(proposals?\/)?\d+$/.test(word))
+    throw usage(`"${word}" is not a refusal: write proposal/7 or record/12, or give --serviceaccount NAMESPACE:NAME`);
+  const { proposal, details } = await loadProposal(session.reader, Number(proposalNumber(word)));
+  if (proposal.origin !== 'refusal')
+    throw usage(`proposal/${proposal.id} was not opened by a refusal; for a record, write record/NUMBER`);
+  if (details === undefined) return writesAt(session, `record/${proposal.openedLeaf}`);
+  return changesOf(details, nativeBackend.sha256).map(({ attributes }) => attributes);
+}

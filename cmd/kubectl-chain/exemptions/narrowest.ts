@@ -1,0 +1,177 @@
+/** From a few writes of a program to the narrowest entries that keep it working. */
+import { hasRandomSuffix } from '../../../src/change/index.ts';
+import { effectsOf } from '../../../src/governance/effects.ts';
+import { PATTERNS_MAX } from '../../../src/governance/policy-parse.ts';
+import type { ResourcePattern, Selector } from '../../../src/governance/policy.ts';
+import type { ChangeAttributes } from '../../../src/types/change.ts';
+import { allows, rulesOf } from '../cluster/rbac.ts';
+import { DEPENDENTS, OPERATOR, profileNamed, PROFILES, type Profile } from './profiles.ts';
+import { distinct, excludes, inGroup, merged, WRITE } from './selectors.ts';
+import { tracesIn, type Survey } from './survey.ts';
+
+/** The changed paths of a write to `status` count for its metadata too. */
+const BOOKKEEPING = ['/metadata/annotations/**', '/metadata/finalizers/**', '/metadata/labels/**', '/status/**'];
+
+const isCustom = (group: string): boolean => group.includes('.') && !group.endsWith('.k8s.io');
+const groupOfOwner = (owner: string): string => owner.slice(owner.indexOf('.') + 1);
+
+export const resourceOf = ({ group, resource, subresource }: ChangeAttributes): ResourcePattern => ({
+  group,
+  resource: subresource === '' ? resource : `${resource}/${subresource}`,
+});
+
+/** Whether its name and paths match only themselves as patterns. The writer chooses them. */
+export const isLiteral = ({ name, paths, owner = '', secretType = '' }: ChangeAttributes): boolean =>
+  !/[\s*?[\]{}\\]/.test(name + owner + secretType) && !paths.some((path) => path.includes('*'));
+
+/** The API group of the custom resource whose controller makes such a write. */
+export function reconciledGroup({ operation, group, subresource, paths, owner }: ChangeAttributes): string | undefined {
+  if (operation === 'CREATE' && owner !== undefined) return groupOfOwner(owner);
+  const isReport = subresource === 'status' || paths.some((path) => path.startsWith('/metadata/finalizers'));
+  return isCustom(group) && isReport ? group : undefined;
+}
+
+export function profileOf(survey: Survey, name: string, writes: readonly ChangeAttributes[]): Profile | undefined {
+  const groups = groupsOf(survey, name, writes);
+  const isMarked = (rule: Selector): boolean => (rule.names ?? rule.paths) !== undefined;
+  return (
+    profileNamed(name) ??
+    PROFILES.find((profile) => profile.groups.some((group) => groups.includes(group))) ??
+    PROFILES.find((profile) => writes.some((write) => excludes(profile.writes.filter(isMarked), write))) ??
+    (groups.length > 0 ? OPERATOR : undefined)
+  );
+}
+
+/** Others change owned objects too, so such a change counts only if RBAC lets the user write the owner's group. */
+function groupsOf(
+  { rbac = [], inventory }: Survey,
+  user: string,
+  writes: readonly ChangeAttributes[],
+): readonly string[] {
+  const rules = rulesOf(rbac, user, inventory.namespace).map((rule) => ({ ...rule, resources: ['*'] }));
+  const ofOwners = writes
+    .flatMap(({ owner }) => (owner === undefined ? [] : [groupOfOwner(owner)]))
+    .filter((group) => allows(rules, { verbs: ['update', 'patch'], group, resources: [] }));
+  return distinct([...writes.flatMap((write) => reconciledGroup(write) ?? []), ...ofOwners]);
+}
+
+/** The groups for which a role gives the user the status of custom resources by name, as the roles of operators do. */
+export function groupsByRole({ rbac = [], inventory }: Survey, user: string): readonly string[] {
+  return rulesOf(rbac, user, inventory.namespace)
+    .filter(({ verbs = [] }) => verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)))
+    .filter(({ resources = [] }) => resources.some((resource) => resource === '*' || resource.endsWith('/status')))
+    .flatMap(({ apiGroups = [] }) => apiGroups.filter(isCustom));
+}
+
+/** All that a program of this profile writes, without user and namespace. */
+export function profileEntries(
+  survey: Survey,
+  user: string,
+  profile: Profile,
+  writes: readonly ChangeAttributes[],
+): readonly Selector[] {
+  if (profile === OPERATOR) return operatorEntries(survey, user, writes);
+  const used = [...survey.inventory.objects.map(({ resource }) => resource), ...writes].map(({ resource }) => resource);
+  const features = Object.entries(profile.features ?? {}).flatMap(([resource, entry]) =>
+    used.includes(resource) ? [entry] : [],
+  );
+  return [...profile.writes, ...features, ...reportsOn(profile.groups)];
+}
+
+/** Never the spec of a custom resource: with that, people tell its controller what to do. */
+const reportsOn = (groups: readonly string[]): readonly Selector[] =>
+  groups.flatMap((group): readonly Selector[] => [
+    { operations: ['UPDATE'], resources: inGroup(group, '*/status') },
+    { operations: ['UPDATE'], resources: inGroup(group, '*'), paths: BOOKKEEPING },
+  ]);
+
+function operatorEntries(survey: Survey, user: string, writes: readonly ChangeAttributes[]): readonly Selector[] {
+  const { rbac = [], inventory } = survey;
+  const owned = tracesIn(inventory).flatMap(({ write }) =>
+    write.operation === 'CREATE' && isLiteral(write) ? [write] : [],
+  );
+  const known = distinct([...groupsOf(survey, user, writes), ...groupsByRole(survey, user)]);
+  const groups =
+    known.length > 0
+      ? known
+      : groupsOf(
+          survey,
+          user,
+          owned.filter(({ resource }) => resource === 'pods'),
+        );
+  const rules = rulesOf(rbac, user, inventory.namespace);
+  const mayWrite = ({ group, resource }: ResourcePattern): boolean =>
+    rules.length === 0 || allows(rules, { verbs: ['create', 'update', 'patch'], group, resources: [resource] });
+  const seen = [...owned, ...writes].filter(({ owner }) => owner !== undefined && groups.includes(groupOfOwner(owner)));
+  const resources = distinct([
+    ...DEPENDENTS.filter(mayWrite),
+    ...seen.map(resourceOf),
+    ...groups.flatMap((group) => inGroup(group, '*')),
+  ]);
+  const entries: readonly Selector[] = [
+    { operations: WRITE, resources, owners: groups.length === 0 ? ['*'] : groups.map((group) => `*.${group}`) },
+    // A claim that must outlive its database has no owner.
+    { operations: ['CREATE', 'UPDATE'], resources: inGroup('', 'persistentvolumeclaims').filter(mayWrite) },
+    ...reportsOn(groups),
+  ];
+  return entries.filter((entry) => entry.resources?.length !== 0);
+}
+
+/** Adds entries for these writes, for all that they amount to, and for their repetition with other values. */
+export function covering(entries: readonly Selector[], writes: readonly ChangeAttributes[]): readonly Selector[] {
+  const all = [...entries];
+  for (const write of writes) {
+    if (excludes(entries, write)) continue;
+    for (const effect of [...effectsOf(write), ...sequelsOf(write)])
+      if (!fitsAny(all, effect)) all.push(entryFor(effect));
+  }
+  return merged(all);
+}
+
+/** Whether the entries exclude this one effect, whatever else it amounts to. */
+const fitsAny = (entries: readonly Selector[], effect: ChangeAttributes): boolean =>
+  excludes([...entries, ...effectsOf(effect).slice(1).map(entryFor)], effect);
+
+/** Whoever creates an object keeps it up to date, and removes it if it is temporary. */
+function sequelsOf(write: ChangeAttributes): readonly ChangeAttributes[] {
+  if (write.operation !== 'CREATE' || write.subresource !== '') return [];
+  const isTemporary = isGenerated(write) || write.resource === 'pods';
+  return [{ ...write, operation: 'UPDATE' }, ...(isTemporary ? [{ ...write, operation: 'DELETE' as const }] : [])];
+}
+
+const isGenerated = ({ generatedName, name }: ChangeAttributes): boolean => generatedName || hasRandomSuffix(name);
+
+function entryFor(write: ChangeAttributes): Selector {
+  const { operation, secretType } = write;
+  const [names, paths] = [namesFor(write), pathsFor(write)];
+  return {
+    operations: [operation],
+    resources: [resourceOf(write)],
+    ...(names && { names }),
+    ...(paths && { paths }),
+    ...(secretType !== undefined && secretType !== '' && { secretTypes: [secretType] }),
+  };
+}
+
+/** Pods come and go, and whoever scales or reports on one object does so for the next one. */
+function namesFor(write: ChangeAttributes): readonly string[] | undefined {
+  const { operation, resource, subresource, name } = write;
+  if (name === '' || ['scale', 'status'].includes(subresource) || (resource === 'pods' && operation !== 'CONNECT'))
+    return undefined;
+  // A random suffix, after the hash of a template; or a time.
+  return [
+    isGenerated(write)
+      ? name.replace(/((?<=-)[b-df-hj-np-tv-xz2-9]{8,10}-)?.{5}$/, '*')
+      : name.replace(/(?<=-)\d{8,}$/, '*'),
+  ];
+}
+
+function pathsFor({ operation, subresource, paths, pathsTruncated }: ChangeAttributes): readonly string[] | undefined {
+  if (operation !== 'UPDATE' || subresource !== '' || pathsTruncated) return undefined;
+  const whole = /^\/(data|binaryData|status|metadata\/(finalizers|ownerReferences))(?=\/|$)/;
+  const patterns = distinct(paths.map((path) => `${whole.exec(path)?.[0] ?? path}/**`));
+  return patterns.length === 0 || patterns.length > PATTERNS_MAX ? undefined : patterns;
+}
+
+export const boundTo = (entries: readonly Selector[], user: string, namespace: string): readonly Selector[] =>
+  entries.map((entry) => ({ ...entry, ...(namespace !== '' && { namespaces: [namespace] }), users: [user] }));

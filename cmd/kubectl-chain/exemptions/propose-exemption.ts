@@ -1,0 +1,176 @@
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { shortUser } from '../../../src/governance/accounts.ts';
+import { usersIn, withExemptions, type ExemptionChange } from '../../../src/governance/exemptions.ts';
+import { isAbout } from '../../../src/governance/match.ts';
+import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
+import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
+import type { Policy, Selector } from '../../../src/governance/policy.ts';
+import type { ClusterRecord } from '../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { attestRulesInForce } from '../chain/policies-in-force.ts';
+import { clusterOf, withClusterContext, type Session } from '../chain/session.ts';
+import { checkOperators } from '../cluster-records/operator-exemptions.ts';
+import { clusterPut } from '../cluster-records/propose-cluster.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import { proposeConfig } from '../config/propose-config.ts';
+import { uncovered } from '../policies/policy-weakenings.ts';
+import { didYouMean } from '../terminal/nearest.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { readFlags, usage, writesAt, type ExemptionOptions } from './arguments.ts';
+import { distinct, overlaps, without, writesText } from './selectors.ts';
+import { targetsOf, wantedEntries, type Request } from './wanted.ts';
+import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
+
+/** What the command may change. */
+interface Configuration {
+  readonly cluster: ClusterRecord;
+  readonly policies: readonly Policy[];
+  readonly appVersion: number;
+}
+
+export function proposeExemption(
+  terminal: Terminal,
+  words: readonly string[],
+  options: ExemptionOptions,
+): Promise<void> {
+  const flags = readFlags(words, options);
+  return proposeConfig(terminal, options, async (opened) => {
+    const refused = (await Promise.all(words.map((word) => writesAt(opened, word)))).flat();
+    const [clusterName, other] = distinct([
+      ...refused.map(({ cluster }) => cluster),
+      ...(options.clusterName === undefined ? [] : [options.clusterName]),
+    ]);
+    if (other !== undefined)
+      throw usage(`this is about the clusters ${clusterName} and ${other}: run the command once for each`);
+    const session = withClusterContext({
+      ...opened,
+      options: { ...opened.options, ...(clusterName !== undefined && { clusterName }) },
+    });
+    const configuration = await configurationOf(session, options.policy);
+    const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
+    const hasOldRules = configuration.appVersion < SINCE_VERSION.exemptions;
+    const request = { ...flags, session, kube, refused, hasOldRules };
+    const changes =
+      options.remove === true
+        ? removal(request, configuration, options)
+        : await addition(request, configuration, options);
+    if (changes.some(({ type }) => type === 'policy-put'))
+      terminal.stderr(
+        'warning: with the rules of this chain, this vote ends the open proposals and unused approvals of the policy; to keep them, run `kubectl chain propose upgrade` first\n',
+      );
+    return changes;
+  });
+}
+
+async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {
+  const [cluster, { policies: all, appVersion }] = await Promise.all([clusterOf(session), attestRulesInForce(session)]);
+  const policies = all.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster.name));
+  const known = policies.map(({ name }) => name);
+  const unknown = names?.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw usage(`cluster ${cluster.name} has no policy ${unknown}${didYouMean(unknown, known)}`);
+  return { cluster, appVersion, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
+}
+
+async function addition(
+  request: Request,
+  configuration: Configuration,
+  { withoutQuorum }: ExemptionOptions,
+): Promise<readonly ConfigChange[]> {
+  const { policies, appVersion } = configuration;
+  const wanted = await wantedEntries(request);
+  const writes = targetsOf(request).flatMap((target) => target.writes);
+  // A policy also refuses a write for what it does to other objects, such as the deletion of their namespace.
+  const isGoverned = (entry: Selector, { spec }: Policy): boolean =>
+    spec.match.some((selector) => overlaps(selector, entry)) ||
+    writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
+  const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
+  if (governed.length === 0 && withoutQuorum !== true)
+    throw usage(`no policy asks for votes on this, so check -n and --resource: ${wanted.map(writesText).join('; ')}`);
+  const changes = [
+    ...policies.flatMap((policy) => {
+      const added = uncovered(
+        governed.filter((entry) => isGoverned(entry, policy)),
+        policy.spec.exclude,
+      );
+      return policyChange(policy, { added, removed: [] }, appVersion);
+    }),
+    ...(withoutQuorum === true ? await recordChange(request, configuration, wanted) : []),
+  ];
+  if (changes.length === 0) throw new ChainError('CLI_NOTHING', { what: 'these writes are exempt already' });
+  return changes;
+}
+
+async function recordChange(
+  { kube, session }: Request,
+  { cluster, appVersion }: Configuration,
+  wanted: readonly Selector[],
+): Promise<readonly ConfigChange[]> {
+  const { operators: added, rest } = await asOperators(kube, wanted, appVersion);
+  if (added.length === 0)
+    throw usage(
+      `--without-quorum cannot cover ${rest.map(writesText).join('; ')}. It needs an account other than default, and exact resources and names without paths or types of Secrets: give them with --resource and --name. Permissions, tokens, connections and the workloads of kube-system always need a quorum`,
+    );
+  for (const entry of rest)
+    session.terminal.stderr(`warning: this still needs a quorum: ${printable(writesText(entry))}\n`);
+  const operators = withOperators(cluster.operators ?? [], added);
+  checkOperators(operators);
+  return clusterPut(cluster, { ...cluster, operators }, appVersion);
+}
+
+/** With `--without-quorum` only from the cluster's record, with `--policy` only from policies, and else from both. */
+function removal(
+  request: Request,
+  { cluster, policies, appVersion }: Configuration,
+  options: ExemptionOptions,
+): readonly ConfigChange[] {
+  const { session, entries, namespaces, refused } = request;
+  const isEverywhere = namespaces.length + refused.length === 0;
+  const taken = targetsOf(request).flatMap(({ user, namespace }) =>
+    (entries.length > 0 ? entries : [{}]).map((entry): Selector => ({
+      ...entry,
+      users: [user],
+      ...(!isEverywhere && { namespaces: [namespace] }),
+    })),
+  );
+  const users = usersIn(taken);
+  const changes = (options.withoutQuorum === true ? [] : policies).flatMap((policy) => {
+    const fitting = policy.spec.exclude.filter(
+      (entry) => entry.users !== undefined && taken.some((one) => overlaps(entry, one)),
+    );
+    const removed = fitting.filter((entry) => entry.users?.some((user) => users.includes(user)));
+    for (const pattern of usersIn(fitting.filter((entry) => !removed.includes(entry))))
+      session.terminal.stderr(
+        `warning: policy ${policy.name} still exempts ${printable(pattern)}: remove that with --actor\n`,
+      );
+    const added = taken.reduce<readonly Selector[]>(
+      (left, one) => left.flatMap((entry) => without(entry, one)),
+      removed,
+    );
+    return policyChange(policy, { added, removed }, appVersion);
+  });
+  const operators = taken.reduce(withoutOperators, cluster.operators ?? []);
+  if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }, appVersion));
+  if (changes.length > 0) return changes;
+  const exempt = distinct([
+    ...usersIn(policies.flatMap(({ spec }) => spec.exclude)),
+    ...(cluster.operators ?? []).map(({ user }) => user),
+  ]);
+  throw usage(
+    `${users.map(shortUser).join(', ')} has no such exemption. Exemptions exist for: ${exempt.map(shortUser).join(', ') || 'nobody'}`,
+  );
+}
+
+function policyChange(
+  { name, spec, digest }: Policy,
+  change: ExemptionChange,
+  appVersion: number,
+): readonly ConfigChange[] {
+  if (change.added.length + change.removed.length === 0) return [];
+  const next = parsePolicySpec(withExemptions(spec, change), appVersion);
+  return appVersion < SINCE_VERSION.exemptions
+    ? [{ type: 'policy-put', name, spec: next, replaces: digest }]
+    : [{ type: 'exemption-put', policy: name, ...change }];
+}

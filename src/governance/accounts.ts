@@ -1,0 +1,19 @@
+export const ACCOUNT_PREFIX = 'system:serviceaccount:';
+
+/** Undefined unless the user is a ServiceAccount. */
+export function accountOf(user: string): { readonly namespace: string; readonly name: string } | undefined {
+  const [, namespace, name] = /^system:serviceaccount:([-a-z0-9]+):([-.a-z0-9]+)$/.exec(user) ?? [];
+  return namespace === undefined || name === undefined ? undefined : { namespace, name };
+}
+
+/** `NAMESPACE:NAME` of a ServiceAccount, as kubectl's flags take it; any other user as it is. */
+export const shortUser = (user: string): string => (accountOf(user) ? user.slice(ACCOUNT_PREFIX.length) : user);
+
+const DEPLOYER =
+  /\b(argo-?cd|flux|kustomize-controller|helm|fleet|kapp|spinnaker|terraform|atlantis|jenkins|tekton|gitlab|github|ci|cicd|pipelines?|deploy|deployer)\b/i;
+
+/**
+ * Whether a user or field manager is named like a tool that applies what people give it. Its exemption would be theirs. The answer only chooses advice:
+ * no rule of the chain depends on it.
+ */
+export const isDeployer = (name: string): boolean => DEPLOYER.test(name);

@@ -1,0 +1,31 @@
+import { canonicalText } from '../../codec/index.ts';
+import { withExemptions } from '../../governance/exemptions.ts';
+import { parseExemptions, parsePolicySpec } from '../../governance/policy-parse.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { digestsOfPolicy } from '../../governance/requirement.ts';
+import { policyDigest } from '../../ledger/version-hash.ts';
+import type { PolicyDocument } from '../../machine/active-config.ts';
+import { invalidConfig } from '../../machine/config-refusal.ts';
+import type { Execution } from '../../machine/execution.ts';
+import { policyKey, policyVersionKey } from '../../machine/state-keys.ts';
+import type { ConfigChanges } from '../../types/config-change.ts';
+
+/** A proposal outlives this many votes on the exemptions of its policy. */
+const FORMER_DIGESTS_MAX = 32;
+
+/** It names no version of the policy, so that the exemptions of several programs can be open at once, and pass in any order. */
+export function putExemptions(x: Execution, change: ConfigChanges['exemption-put']): void {
+  const { type, policy: name } = change;
+  const before = x.docs.get<PolicyDocument>(policyKey(name));
+  if (before === undefined) throw invalidConfig(type, `there is no policy ${name}`);
+  const exemptions = parseExemptions(change);
+  // Another vote may have replaced the entry with one that this vote would leave in force.
+  const present = new Set(before.spec.exclude.map((entry) => canonicalText(entry)));
+  if (!exemptions.removed.every((entry) => present.has(canonicalText(entry))))
+    throw invalidConfig(type, `policy ${name} does not have the exemption to remove`);
+  const spec = parsePolicySpec(withExemptions(before.spec, exemptions), x.appVersion);
+  const digest = policyDigest(x.chain.sha256, name, spec);
+  const formerDigests = digestsOfPolicy(before).slice(0, FORMER_DIGESTS_MAX);
+  x.docs.put(policyKey(name), { ...before, spec, digest, formerDigests } satisfies PolicyDocument);
+  x.docs.put(policyVersionKey(digest), { name, spec, digest } satisfies Policy);
+}
