@@ -202,7 +202,8 @@ function askedSince(docs: DocumentReader, proposals: readonly Proposal[], org: O
 
 function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: Permission): Evaluation {
   if (status.kind === 'unmatched') return { kind: 'unmatched' };
-  if (status.kind === 'valid-result') return { kind: 'approved', proposal: status.proposal };
+  if (status.kind === 'valid-result')
+    return status.isAdopted ? { kind: 'adopted' } : { kind: 'approved', proposal: status.proposal };
   if (status.kind === 'usable') return { kind: 'approved', proposal: status.proposal.id };
   if (status.kind === 'braked') return { kind: 'braked', brake: status.brake };
   if (status.kind === 'emergency') return { kind: 'emergency', org: status.org };

@@ -18,6 +18,7 @@ import { cliErrors } from './registry/cli.ts';
 import { transferErrors } from './registry/transfer.ts';
 import type { ErrorEntry } from './define.ts';
 import { admissionErrors } from '../modules/admission/errors.ts';
+import { baselineErrors } from '../modules/baselines/errors.ts';
 import { gapErrors } from '../modules/gaps/errors.ts';
 import { clockErrors } from '../modules/clock/errors.ts';
 import { committeeErrors } from '../modules/committee/errors.ts';
@@ -44,6 +45,7 @@ export const registry = {
   ...admissionErrors,
   ...clockErrors,
   ...gapErrors,
+  ...baselineErrors,
   ...committeeErrors,
   ...emergencyErrors,
   ...engineErrors,

@@ -31,6 +31,30 @@ interface Deps<Item> {
   readonly onState: (error: Error | null) => void;
 }
 
+/** One consistent list, in pages, without a watch. */
+export function listOnce<Item>(
+  http: Deps<Item>['http'],
+  path: string,
+  read: (object: JsonObject) => Item,
+): Promise<{ readonly items: readonly Item[]; readonly version: string }> {
+  return new Promise((resolve, reject) => {
+    const reflector: Reflector<Item> = new Reflector(path, {
+      http,
+      read,
+      onList: (items, version) => {
+        reflector.stop();
+        resolve({ items, version });
+      },
+      onEvent: () => undefined,
+      onState: (error) => {
+        reflector.stop();
+        if (error !== null) reject(error);
+      },
+    });
+    reflector.start();
+  });
+}
+
 /** Lists the objects at a path, then follows every change. After an interruption it resumes at its position, or lists again. */
 export class Reflector<Item = JsonObject> {
   readonly #path: string;

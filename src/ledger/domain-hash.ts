@@ -28,6 +28,7 @@ export type HashDomain =
   | 'version'
   | 'finding'
   | 'gate-scope'
+  | 'baseline'
   | 'app-version'
   | 'spool'
   | 'store'

@@ -1,6 +1,7 @@
 /** The formats of all modules: what every reader of the log loads. */
 export * as admission from './admission/formats.ts';
 export * as amendments from './amendments/formats.ts';
+export * as baselines from './baselines/formats.ts';
 export * as clock from './clock/formats.ts';
 export * as committee from './committee/formats.ts';
 export * as emergency from './emergency/formats.ts';

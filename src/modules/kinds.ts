@@ -1,6 +1,7 @@
 /** The rules of all modules: what a node executes. */
 export * as admission from './admission/kinds.ts';
 export * as amendments from './amendments/kinds.ts';
+export * as baselines from './baselines/kinds.ts';
 export * as clock from './clock/kinds.ts';
 export * as committee from './committee/kinds.ts';
 export * as emergency from './emergency/kinds.ts';

@@ -222,6 +222,8 @@ export class ObserverService {
       },
       publishReading: async (reading) =>
         checkLogged(await own.submit({ kind: 'meter-reading', cluster, ...reading }), 'a reading'),
+      publishBaseline: async (report) =>
+        checkLogged(await own.submit({ kind: 'baseline-report', cluster, ...report }), 'its report on a baseline'),
       publishCanaries: async (report) => {
         // Each attempt is a new transaction, and would wait in the mempool.
         if (!isCurrent()) throw new Error('the results of its canaries wait for a quorum');

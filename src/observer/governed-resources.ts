@@ -33,7 +33,7 @@ export function governedBy(
 }
 
 /** Anybody may write these without a record: there is nothing to compare. */
-function needsNoRecord(group: string, resource: string): boolean {
+export function needsNoRecord(group: string, resource: string): boolean {
   const isOf = (other: Exclusion): boolean =>
     'anyone' in other.actor && other.group === group && other.resources.includes(resource) && other.names === undefined;
   return EXCLUSIONS.some(isOf);

@@ -21,6 +21,7 @@ import type { ObservedResult } from '../modules/admission/types.ts';
 import type { ObservedApprovals } from './drift/observed-approvals.ts';
 import { attestationAt } from './log/stored-leaf.ts';
 import type { NodeConfig } from '../config/config.ts';
+import { BaselineReporter, type BaselineReport } from './baseline/baseline-reporter.ts';
 import { BypassDetector, type BypassOutputs } from './bypass-detector.ts';
 import { PendingDecisions } from './persistence/pending-decisions.ts';
 import { policiesOf } from './log/current-policies.ts';
@@ -39,6 +40,9 @@ import { operatorsOf } from './log/voted-operators.ts';
 
 /** How often changes that were never stored are reported, in one transaction each time. */
 const neverStoredEveryMs = 5_000;
+const baselinesEveryMs = 1_000;
+/** Listing a large cluster takes minutes. */
+const baselinesLateMs = 600_000;
 const tasksEveryMs = 5_000;
 /** A lost right is found within a minute. */
 const accessEveryMs = 15_000;
@@ -85,6 +89,8 @@ export interface ObserverDeps extends RecordSources, BypassOutputs {
   readonly publishResult: (proposal: number, result: Hash, secret: Hash | null) => Promise<void>;
   /** Rejects unless it is on the log. */
   readonly publishReading: (reading: OwnReading) => Promise<void>;
+  /** Rejects unless it is on the log. */
+  readonly publishBaseline: (report: BaselineReport) => Promise<void>;
   readonly info: (message: string, details: object) => void;
   readonly warn: (message: string, details: object) => void;
 }
@@ -127,7 +133,11 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     now: () => performance.now(),
   });
   const health = new DetectorHealth(config.cluster?.auditLog === undefined ? CHECKS : [...CHECKS, ...AUDIT_CHECKS], {
-    lateAfterMs: { canaries: canaryLateAfterMs(config.cluster?.canary?.everyMs), releases: applyLateMs },
+    lateAfterMs: {
+      canaries: canaryLateAfterMs(config.cluster?.canary?.everyMs),
+      releases: applyLateMs,
+      baselines: baselinesLateMs,
+    },
     now: () => performance.now(),
     warn,
   });
@@ -203,7 +213,9 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
   };
   const meter = new OnDemandMeter({ ...deps, http, health, now: () => Date.now() });
   const mirrors = new MirrorWriter({ ...deps, http });
+  const baselines = new BaselineReporter(context, { ...deps, attribution: bypass.attribution });
   const timers = [
+    setInterval(() => void health.run('baselines', () => baselines.check()), baselinesEveryMs),
     setInterval(() => void health.run('tasks', () => reportTaskResults(taskDeps)), tasksEveryMs),
     ...(applier === undefined
       ? []

@@ -74,6 +74,8 @@ export type AdmissionOutcome =
 export type Evaluation =
   | { readonly kind: 'unmatched' }
   | { readonly kind: 'approved'; readonly proposal: number }
+  /** It leads to a baseline. */
+  | { readonly kind: 'adopted' }
   | { readonly kind: 'braked'; readonly brake: Brake }
   /** This organisation has opened break-glass for the user. */
   | { readonly kind: 'emergency'; readonly org: OrgId }

@@ -2,7 +2,7 @@
  * The repeated tasks of an observer, each with a heartbeat. `observer`: it runs, with its current kubeconfig; `api-server`: the API server answers
  * and allows it to read; `approvals`, `never-stored`: it checks whether admitted changes were stored; `tasks`: it reads the
  * results of tasks; `releases`: it applies approved releases; `new-hooks`: it looks for hooks that the chain does not expect yet; `reports`: its reports reach the log;
- * `gaps`, only with an open zone: the results of its canaries reach the log;
+ * `gaps`, only with an open zone: the results of its canaries reach the log; `baselines`: it attests what new policies adopt;
  * `meter`, `usage`, `readings`, only with a tariff: it counts requests, samples usage, and its readings reach the log; the others are detectors.
  */
 export type CheckName =
@@ -22,6 +22,7 @@ export type CheckName =
   | 'new-hooks'
   | 'reports'
   | 'gaps'
+  | 'baselines'
   | 'meter'
   | 'usage'
   | 'readings';

@@ -93,6 +93,8 @@ export interface PlaygroundOptions {
   readonly appVersion?: number;
   /** The parameter of version 7. Default: off. */
   readonly receipts?: boolean;
+  /** Those of the genesis. Default: none. */
+  readonly policies?: readonly { readonly name: string; readonly spec: unknown }[];
   /** The founding runs the real commands with this. Default: this process does the same work itself, in a tenth of the time. */
   readonly run?: Runner;
   /** Ends the start: everything that was started is stopped, and the promise rejects with the reason of the signal. */
@@ -303,8 +305,8 @@ async function foundChain(
 
     say('creating the genesis from the descriptors of all organisations');
     const chainName = 'playground';
-    const { appVersion, receipts, namespaces, failClosed } = options;
-    writePlan(layout, { chainName, appVersion, receipts, store, hooks: groups, orgs, namespaces, failClosed });
+    const { appVersion, receipts, namespaces, failClosed, policies = [] } = options;
+    writePlan(layout, { chainName, appVersion, receipts, store, hooks: groups, orgs, namespaces, failClosed, policies });
     const genesisHash = await (run === undefined ? makeGenesis(layout, orgs) : runGenesisCommands(layout, orgs, run));
     const state: PlaygroundState = {
       version: 1,

@@ -22,6 +22,14 @@ export const dryRun: Step = ({ review: { change } }, { ledger }) => {
           ...warned,
         ],
       };
+    case 'adopted':
+      return {
+        outcome: 'dry-run',
+        warnings: [
+          `kubectl-chain: ${changeTitle(attributes)} leads to the adopted baseline, and needs no votes`,
+          ...warned,
+        ],
+      };
     case 'braked':
       return {
         outcome: 'dry-run',

@@ -21,7 +21,15 @@ import { checkNamespace, withScope, type ResourceType } from '../cluster/resourc
 import type { ListOptions } from '../output/options.ts';
 import { isTable } from '../output/print.ts';
 import { proposalNumber } from '../proposals/proposal.ts';
-import { BREAK_GLASS, isBookkeeping, NO_QUORUM, shownDecision, WARNED, type RecordJson } from '../records/record.ts';
+import {
+  ADOPTED,
+  BREAK_GLASS,
+  isBookkeeping,
+  NO_QUORUM,
+  shownDecision,
+  WARNED,
+  type RecordJson,
+} from '../records/record.ts';
 
 export interface AuditOptions extends ListOptions {
   readonly actor?: string;
@@ -113,7 +121,7 @@ export async function queryOf(session: Session, words: readonly string[], option
 /** The decision that the log has for one that `audit` shows. */
 function recordedDecision(shown: string | undefined): string | undefined {
   if (shown === NO_QUORUM) return 'RECORDED';
-  return shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
+  return shown === ADOPTED || shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
 }
 
 const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): boolean =>

@@ -33,6 +33,8 @@ export interface PredictedAdmission {
   readonly existing: ExistingProposal | undefined;
   /** An approved result admits it without votes; `for now`: only during the time for a rollback. */
   readonly admitted: 'for now' | 'lasting' | undefined;
+  /** What admits it is a baseline. */
+  readonly isAdopted?: true;
 }
 
 /** For each change, by the rules that the chain itself applies. */
@@ -56,7 +58,7 @@ export function predictAdmissions(
         const open = proposalWithDigest(docs, change, false);
         const admitted = at(Infinity).kind === 'valid-result' ? 'lasting' : 'for now';
         const isHeld = open?.proposal.state === 'OPEN' && open.proposal.origin !== 'refusal';
-        return { existing: isHeld ? open : undefined, admitted };
+        return { existing: isHeld ? open : undefined, admitted, ...(now.isAdopted && { isAdopted: true }) };
       }
       const existing =
         now.kind === 'usable' || now.kind === 'pending'

@@ -39,6 +39,8 @@ interface ClusterChanges {
   /** For each, the active proposal that contains it. */
   readonly existing: readonly (ExistingProposal | undefined)[];
   readonly admitted: readonly PredictedAdmission['admitted'][];
+  /** Those that a baseline admits. */
+  readonly adopted?: readonly ShownChange[];
 }
 
 type ProposeOptions = SigningOptions & PagerOptions & { readonly full?: boolean; readonly isTask?: true };
@@ -208,7 +210,7 @@ async function partOf(
         `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(changes[i] as ProposedChange)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
       );
   const [existing, admitted] = [answers.map((one) => one.existing), answers.map((one) => one.admitted)];
-  return { cluster, found, existing, admitted };
+  return { cluster, found, existing, admitted, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
 }
 
 /**
@@ -218,12 +220,16 @@ async function partOf(
 function withoutAdmitted(terminal: Terminal, parts: readonly ClusterChanges[]): readonly ClusterChanges[] {
   const isAll = parts.every(({ admitted }) => !admitted.includes(undefined));
   if (parts.length > 1 && parts.some(({ admitted }) => admitted.some((one) => one !== 'lasting'))) return parts;
-  return parts.map(({ cluster, found, existing, admitted }) => {
+  return parts.map(({ cluster, found, existing, admitted, adopted = [] }) => {
     const objectAt = (i: number): string => auditKey.object((found[i] as ShownChange).change.attributes);
     const voted = new Set(admitted.flatMap((one, i) => (isAll || one === 'lasting' ? [] : [objectAt(i)])));
     const stays = (_: unknown, i: number): boolean => voted.has(objectAt(i));
-    const titles = found.filter((one, i) => !stays(one, i)).map(({ change }) => shortTitle(change));
-    printTitles(terminal, titles, 'is already approved');
+    const titles = (isAdopted: boolean): readonly string[] =>
+      found
+        .filter((one, i) => !stays(one, i) && adopted.includes(one) === isAdopted)
+        .map(({ change }) => shortTitle(change));
+    printTitles(terminal, titles(false), 'is already approved');
+    printTitles(terminal, titles(true), 'leads to the adopted baseline, and needs no vote');
     return { cluster, found: found.filter(stays), existing: existing.filter(stays), admitted: admitted.filter(stays) };
   });
 }

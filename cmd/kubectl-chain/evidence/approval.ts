@@ -1,18 +1,20 @@
 import { normalDifference, pathsOfChanges } from '../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { historyOf, validResultsOf } from '../../../src/modules/admission/results/history.ts';
+import { historyOf, isFormOf, validResultsOf } from '../../../src/modules/admission/results/history.ts';
 import type { ChangeAttestation } from '../../../src/types/change.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from '../proposals/approved-object.ts';
+import { adoptedText } from './verify-baseline.ts';
 
 export interface Approval {
   /** The proposal that approved the object; null if it needed no votes. */
   readonly proposal: number | null;
   readonly text: string;
+  readonly adopted?: true;
   /** Paths at which it differs from the approved object; absent if there are none, or they are unknown. */
   readonly unapproved?: readonly string[];
 }
@@ -31,6 +33,17 @@ export async function approvalOf(
   const { approved } = await evaluateOnState(session.reader, (docs) =>
     validResultsOf(historyOf(docs, nativeBackend.sha256, attributes)),
   );
+  const baseline = approved.find(({ adopted }) => adopted !== undefined);
+  if (baseline !== undefined && proposal === null) {
+    const isAsAdopted = [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
+    const release = baseline === approved[0] ? '' : `, rolled back from proposal/${approved[0]?.proposal}`;
+    if (isAsAdopted || code === 'GOVERNANCE_BASELINE') {
+      const except = isAsAdopted ? '' : ', except for what others wrote without votes';
+      return { proposal, adopted: true, text: `${adoptedText(baseline)}${release}${except}` };
+    }
+    if (release === '')
+      return { proposal, text: `not ${adoptedText(baseline)}: ${attributes.user} changed it without votes` };
+  }
   const result = proposal === null ? approved[0] : approved.find((one) => one.proposal === proposal);
   if (result === undefined) {
     if (proposal !== null) return asApproved(proposal);

@@ -25,6 +25,8 @@ export interface Verification {
   readonly record: number | null;
   /** Whose votes the object rests on; absent where that was not asked, null where none were needed. */
   readonly proposal?: number | null;
+  /** The object is a baseline, which observers attested and nobody voted on. */
+  readonly adopted?: true;
   /** Paths at which the object differs from the approved one, because somebody wrote them who needed no votes. */
   readonly unapproved?: readonly string[];
   /** Paths that the control plane has written since the record; their values were not compared. */

@@ -89,6 +89,7 @@ export async function verifyPeriod(
   const ticketsNotAdmitted = new Set<string>();
   const undecidedWrites = new UndecidedWrites();
   let undecided = 0;
+  let adopted = 0;
   for await (const { block, records } of blocksIn(leaves()))
     for (const record of records) {
       const approval = approvals.of(record);
@@ -98,6 +99,7 @@ export async function verifyPeriod(
       if (approval?.status === 'UNPROVEN') counts.unproven += 1;
       if (record.leaf.result.decision === 'ADMITTED') {
         counts.changes += 1;
+        if (record.leaf.result.code === 'GOVERNANCE_BASELINE') adopted += 1;
         if (approval === undefined) counts.withoutVotes += 1;
         else if (approval.incident !== null) counts.emergencies += 1;
         else if (approval.status !== 'UNPROVEN') counts.approved += 1;
@@ -130,6 +132,7 @@ export async function verifyPeriod(
   const unproven = counts.unproven === 0 ? '' : `; ${counts.unproven} unproven`;
   const { size } = ticketsNotAdmitted;
   const tickets = size === 0 ? '' : `; ${counted(size, 'more change')} made with a ticket, without a decision to admit`;
+  const baselines = adopted === 0 ? '' : ` (${adopted} led to an adopted baseline)`;
   const spooled = undecided === 0 ? '' : `; ${counted(undecided, 'more change')} admitted without a quorum`;
   return {
     subject: folder,
@@ -137,13 +140,14 @@ export async function verifyPeriod(
     outcome: !isCovered ? 'INCOMPLETE' : counts.unproven > 0 ? 'UNPROVEN' : 'MATCH',
     reason: isOutside
       ? `the export covers nothing of the period: it reaches from ${timeText(period.sinceMs)} to ${timeText(period.untilMs)}`
-      : `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${tickets}${spooled}${unproven}`,
+      : `${isCovered ? '' : 'the export covers only a part of the period: '}all ${counted(counts.records, 'record')} from ${since} to ${until}; of ${counted(counts.changes, 'admitted change')}, ${counts.approved} approved, ${counts.emergencies} in an emergency, ${counts.withoutVotes} needed no votes${baselines}${tickets}${spooled}${unproven}`,
     period: {
       chain: period.genesis.hash,
       since,
       until,
       ...counts,
       ticketsNotAdmitted: size,
+      ...(adopted > 0 && { adopted }),
       ...(undecided > 0 && { undecided }),
     },
   };

@@ -271,5 +271,6 @@ const timeText = (ms: number): string => new Date(ms).toISOString();
 /** The decision, with its reason if there is one: a change without votes was admitted too. */
 function decisionText({ leaf }: ProvenRecord): string {
   const { decision, code } = leaf.result;
+  if (code === 'GOVERNANCE_BASELINE') return `${decision} without votes, because it leads to the adopted baseline`;
   return code === 'OK' ? decision : `${decision} (${code})`;
 }

@@ -23,6 +23,7 @@ import { approvalOf } from './approval.ts';
 import { reviewOf, withoutControllers } from './as-recorded.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, type Verification } from './verification.ts';
+import { verifyBaseline } from './verify-baseline.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
 import { jsonText } from '../output/json.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
@@ -178,12 +179,14 @@ async function verifyObject(
       reason: `the newest ${historyMax} records about this object do not contain it, and older ones were not read`,
     };
   const undecided = undecidedSince(records, object, latest?.record.index);
+  const adopted = latest === undefined ? await verifyBaseline(session, object, records, options) : undefined;
   if (latest === undefined)
     return {
       subject,
       outcome: 'NOT_LOGGED',
       record: null,
-      reason: `the log has no admitted change of this object${undecided}`,
+      ...adopted,
+      reason: (adopted?.reason ?? 'the log has no admitted change of this object') + undecided,
     };
   const { record, attributes, attestation } = latest;
   const result = (outcome: Verification['outcome'], why: string): Verification => ({

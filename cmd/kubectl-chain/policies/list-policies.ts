@@ -2,18 +2,20 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
 import type { PolicyDocument } from '../../../src/machine/active-config.ts';
 import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import type { Hash } from '../../../src/types/brand.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import { conditionWarnings } from '../chain/condition-warnings.ts';
 import { withReadSession } from '../chain/session.ts';
 import { listedDocuments } from '../chain/state-documents.ts';
 import type { ListOptions } from '../output/options.ts';
-import { printList, printOne, withoutKind, type View } from '../output/print.ts';
+import { isTable, printList, printOne, withoutKind, type View } from '../output/print.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { baselineStatus } from './baseline-notes.ts';
 
 interface PolicyJson {
   readonly name: string;
-  readonly digest: string;
+  readonly digest: Hash;
   readonly sinceHeight: number;
   readonly spec: PolicySpec;
 }
@@ -63,6 +65,7 @@ export async function policies(terminal: Terminal, name: string | undefined, opt
     if (name === undefined) return printList(terminal, options, policyView, found);
     const [only] = found;
     if (only === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `policy/${withoutKind(name, 'policy')}` });
+    if (isTable(options)) for (const line of await baselineStatus(reader, only)) terminal.stderr(`note: ${line}\n`);
     return printOne(terminal, options, policyView, only);
   });
 }

@@ -6,12 +6,14 @@ import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import { clusterKey, KEY, policyKey, policyVersionKey } from '../../../src/machine/state-keys.ts';
+import { adopts } from '../../../src/modules/baselines/adoption.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { listedDocuments } from '../chain/state-documents.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 import { withStandIns } from '../config/stand-in-review.ts';
+import { baselineNotes } from './baseline-notes.ts';
 import { policyWeakenings, uncovered } from './policy-weakenings.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 
@@ -28,6 +30,7 @@ export async function reviewPolicy(
     ? await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey)
     : [];
   const zone = after && zoneNotes(clusters, after);
+  const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
   const inForce = (await context.document<Policy>(policyKey(name)))?.spec;
   const review = await compare<PolicySpec>(context, {
     subject: `policy ${name}`,
@@ -43,12 +46,14 @@ export async function reviewPolicy(
         if (earlier.type === 'policy-put' && earlier.name === name) yield* canonical(earlier.spec);
     },
     effects: (before) => {
+      const notes = [...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
       if (before === undefined)
-        return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone };
+        return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone, notes };
       // The only organisation is never excluded.
       const isFreed = isSole && before.require.excludeAuthor === 'person' && after?.require.excludeAuthor === 'org';
       return {
         ...zone,
+        notes,
         weakenings: [
           ...policyWeakenings(before, after),
           ...when(isFreed, 'the author may vote'),

@@ -3,6 +3,7 @@ import { exactDuration, humanDuration } from '../output/age.ts';
 import { commentsText } from './comments.ts';
 import type { ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
+import { rollbackNote } from './rollback-notes.ts';
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 import { rejectionLines } from './rejections.ts';
@@ -52,6 +53,7 @@ export function proposalReview(
       'Valid only for',
       proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`,
     ],
+    ['Rollback', rollbackNote(proposal)],
     ...proposal.requirements.map((requirement) => ['Policy', requirementText(requirement)] as const),
     ...proposal.votes.map(
       ({ org, member, choice, reason, frozen }) =>

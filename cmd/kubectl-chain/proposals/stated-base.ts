@@ -23,6 +23,7 @@ import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from './approved-object.ts';
 import type { LoadedProposal } from './proposal.ts';
 import { otherRecreationStep } from './recreation-steps.ts';
+import { baselineLines } from './rollback-notes.ts';
 import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
 import { printable } from '../terminal/printable.ts';
 
@@ -73,9 +74,14 @@ export async function checkedBases(
   );
   const approved = approvedObjects(session, identity);
   const checked = new Map<number, CheckedBase>();
-  await mapConcurrently([...linked.entries()], checkedAtOnceMax, async ([i, one]) =>
-    checked.set(one.index, await checkAgainstState(proposal, one, states[i] as ObjectState, approved)),
-  );
+  await mapConcurrently([...linked.entries()], checkedAtOnceMax, async ([i, one]) => {
+    const state = states[i] as ObjectState;
+    const found = await checkAgainstState(proposal, one, state, approved);
+    checked.set(one.index, {
+      ...found,
+      lines: [...found.lines, ...baselineLines(proposal, all, one.change, state.results)],
+    });
+  });
   const unlinked = waiting.filter(({ isLinked }) => !isLinked);
   const recorded = unlinked.length === 0 ? undefined : await recordedObjects(session, identity, proposal.cluster);
   await mapConcurrently(unlinked, checkedAtOnceMax, async (one) =>
@@ -121,7 +127,8 @@ async function checkAgainstState(
   approved: ReturnType<typeof approvedObjects>,
 ): Promise<CheckedBase> {
   const { attributes, commitment } = shown.change;
-  const [lasting] = results.approved;
+  // No voter has seen a baseline.
+  const lasting = results.approved.find(({ adopted }) => adopted === undefined);
   const isApproved = lasting !== undefined && lasting.object === commitment.base;
   const newest = newestRequest(witnessed);
   const isSeen =

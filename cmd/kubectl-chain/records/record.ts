@@ -219,7 +219,8 @@ function hasObserverQuorum(nodes: readonly string[], cluster: string, state: Sta
 export function isBookkeeping(record: RecordJson): boolean {
   const { operation, decision, subresource, actor, paths, proposal } = record;
   const isOfController =
-    shownDecision(record) === 'RECORDED' || (decision === 'ADMITTED' && actor.startsWith('system:serviceaccount:'));
+    shownDecision(record) === 'RECORDED' ||
+    (decision === 'ADMITTED' && shownDecision(record) !== ADOPTED && actor.startsWith('system:serviceaccount:'));
   if (operation !== 'UPDATE' || proposal !== null || !isOfController) return false;
   return subresource === 'status' || (paths.length > 0 && paths.every((path) => /^\/(metadata|status)\//.test(path)));
 }
@@ -233,8 +234,12 @@ export const BREAK_GLASS = 'BREAK-GLASS';
 /** Decision of a write of the open zone that a node admitted because the chain could not decide. */
 export const NO_QUORUM = 'NO-QUORUM';
 
+/** Decision of a change that was admitted without votes because it leads to a baseline. */
+export const ADOPTED = 'ADOPTED';
+
 export function shownDecision({ decision, code, undecided }: RecordJson): string {
   if (decision === 'RECORDED' && undecided !== undefined) return NO_QUORUM;
+  if (code === 'GOVERNANCE_BASELINE') return ADOPTED;
   if (code === 'GOVERNANCE_BREAK_GLASS') return BREAK_GLASS;
   return code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? WARNED : decision;
 }

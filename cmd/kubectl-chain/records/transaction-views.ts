@@ -166,6 +166,7 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       name: String(header.height),
       digest: header.appHash,
     })),
+    'baseline-report': housekeeping(['ADOPT'], ['policies'], ({ cluster, policy }) => ({ cluster, name: policy })),
     'canary-report': housekeeping(['CANARY-REPORT'], [], ({ cluster }) => ({ cluster })),
     tick: housekeeping(['TICK'], [], () => ({})),
     epoch: housekeeping(['CLOSE', 'RENEW'], ['epochs'], ({ act }) => ({

@@ -143,11 +143,13 @@ export class Changes {
     }
     const isEmergency = isTicket || code === 'GOVERNANCE_BREAK_GLASS';
     const isWarned = code === 'GOVERNANCE_VOTES_NOT_ENFORCED';
+    const isAdopted = code === 'GOVERNANCE_BASELINE';
     const use = isEmergency
       ? [index, ...result.witnesses].map((one) => emergencyUses.get(one)).find(Boolean)
       : undefined;
     const policiesOf = isWarned ? warningPolicies : matchedPolicies;
-    const policies = isEmergency || isWarned ? policiesOf(configuration.policies.allAt(timeMs), attributes) : [];
+    const policies =
+      isEmergency || isWarned || isAdopted ? policiesOf(configuration.policies.allAt(timeMs), attributes) : [];
     const amendment = configuration.amendments.get(index) ?? null;
     const spooled = this.#undecided.spooledIn(payload);
     const erased = configuration.erased.has(bodyHash);
@@ -156,7 +158,11 @@ export class Changes {
       exception: isTicket ? 'ticket' : isEmergency ? 'break-glass' : isWarned ? 'warned' : null,
       record: index,
       author: configuration.memberAt(attributes.cluster, attributes.user, timeMs) ?? attributes.user,
-      reason: isTicket ? `ticket ${ticketName(ticket)}` : (use?.incident ?? ''),
+      reason: isTicket
+        ? `ticket ${ticketName(ticket)}`
+        : isAdopted
+          ? 'leads to the adopted baseline'
+          : (use?.incident ?? ''),
       policies: policies.map(({ name }) => name),
       proposal: result.proposal,
       stored: 'unknown',

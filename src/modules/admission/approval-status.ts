@@ -11,6 +11,7 @@ import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
 import type { PolicyDocument } from '../../machine/active-config.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
+import { undoneCreation } from './results/baseline.ts';
 import { isOutdated, type ApprovedResult } from './results/history.ts';
 import { policyKey } from '../../machine/state-keys.ts';
 import { heldDigest, useOf } from '../proposals/proposals.ts';
@@ -46,6 +47,8 @@ export type ApprovalStatus =
       readonly valid: ApprovedResult;
       /** It is a rollback, or the return from one. From app version 7 on. */
       readonly switches: boolean;
+      /** It leads to a baseline, so no vote approved it. From app version 8 on. */
+      readonly isAdopted: boolean;
     }
   /** There is a live proposal for it; `code` says what is missing. */
   | {
@@ -84,9 +87,12 @@ export function approvalStatus(
     return status.kind === 'unproposed' ? unproposedStatus(docs, sha256, [change], binding, timeMs) : status;
   }
   const state = stateFor(docs, sha256, change);
-  const valid = validResultOf(state, change, matched, timeMs);
+  const undone = undoneCreation(docs, state, change, matched, timeMs);
+  const valid = undone ?? validResultOf(state, change, matched, timeMs);
+  const [lasting] = state.results.approved;
+  const replicas = lasting?.adopted ? null : lasting?.replicas;
   const forms = asReviewed(sha256, change, state).flatMap(({ by, reviewed }) =>
-    [reviewed, ...withReplicas(sha256, reviewed, state.results.approved[0]?.replicas)].map((one) => ({ ...one, by })),
+    [reviewed, ...withReplicas(sha256, reviewed, replicas)].map((one) => ({ ...one, by })),
   );
   const proposals = forms
     .map(({ by, ...one }) =>
@@ -116,6 +122,7 @@ export function approvalStatus(
     proposal: valid.proposal,
     valid,
     switches: switches(state, change, valid, timeMs),
+    isAdopted: valid.adopted !== undefined || undone !== undefined,
   };
 }
 

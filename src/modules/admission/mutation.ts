@@ -122,6 +122,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       const { proposal, binding } = status;
       recordAdmission(x, attributes, undefined);
       recordResult(x, attestation, leaf, { valid: status.valid });
+      if (status.isAdopted) return txResult('ADMITTED', 'GOVERNANCE_BASELINE', { binding });
       return txResult('ADMITTED', admitted, { proposal, binding });
     }
     case 'emergency':

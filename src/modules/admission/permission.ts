@@ -11,8 +11,8 @@ import { approvalStatus, type ApprovalStatus } from './approval-status.ts';
 /** The state of a change by its votes, unless an act for an emergency decides. */
 export type Permission =
   | ApprovalStatus
-  /** The votes of this proposal would admit it, but an organisation has stopped it. */
-  | { readonly kind: 'braked'; readonly binding: BindingMode; readonly proposal: number; readonly brake: Brake }
+  /** The votes of this proposal, or else a baseline, would admit it, but an organisation has stopped it. */
+  | { readonly kind: 'braked'; readonly binding: BindingMode; readonly proposal: number | null; readonly brake: Brake }
   /** Votes or a brake would refuse it, but this organisation has opened break-glass for its user. */
   | { readonly kind: 'emergency'; readonly binding: BindingMode; readonly org: OrgId };
 
@@ -37,7 +37,7 @@ export function permissionOf(
   function unlessBraked(admitted: Extract<ApprovalStatus, { kind: 'usable' | 'valid-result' }>): Permission {
     const brake = brakeOn(docs, change.attributes, timeMs);
     if (brake === undefined) return admitted;
-    const proposal = admitted.kind === 'usable' ? admitted.proposal.id : admitted.proposal;
+    const proposal = admitted.kind === 'usable' ? admitted.proposal.id : admitted.isAdopted ? null : admitted.proposal;
     return { kind: 'braked', binding, proposal, brake };
   }
 }

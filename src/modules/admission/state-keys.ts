@@ -7,6 +7,8 @@ export const clusterKeyIdKey = (cluster: string): string => `cluster-key/${clust
 /** Its body, if refusals created it; see `gathering.ts`. */
 export const gatheredKey = (id: number): string => `proposal/${id}/gathered`;
 export const witnessedKey = (object: Hash): string => `witnessed/${object}`;
+/** Exists while a release that went back to a baseline may still be rolled back. */
+export const rolledBackKey = (proposal: number): string => `rolled-back/${proposal}`;
 export const pairKey = (hash: Hash): string => `pair/${hash}`;
 /** The reservation that an admission belongs to, while it lasts. */
 export const decisionKey = (leaf: number): string => `decision/${leaf}`;

@@ -8,10 +8,15 @@ import { policyKey, KEY } from '../../machine/state-keys.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
 import { POLICIES_MAX } from '../../governance/policy.ts';
+import { noteAdoption } from '../baselines/adoption.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
 
-export function putPolicy(x: Execution, { name, spec: rawSpec, replaces }: ConfigChanges['policy-put']): void {
+export function putPolicy(
+  x: Execution,
+  { name, spec: rawSpec, replaces }: ConfigChanges['policy-put'],
+  proposal: number,
+): void {
   checkPolicyName(name);
   checkReplaces('policy-put', name, x.docs.get<PolicyDocument>(policyKey(name))?.digest, replaces);
   const spec = parsePolicySpec(rawSpec, x.appVersion);
@@ -19,6 +24,7 @@ export function putPolicy(x: Execution, { name, spec: rawSpec, replaces }: Confi
   addToList(x, KEY.policies, name);
   if (listOf(x.docs, KEY.policies).length > POLICIES_MAX)
     throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });
+  noteAdoption(x, name, spec, proposal);
   const digest = policyDigest(x.chain.sha256, name, spec);
   x.docs.put(policyKey(name), { name, spec, digest, sinceHeight: x.height } satisfies PolicyDocument);
 }

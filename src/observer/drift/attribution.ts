@@ -140,7 +140,7 @@ export class Attribution implements ObjectSink {
    * Whether this observer would have found the problem of an object that others name: it has read the resource that far, and no version of the object
    * waits.
    */
-  hasReached({ group, resource, uid, resourceVersion }: FoundObject): boolean {
+  hasReached({ group, resource, uid, resourceVersion }: Omit<FoundObject, 'reason'>): boolean {
     const followed = this.#progress.versionsOf({ group, resource });
     // This observer does not watch the resource, so nothing more will be seen of it.
     if (followed === undefined) return true;

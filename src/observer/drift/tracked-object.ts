@@ -67,11 +67,8 @@ export class TrackedObject {
   /** Content of the latest version seen, by served version; equal content is bookkeeping or status. */
   readonly #content = new Map<string, string>();
 
-  constructor({ group, resource, namespaced }: ApiResource, object: JsonObject) {
-    const name = textAt(object, 'metadata', 'name');
-    // For the API server, a Namespace is in itself.
-    const own = !namespaced && group === '' && resource === 'namespaces' ? name : '';
-    this.name = { group, resource, namespace: textAt(object, 'metadata', 'namespace') || own, name };
+  constructor(resource: ApiResource, object: JsonObject) {
+    this.name = objectNameOf(resource, object);
     this.uid = uidOf(object);
   }
 
@@ -140,6 +137,13 @@ export class TrackedObject {
     const object = { ...this.name, uid: this.uid, resourceVersion, reason };
     return { at, object, seenMs, behindMs, foundMs, isBootstrap };
   }
+}
+
+export function objectNameOf({ group, resource, namespaced }: ApiResource, object: JsonObject): ObjectName {
+  const name = textAt(object, 'metadata', 'name');
+  // For the API server, a Namespace is in itself.
+  const own = !namespaced && group === '' && resource === 'namespaces' ? name : '';
+  return { group, resource, namespace: textAt(object, 'metadata', 'namespace') || own, name };
 }
 
 /** Whether the object is being deleted. */

@@ -2,3 +2,4 @@
 
 import './shared-playground.ts';
 import './proposals.ts';
+import './baseline.ts';

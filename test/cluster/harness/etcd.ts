@@ -48,3 +48,7 @@ export function putConfigMapIntoEtcd(cluster: Cluster, object: Stored): Promise<
 export function deleteConfigMapFromEtcd(cluster: Cluster, namespace: string, name: string): Promise<void> {
   return post(cluster, '/v3/kv/deleterange', { key: keyOf('configmaps', { namespace, name }) });
 }
+
+export function compactEtcd(cluster: Cluster, revision: string): Promise<void> {
+  return post(cluster, '/v3/kv/compaction', { revision });
+}

@@ -307,6 +307,20 @@ export const payloads: readonly Payload[] = [
   },
   {
     ...base,
+    kind: 'baseline-report',
+    node,
+    cluster: 'prod' as ClusterId,
+    policy: 'shop',
+    proposal: 3,
+    revision: '12',
+    listed: 2,
+    handled: 1,
+    objects: [
+      { group: 'apps', resource: 'deployments', namespace: 'shop', name: 'web', forms: [hashOf('web')], replicas: 2 },
+    ],
+  },
+  {
+    ...base,
     kind: 'refusals',
     node,
     cluster: 'prod' as ClusterId,

@@ -20,6 +20,8 @@ export interface ApprovedResult {
   readonly object: Hash;
   readonly replicas: number | null;
   readonly removed?: true;
+  /** A release removed it, so a rollback may create its baseline again. From app version 8 on. */
+  readonly pruned?: true;
   /** A hook, which its tool may also delete during the time of a release. */
   readonly passing?: true;
   /** How often it ran without another vote. */
@@ -52,6 +54,10 @@ export interface FirstUse {
   /** The old object of the request, which a rollback goes back to. */
   readonly from?: Hash;
 }
+
+/** Whether a commitment is that of the approved or adopted object. */
+export const isFormOf = ({ object, adopted }: ApprovedResult, commitment: Hash | null | undefined): boolean =>
+  (adopted?.forms ?? [object]).some((form) => form === commitment);
 
 /** By then, observers have reported an admitted change that was not stored. */
 export const REPORTED_MS = 120_000;
@@ -181,8 +187,8 @@ function afterResult(
   const isSame = newest?.object === object && newest.replicas === replicas;
   const older = isSame ? approved.slice(atMs <= untilMs ? 1 : approved.length) : approved;
   // An object that was removed by a vote needs another vote to come back.
-  const others = result.removed ? [] : older.filter((one) => one.proposal !== proposal);
-  const previous = others.find((one) => one.object === first?.from) ?? others[0];
+  const others = result.removed && !result.pruned ? [] : older.filter((one) => one.proposal !== proposal);
+  const previous = others.find((one) => isFormOf(one, first?.from)) ?? others[0];
   const lasting = {
     ...result,
     ...(isSame && newest.step && { step: newest.step }),

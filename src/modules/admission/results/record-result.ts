@@ -26,6 +26,7 @@ import {
   type ValidResults,
   type HistoryEntry,
 } from './history.ts';
+import { noteRollback, prunesBaseline } from './baseline.ts';
 import { emptiedKey, notedKey, resultKey } from '../state-keys.ts';
 import { isRun, leadsTo, objectOf } from './valid-result.ts';
 import { noteLost, recordWitnessed, replacesUnvoted } from './witnessed.ts';
@@ -137,6 +138,7 @@ function withAdmission(x: Execution, history: History, change: AttestedChange, a
   const as = basis === undefined ? 'free' : valid === undefined ? 'other' : direction;
   const witnessed = recordWitnessed(x, state, change, { leaf: at.leaf, as, by: proposalOf(basis) });
   if (basis === undefined) return undefined;
+  if (valid?.adopted !== undefined) noteRollback(x, state, change);
   if (valid !== undefined) return withRepeat(history, valid, change, at, !isVoted(basis) && isRun(change));
   const noted = entryOf(state, change, at, basis);
   if (noted?.did !== 'result' || !isVoted(basis)) return noted && { history: withEntry(history, noted, ENTRIES_MAX) };
@@ -147,6 +149,7 @@ function withAdmission(x: Execution, history: History, change: AttestedChange, a
   const result: ApprovedResult = {
     ...noted.result,
     ...(ignored && { ignored: ignored.filter((path) => /\/metadata\/(annotations|labels)\//.test(path)) }),
+    ...(prunesBaseline(x.docs, state, change, basis.proposal) && { pruned: true }),
     ...(isNew && { created: at.leaf }),
     ...(delta && { step: { delta, ...(undo && !replacesUnvoted(witnessed, change) && { undo }) } }),
   };
@@ -243,9 +246,10 @@ function entryOf(state: ValidResults, requested: AttestedChange, at: At, basis: 
 
 function approvedBy(
   { id, requirements, executionMs }: Proposal,
-  { approved }: ValidResults,
+  state: ValidResults,
   change: AttestedChange,
 ): ApprovedResult {
+  const approved = state.approved.filter(({ adopted }) => adopted === undefined);
   const object = objectOf(change);
   const { replicas, passing } = change.commitment;
   const { asked = null, was = null } = replicas ?? {};

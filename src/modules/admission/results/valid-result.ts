@@ -1,8 +1,9 @@
+import { isObservedOnly } from '../../../change/index.ts';
 import { freePathTest } from '../../../governance/free-paths.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import type { Hash } from '../../../types/brand.ts';
-import type { AttestedChange } from '../../../types/change.ts';
-import type { ApprovedResult, ApprovedRequirement } from './history.ts';
+import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
+import { isFormOf, type ApprovedResult, type ApprovedRequirement } from './history.ts';
 import type { ObjectState } from './reviewed-base.ts';
 import { absentAt } from './witnessed.ts';
 
@@ -28,6 +29,7 @@ export function validResultOf(
   return valid.find(
     (result, i) =>
       (isCleared ? result.passing : leadsTo(change, result, matched, steps[i])) &&
+      (result.adopted === undefined || mayUseBaseline(change, i > 0)) &&
       !(isRun(change) && (result.runs ?? 0) >= RUNS_MAX) &&
       // Its voters saw a new object. If there was one already, they did not see what an UPDATE would replace.
       (operation === 'CREATE' || absentAt(witnessed, change.attributes) >= (result.created ?? -1)) &&
@@ -36,8 +38,21 @@ export function validResultOf(
   );
 }
 
-export const isRun = ({ attributes: { operation, group, resource } }: AttestedChange): boolean =>
-  operation === 'CREATE' && ['batch/jobs', '/pods'].includes(`${group}/${resource}`);
+/**
+ * A baseline is only the target of a rollback, or anybody could revert a rotated Secret. Before the first release it admits what leaves the content as it
+ * is, such as the labels of a tool. Observers judge the kinds for which the API server calls no webhook, and accept only approvals.
+ */
+function mayUseBaseline(change: AttestedChange, isRollback: boolean): boolean {
+  const { base, result, replicas, passing } = change.commitment;
+  if (isRun(change) || passing || isObservedOnly(change.attributes.group)) return false;
+  return isRollback || (base === result && replicas?.asked === replicas?.was);
+}
+
+export const isRunnable = ({ group, resource }: ObjectPlace): boolean =>
+  ['batch/jobs', '/pods'].includes(`${group}/${resource}`);
+
+export const isRun = ({ attributes }: AttestedChange): boolean =>
+  attributes.operation === 'CREATE' && isRunnable(attributes);
 
 /** Each value excludes more voters than the one before it. */
 const EXCLUSIONS = ['none', 'person', 'org'];
@@ -66,7 +81,8 @@ export function leadsTo(
 ): boolean {
   const { replicas, delta, exact } = change.commitment;
   const isRight = replicas === undefined || replicas.asked === replicas.was || replicas.asked === result.replicas;
-  const isThere = [objectOf(change), exact].includes(result.object) || (step !== undefined && step === delta);
+  const isThere =
+    [objectOf(change), exact].some((form) => isFormOf(result, form)) || (step !== undefined && step === delta);
   return isRight && isThere && areStillFree(result.ignored ?? [], change, matched);
 }
 

@@ -7,7 +7,7 @@ import { objectHash } from '../../proposals/review-hashes.ts';
 import type { ReadDocuments } from '../../../machine/documents.ts';
 import type { Execution } from '../../../machine/execution.ts';
 import { newestVersionFirst } from '../../../machine/resource-version.ts';
-import type { ValidResults } from './history.ts';
+import { isFormOf, type ValidResults } from './history.ts';
 import { witnessedKey } from '../state-keys.ts';
 import { SINCE_VERSION } from '../../../types/rules.ts';
 
@@ -182,7 +182,7 @@ function unvotedBefore(
   isNewest: boolean,
 ): readonly string[] {
   if (typeof base !== 'string' || approved.length === 0) return unvoted;
-  if (approved.some(({ object }) => object === base)) return isNewest ? [] : unvoted;
+  if (approved.some((one) => isFormOf(one, base))) return isNewest ? [] : unvoted;
   // Otherwise somebody wrote it around the gate, and nobody knows what.
   return requests.some((one) => one.result === base || one.base === base) ? unvoted : [EVERYTHING];
 }

@@ -2,10 +2,12 @@ import { zoneRule } from '../../../../src/governance/zone-rules.ts';
 import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
 import { hookClientHash } from '../../../../src/change/gate/hook-entry.ts';
 import { resultCommitmentOf } from '../../../../src/modules/tasks/task.ts';
-import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
+import type { ClusterId, Hash, OrgId } from '../../../../src/types/brand.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { findingBy, found, guardAt, openAt, replacesOf } from '../../../unit/modules/findings/findings.ts';
+import { GovernedObject } from '../../../unit/modules/admission/results/governed-object.ts';
+import { baselineReport, baseOf } from '../../../unit/modules/baselines/reports.ts';
 import { reportBy, type Steps } from '../../../unit/modules/gaps/reports.ts';
 import { CLUSTER, hashOf, persisted, sha256, signerOf } from '../../../unit/app/test-chain.ts';
 import { glassOf, issue, use } from '../../../unit/modules/emergency/tickets.ts';
@@ -78,6 +80,27 @@ function canaries(chain: Recorder): void {
   chain.offer(reportBy(chain, 'beta', [['unproven', chain.nowMs - HOUR_MS]], name));
   report(Array.from({ length: 32 }, (_, i) => [i % 2 === 0 ? 'unproven' : 'proven', chain.nowMs]));
   report([['closed', chain.nowMs]]);
+}
+
+function baseline(chain: Recorder): void {
+  const policy = chain.fresh('adopting');
+  const match = [{ resources: [{ group: `${policy}.example`, resource: '*' }] }];
+  const spec = { clusters: [CLUSTER], match, require: { approvals: 2 }, binding: 'result', baseline: 'adopt' };
+  const object = (resource: string): GovernedObject =>
+    new GovernedObject({ chain, kind: { group: `${policy}.example`, resource } });
+  const [old, next] = [{ image: 'v1' }, { image: 'v2' }];
+  const [web, pruned] = [object('apps').put(old), object('settings').put(old)];
+  chain.must(chain.configure('alpha', [{ type: 'policy-put', name: policy, spec, replaces: null }]));
+  const adoption = { policy, proposal: chain.newest };
+  chain.send(baselineReport(chain, 'beta', [], adoption));
+  chain.must(chain.carry(adoption.proposal), 'EXECUTED');
+  const release = [web.change(old, next), pruned.change(old, null)];
+  chain.send(...OBSERVERS.map((org) => baselineReport(chain, org, release.map(baseOf), adoption)));
+  chain.must(chain.propose('alpha', release));
+  chain.approve(chain.newest);
+  for (const change of [...release, pruned.change(null, old), web.change(next, old)]) chain.request(change, 'ADMITTED');
+  const replaces = chain.policies().find(({ name }) => name === policy)?.digest as Hash;
+  chain.decide({ type: 'policy-delete', name: policy, replaces });
 }
 
 function notary(chain: Recorder): void {
@@ -196,5 +219,6 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'task', since: 5, play: task },
   { name: 'conversation', since: 7, play: conversation },
   { name: 'periods of a scope', since: 8, play: gateScopes },
+  { name: 'baseline', since: 8, play: baseline },
   { name: 'canaries', since: 8, play: canaries },
 ];

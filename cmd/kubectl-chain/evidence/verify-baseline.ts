@@ -1,0 +1,69 @@
+import type { VerifiedRecord } from '../../../src/client/answer.ts';
+import { pathOf } from '../../../src/codec/object-path.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import { baselineOf } from '../../../src/modules/admission/results/baseline.ts';
+import { isFormOf, type ApprovedResult } from '../../../src/modules/admission/results/history.ts';
+import { auditKey } from '../../../src/schema/audit-keys.ts';
+import { identityIfAny } from '../chain/identity.ts';
+import { attestRulesInForce } from '../chain/policies-in-force.ts';
+import type { Session } from '../chain/session.ts';
+import { evaluateOnState } from '../chain/state-documents.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import type { KeyOptions } from '../output/options.ts';
+import { canonicalise, reviewRequest } from '../prediction/canonical.ts';
+import { writeRequest } from '../prediction/predict-request.ts';
+import { controlPlaneWrites, type ObjectName } from '../records/latest-change.ts';
+import type { Verification } from './verification.ts';
+
+export const adoptedText = ({ adopted, proposal }: ApprovedResult): string =>
+  `as adopted when policy ${adopted?.policy} began (${proposal === 0 ? 'genesis' : `proposal/${proposal}`})`;
+
+/** Compares an object whose content is not in the log with its baseline; undefined if it has none. `records`: its history. */
+export async function verifyBaseline(
+  session: Session,
+  object: ObjectName,
+  records: readonly VerifiedRecord[],
+  options: KeyOptions,
+): Promise<Omit<Verification, 'subject' | 'record'> | undefined> {
+  const baseline = await evaluateOnState(session.reader, (docs) => baselineOf(docs, nativeBackend.sha256, object));
+  if (baseline === undefined) return undefined;
+  const { cluster, namespace, name } = object;
+  const adopted = adoptedText(baseline);
+  const kube = new KubeApi(session.terminal, session.options);
+  const resource = await kube.servedResource(object.group, object.resource);
+  const live = await kube.get(pathOf(resource, resource.isNamespaced ? namespace : '', name));
+  if (live === undefined)
+    return { outcome: 'DRIFT', reason: 'the adopted object is gone, but no deletion is recorded' };
+  const unknown = (why: string) =>
+    ({ outcome: 'BODY_UNAVAILABLE', reason: `cannot tell whether the object is ${adopted}: ${why}` }) as const;
+  const identity = await identityIfAny(session, options);
+  if (identity === undefined) return unknown('only members may compare contents; use --key');
+  const request = reviewRequest(
+    writeRequest({ username: 'verify', groups: [] }, { resource, namespace, old: live }, live),
+  );
+  const rules = await attestRulesInForce(session);
+  const now = await canonicalise(session, identity, cluster, request, name, rules).catch((error: unknown) => {
+    if (!isChainError(error) || error.code === 'CLI_CANONICAL') throw error;
+    return error.message;
+  });
+  if (typeof now === 'string') return unknown(now);
+  const { base, exact, replicas } = now.change.commitment;
+  const writes = records
+    .flatMap(({ transaction }) => controlPlaneWrites(transaction.payload))
+    .filter((write) => auditKey.object(write) === auditKey.object(object));
+  const writerOf = (subresource: string): string | undefined =>
+    writes.find((write) => write.subresource === subresource)?.user;
+  if (baseline.replicas !== null && replicas?.asked !== baseline.replicas && writerOf('scale') === undefined)
+    return { outcome: 'DRIFT', reason: `the replicas are not ${adopted}` };
+  if (isFormOf(baseline, base) || isFormOf(baseline, exact))
+    return {
+      outcome: 'MATCH',
+      proposal: null,
+      adopted: true,
+      reason: `the object is ${adopted}; nobody voted on its content`,
+    };
+  const writer = writerOf('');
+  if (writer !== undefined) return unknown(`${writer} wrote values that the log does not have`);
+  return { outcome: 'DRIFT', reason: `the object is not ${adopted}` };
+}

@@ -1,0 +1,75 @@
+import { governsObject } from '../../governance/governed-object.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { activePolicies } from '../../machine/active-config.ts';
+import type { Execution } from '../../machine/execution.ts';
+import type { Hash } from '../../types/brand.ts';
+import type { ObjectPlace } from '../../types/change.ts';
+import {
+  after,
+  historyOf,
+  type ApprovedRequirement,
+  type ApprovedResult,
+  type HistoryDocument,
+  type HistoryEntry,
+} from '../admission/results/history.ts';
+import { isMet, isRunnable } from '../admission/results/valid-result.ts';
+import type { Adoption, BaselineObject } from './types.ts';
+
+type Placed = BaselineObject & ObjectPlace;
+
+/** The history of an object with this content at the leaf of the adoption; undefined if the object cannot be adopted, or is already. */
+export function adoptedHistory(x: Execution, adoption: Adoption, object: Placed): HistoryDocument | undefined {
+  const { own, recent } = historyOf(x.docs, x.chain.sha256, object);
+  const policies = activePolicies(x).filter(({ spec }) => governsObject(spec, object));
+  if (own.through > adoption.leaf || !policies.some(({ name }) => name === adoption.policy)) return undefined;
+  const earlier = recent.filter(({ leaf }) => leaf <= adoption.leaf);
+  const before = earlier.reduce(after, own.before);
+  const [lasting, ...previous] = before.approved;
+  // Only the deletion of its namespace or kind frees a name that a vote or break-glass has changed.
+  const isUnvoted = before.voted < 0 || earlier.some((one) => one.leaf === before.voted && !own.recent.includes(one));
+  if (lasting === undefined && !isUnvoted) return undefined;
+  const result = lasting === undefined ? baseline(adoption, object, policies) : carriedOver(lasting, object, policies);
+  if (result === undefined) return undefined;
+  return {
+    ...own,
+    before: { ...before, approved: [result, ...previous] },
+    through: adoption.leaf,
+    recent: own.recent
+      .filter(({ leaf }) => leaf > adoption.leaf)
+      .map((one, i) => (i === 0 ? withCheckedUndo(one, object) : one)),
+  };
+}
+
+const requirementOf = ({ name, spec }: Policy): ApprovedRequirement => ({ policy: name, ...spec.require });
+
+function baseline(
+  { policy, proposal }: Adoption,
+  { forms, replicas, ignored }: Placed,
+  policies: readonly Policy[],
+): ApprovedResult {
+  return {
+    proposal,
+    requirements: policies.map(requirementOf),
+    executionMs: 0,
+    object: forms[0] as Hash,
+    replicas,
+    ...(ignored && { ignored }),
+    adopted: { policy, forms },
+  };
+}
+
+/** An approval or baseline is never replaced. If the object still has that content, it counts under the new policy too. */
+function carriedOver(lasting: ApprovedResult, object: Placed, policies: readonly Policy[]): ApprovedResult | undefined {
+  const unmet = policies.filter((policy) => !isMet(policy, lasting.requirements));
+  if (unmet.length === 0 || !object.forms.includes(lasting.object) || lasting.passing || isRunnable(object))
+    return undefined;
+  const kept = lasting.requirements.filter(({ policy }) => !unmet.some(({ name }) => name === policy));
+  return { ...lasting, requirements: [...kept, ...unmet.map(requirementOf)] };
+}
+
+/** A release that came before the attestations could not tell whether its reverse restores something that bypassed the gate. */
+function withCheckedUndo(entry: HistoryEntry, { forms }: Placed): HistoryEntry {
+  if (entry.did !== 'result' || entry.result.step === undefined || forms.some((form) => form === entry.first?.from))
+    return entry;
+  return { ...entry, result: { ...entry.result, step: { delta: entry.result.step.delta } } };
+}
