@@ -15,7 +15,7 @@ const NS = 'adopted';
 const WAIT = { timeout: 120_000, interval: 300 };
 
 async function chain(...args: readonly string[]): Promise<string> {
-  const { code, shown } = await world.playground.chain('alice', args);
+  const { code, shown } = await world.playground.chain(args[0] === 'audit' ? null : 'alice', args);
   expect(code, shown).toBe(0);
   return shown;
 }

@@ -95,6 +95,7 @@ const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['requ
   require: { approvals: 1, requiredOrgs: [beta], veto: [gamma], excludeAuthor: 'none', signedAuthor: true },
   binding: 'result',
   mode: 'warn',
+  baseline: 'adopt',
   deadlines: { voting: '48h', execution: '1h' },
 };
 
