@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PendingDecisions } from '../../../../src/observer/persistence/pending-decisions.ts';
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, persisted } from '../../app/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 
@@ -17,7 +17,7 @@ test('the body of a pending change is searched for once at a time, and again if 
   const { store, app: reader } = await Node.of(decided);
   const searches: ((answer: Promise<Uint8Array | undefined> | undefined) => void)[] = [];
   const findBody = (_hash: Hash): Promise<Uint8Array | undefined> => new Promise((resolve) => searches.push(resolve));
-  const pending = new PendingDecisions({ cluster: CLUSTER, persisted, org: 'alpha' as OrgId, reader, store, findBody });
+  const pending = new PendingDecisions({ cluster: CLUSTER, org: 'alpha' as OrgId, reader, store, findBody });
   const list = async (): Promise<unknown> => {
     await new Promise(setImmediate);
     return [pending.list().map(({ decision, body }) => [decision, body]), searches.length];
@@ -35,7 +35,7 @@ test('the body of a pending change is searched for once at a time, and again if 
 });
 
 test('a change by break-glass that overtakes a proposal is pending for the observers that have not seen it stored', async () => {
-  const chain = new TestChain(emergencyGenesis({ appVersion: 8 })).ready();
+  const chain = alone(emergencyGenesis({ appVersion: 8 })).ready();
   chain.review(changeOf('waiting'));
   openBreakGlass(chain);
   const { leaf } = chain.review(changeOf('repair', { user: 'ann@alpha' }));
