@@ -50,7 +50,9 @@ export {
 export { hasAllocations, hasRandomSuffix } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, mapAt, textAt, withMember } from './json.ts';
-export { mayBeMutated, MUTATING_CONFIGURATIONS, mutatedResources, TEMPLATED } from './mutating-rules.ts';
+export { selectsLabels } from './workloads/label-selector.ts';
+export { coversCreation, MUTATOR_GROUP, MUTATOR_RESOURCES, mutatorObject, mutatorsOf, selectsCreation, type Mutator, type MutatorObject } from './workloads/mutators.ts';
+export { containersOf, followsTemplate, keepsPrograms, requestedLabels, TEMPLATED, workloadPair } from './workloads/templates.ts';
 export { hookAddress, withUrl, type HookAddress } from './gate/hook-address.ts';
 export { hookClientHash, hookEntryHash, hookEntryName, hookEntryProblems, isHookEntry } from './gate/hook-entry.ts';
 export { canaryNamespace, isGated, soleNamespace } from './gate/gate-scope.ts';

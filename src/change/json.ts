@@ -33,6 +33,12 @@ export function textAt(value: Json | undefined, ...keys: readonly string[]): str
   return typeof found === 'string' ? found : '';
 }
 
+/** The member if it is a list, otherwise empty. */
+export function listAt(value: Json | undefined, ...keys: readonly string[]): readonly Json[] {
+  const found = at(value, ...keys);
+  return isList(found) ? found : [];
+}
+
 /** A shallow copy without these keys. */
 export function without(object: JsonObject, keys: readonly string[]): Record<string, Json> {
   const copy = newObject();

@@ -33,6 +33,7 @@ export class BypassDetector {
   /** Receives the watched objects. */
   readonly attribution: Attribution;
   readonly #gate: GateDetectors;
+  readonly #drift: DriftDetector;
   readonly #gaps: GapReporter;
   readonly #parts: readonly { start(): void; stop(): void }[];
   readonly #comparesTemplates: boolean;
@@ -77,6 +78,7 @@ export class BypassDetector {
     });
     this.attribution = attribution;
     this.#gate = gate;
+    this.#drift = drift;
     this.#parts = [gate, this.#gaps, ...(audit === undefined ? [] : [audit]), reports, drift];
     this.#comparesTemplates = podsRewritten !== true;
   }
@@ -90,6 +92,6 @@ export class BypassDetector {
   }
 
   status(): Omit<ObserverStatus, 'looks' | 'coverage'> {
-    return { ...this.#gate.status(), ...this.#gaps.status(), templatesCompared: this.#comparesTemplates };
+    return { ...this.#gate.status(), ...this.#gaps.status(), ...this.#drift.mutators.status(), templatesCompared: this.#comparesTemplates };
   }
 }

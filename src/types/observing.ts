@@ -50,6 +50,15 @@ export interface ObserverCoverage {
   readonly comparedByRecord: number;
 }
 
+/** What an observer knows of mutators, and of the objects that differ from the template of their owner. */
+export interface MutatorStatus {
+  /** Each present object of a mutator, with the patterns of the namespaces for which it is neither approved nor adopted. */
+  readonly objects: readonly { readonly hash: string; readonly unapprovedIn: readonly string[] }[];
+  /** Uids of the oldest such objects. */
+  readonly excused: readonly string[];
+  readonly unexcused: readonly string[];
+}
+
 /** The status that an observer reports. */
 export interface ObserverStatus {
   readonly looks: readonly CheckStatus[];
@@ -65,6 +74,8 @@ export interface ObserverStatus {
   readonly authoritiesEndMs?: number;
   /** False if the node is configured not to compare objects of controllers with the templates of their owners. */
   readonly templatesCompared: boolean;
+  /** Absent until it has read them, and for nodes that do not report them. */
+  readonly mutators?: MutatorStatus;
   /** Approved changes of releases that the cluster refuses, each with the reason. Absent if this node applies none. */
   readonly notApplied?: readonly string[];
 }

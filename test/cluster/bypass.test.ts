@@ -560,7 +560,8 @@ describe('P4 no silent bypass', () => {
     expect((await call(playground, 'admin', configurations, { method: 'POST', body })).status).toBe(201);
     expect(await templates()).toEqual({
       state: 'missing',
-      found: 'replicasets.apps, jobs.batch are compared with what their owners ask for; pods may be changed by sidecar',
+      // Whether it is approved follows, as soon as the observers have seen it.
+      found: expect.stringMatching(/^replicasets.apps, jobs.batch are compared with what their owners ask for; pods may be changed by sidecar(;|$)/),
     });
     expect((await call(playground, 'admin', `${configurations}/sidecar`, { method: 'DELETE' })).status).toBe(200);
   }); // prettier-ignore

@@ -31,6 +31,13 @@ export interface Verification {
   readonly unapproved?: readonly string[];
   /** Paths that the control plane has written since the record; their values were not compared. */
   readonly controllerPaths?: readonly string[];
+  /** Running Pods of a workload that differ from its template. */
+  readonly pods?: readonly {
+    readonly name: string;
+    readonly outcome: 'MATCH' | 'DRIFT' | 'UNPROVEN';
+    readonly differences: readonly string[];
+    readonly reason: string;
+  }[];
   /** Only for a file, oldest first. */
   readonly notarised?: readonly Notarised[];
   /** Only for a bundle. */

@@ -25,6 +25,7 @@ import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, type Verification } from './verification.ts';
 import { verifyBaseline } from './verify-baseline.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
+import { withPods } from './verify-pods.ts';
 import { jsonText } from '../output/json.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { printOne } from '../output/print.ts';
@@ -107,7 +108,7 @@ async function verificationOf(
   return withSession(terminal, options, (session) => {
     if (content !== undefined) return verifyFile(session, content);
     return record === undefined
-      ? verifyObject(withClusterContext(session), words, subject, options)
+      ? verifyLive(withClusterContext(session), words, subject, options)
       : verifyOne(session, Number(record), subject);
   });
 }
@@ -160,8 +161,8 @@ async function memberKey({ reader }: Session, org: string, member: string): Prom
   return documentOf<Organisation>(values, orgKey(org))?.members.find(({ name }) => name === member)?.key;
 }
 
-/** Compares the object in the cluster with its newest recorded change. */
-async function verifyObject(
+/** An object of the cluster, and the Pods of a workload. */
+async function verifyLive(
   session: Session,
   words: readonly string[],
   subject: string,
@@ -170,6 +171,12 @@ async function verifyObject(
   const { isFresh, reason } = await session.reader.freshness();
   if (!isFresh) return { subject, outcome: 'STALE', record: null, reason };
   const object = await objectNamed(session, words, options);
+  const verified = await verifyObject(session, object, subject, options);
+  return verified.outcome === 'MATCH' ? withPods(session, object, verified) : verified;
+}
+
+/** Compares the object in the cluster with its newest recorded change. */
+async function verifyObject(session: Session, object: ObjectName, subject: string, options: VerifyOptions): Promise<Verification> {
   const { found: latest, isComplete, records } = await searchHistory(session, object, latestChange);
   if (latest === undefined && !isComplete)
     return {

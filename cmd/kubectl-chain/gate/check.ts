@@ -1,5 +1,6 @@
 import { clusterOperators } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { observersNeeded } from '../../../src/machine/active-config.ts';
 import { userBindingsKey } from '../../../src/machine/state-keys.ts';
 import type { FormerOperators } from '../../../src/modules/committee/former-operators.ts';
 import { formerOperatorsKey } from '../../../src/modules/committee/state-keys.ts';
@@ -22,6 +23,7 @@ import { observerLayers } from './observer-layers.ts';
 import { clusterReports, type ClusterReport } from './observer-reports.ts';
 import { policyLayers } from './policy-layers.ts';
 import { rbacLayers } from './rbac-layers.ts';
+import { MutatorReports } from './mutator-reports.ts';
 import { templateLayer } from './template-layer.ts';
 import { zoneLayers } from './zone-layer.ts';
 import type { ListOptions } from '../output/options.ts';
@@ -91,7 +93,6 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
   const operators = clusterOperators(record.operators, documentOf<FormerOperators>(values, formerName)?.operators);
   const validators = (await session.reader.validatorSets()).at(-1)?.validators.length ?? 0;
   const reports = await observersOf(session, record);
-  const trusting = reports.filter(({ observing }) => observing?.templatesCompared === false).map(({ org }) => org);
   const kube = new KubeApi(session.terminal, options);
   kube.readOnce();
   const list = (path: string): Promise<readonly JsonObject[] | undefined> => listOf(kube, path);
@@ -102,7 +103,7 @@ async function layersOf(session: Session, options: ListOptions): Promise<readonl
     ...(await policyLayers(session, kube, record, await policiesInForce(session))),
     ...observerLayers(record, guard, validators, reports),
     await driverLayer(list, record, await policiesInForce(session)),
-    await templateLayer(list, trusting),
+    await templateLayer(list, new MutatorReports(reports, observersNeeded(validators, record))),
     ...(await rbacLayers(list, record.name, await policiesInForce(session), boundUsers)),
     ...(await guardLayers(kube, record)),
     await findings(session, record),

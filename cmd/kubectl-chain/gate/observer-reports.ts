@@ -1,9 +1,10 @@
 import { OPERATORS_NOT_INSTALLED, RECORD_HOOK } from '../../../src/change/index.ts';
+import { listAt } from '../../../src/change/json.ts';
 import { observersNeeded } from '../../../src/machine/active-config.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
-import type { CheckName, CheckStatus, ObserverCoverage, ObserverStatus } from '../../../src/types/observing.ts';
+import type { CheckName, CheckStatus, MutatorStatus, ObserverCoverage, ObserverStatus } from '../../../src/types/observing.ts';
 
 /** After the installation of a hook, its observers need a moment to see and test it. */
 const settledAfterMs = 30_000;
@@ -84,10 +85,22 @@ function observerStatus(reported: JsonObject): ObserverStatus {
     hooks: objectsOf(reported['hooks']).map(({ name, proven }) => ({ name: textOf(name), proven: proven === true })),
     operatorsInstalled: reported['operatorsInstalled'] !== false,
     templatesCompared: reported['templatesCompared'] !== false,
+    ...('mutators' in reported && { mutators: mutatorStatus(reported['mutators']) }),
     ...('openZoneProven' in reported && { openZoneProven: reported['openZoneProven'] === true }),
     ...(Array.isArray(reported['notApplied']) && {
       notApplied: (reported['notApplied'] as readonly Json[]).map(textOf),
     }),
+  };
+}
+
+function mutatorStatus(reported: Json | undefined): MutatorStatus {
+  return {
+    objects: objectsOf(listAt(reported, 'objects')).map((object) => ({
+      hash: textOf(object['hash']),
+      unapprovedIn: listAt(object, 'unapprovedIn').map(textOf),
+    })),
+    excused: listAt(reported, 'excused').map(textOf),
+    unexcused: listAt(reported, 'unexcused').map(textOf),
   };
 }
 

@@ -1,3 +1,4 @@
+import { selectsLabels } from '../../../src/change/index.ts';
 import { at, isList, member, textAt } from '../../../src/change/json.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
@@ -83,17 +84,4 @@ function calledWebhooks(
   );
 }
 
-/** A LabelSelector of Kubernetes. */
-export function selects(selector: Json | undefined, object: Json): boolean {
-  const label = (key: string): Json | undefined => at(object, 'metadata', 'labels', key);
-  const holds = (expression: Json): boolean => {
-    const [value, operator] = [label(textAt(expression, 'key')), textAt(expression, 'operator')];
-    const isThere =
-      value !== undefined && (!operator.endsWith('In') || listOf(member(expression, 'values')).includes(value));
-    return isThere === ['In', 'Exists'].includes(operator);
-  };
-  return (
-    Object.entries(member(selector, 'matchLabels') ?? {}).every(([key, value]) => label(key) === value) &&
-    listOf(member(selector, 'matchExpressions')).every(holds)
-  );
-}
+export const selects = (selector: Json | undefined, object: Json): boolean => selectsLabels(selector, at(object, 'metadata', 'labels'));

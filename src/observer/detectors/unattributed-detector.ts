@@ -20,6 +20,8 @@ interface Deps {
     Attribution,
     'counts' | 'defect' | 'hasJudged' | 'hasReached' | 'reported' | 'problems' | 'throughVersion' | 'isComplete'
   >;
+  /** The unapproved mutators that may have changed these objects. */
+  readonly suspects: (objects: readonly FoundObject[]) => readonly FoundObject[];
   /** Resources that are followed without a gap, and since when. */
   readonly coverage: () => Coverage;
   /** Observers that must agree. */
@@ -80,14 +82,18 @@ export class UnattributedDetector implements Detector {
 
   problems = (): readonly Problem[] => {
     const { attribution, coverage } = this.#deps;
-    const objects = attribution.problems();
-    if (objects.length === 0) return [];
+    const found = attribution.problems();
+    if (found.length === 0) return [];
+    const suspects = this.#deps.suspects(found).filter(({ uid }) => !found.some((object) => object.uid === uid));
+    // A finding lists only its first objects, and a ratification accepts the mutators too.
+    const objects = [...suspects, ...found];
+    const names = [...new Set(suspects.map(({ name }) => name))].join(', ');
     return [
       {
         kind: 'unattributed',
         subject: 'objects',
         value: '',
-        detail: detailOf(objects),
+        detail: detailOf(found) + (names === '' ? '' : `; nobody approved the mutator ${names}, which may have changed them`),
         objects,
         objectCount: objects.length,
         throughVersion: attribution.throughVersion,

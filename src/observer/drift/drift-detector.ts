@@ -10,13 +10,13 @@ import type { DetectorContext } from '../context.ts';
 import type { Detector } from '../detectors/detector.ts';
 import { UnattributedDetector } from '../detectors/unattributed-detector.ts';
 import { RecordReader, type RecordSources } from '../log/record-reader.ts';
+import { Mutators } from '../mutators/mutators.ts';
 import { AcceptedContents } from './accepted-contents.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { ApiServerStarts } from './api-server-starts.ts';
 import { Attribution } from './attribution.ts';
 import type { ControllerWriteCheck } from './controller-write-check.ts';
 import { LateTickets } from './late-tickets.ts';
-import { MutatingAdmission } from './mutating-admission.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
 import { StoredBaselines } from './stored-baselines.ts';
@@ -61,6 +61,7 @@ export class DriftDetector {
   /** Receives the objects. */
   readonly attribution: Attribution;
   readonly detector: Detector;
+  readonly mutators: Mutators;
   readonly #context: DetectorContext;
   readonly #tickets: LateTickets;
   readonly #starts: ApiServerStarts;
@@ -71,9 +72,11 @@ export class DriftDetector {
     this.#context = context;
     this.#tickets = new LateTickets({ ...deps.log, now });
     this.#starts = startsOf(context);
-    this.attribution = attributionOf(context, deps, this.#tickets, this.#starts);
+    this.mutators = new Mutators(context, deps.attestContext, () => this.attribution);
+    this.attribution = attributionOf(context, deps, this.#tickets, this.#starts, this.mutators);
     this.detector = new UnattributedDetector({
       attribution: this.attribution,
+      suspects: (objects) => this.mutators.suspectsOf(objects),
       coverage: () => watches().coverage,
       needed: () => findings.needed(),
       now,
@@ -93,6 +96,7 @@ export class DriftDetector {
 
   stop(): void {
     for (const timer of this.#timers) clearInterval(timer);
+    this.mutators.stop();
   }
 
   /** For an object whose report was sent at `sentMs`, and is on the log now; undefined if it is forgotten. */
@@ -107,7 +111,9 @@ export class DriftDetector {
   async #compare(): Promise<void> {
     const { findings, org } = this.#context;
     this.#tickets.check();
-    if (findings.isObserver(org)) await this.attribution.evaluate();
+    if (!findings.isObserver(org)) return;
+    this.mutators.follow();
+    await this.attribution.evaluate();
   }
 }
 
@@ -123,18 +129,18 @@ function attributionOf(
   deps: Deps,
   tickets: LateTickets,
   starts: ApiServerStarts,
+  mutators: Mutators,
 ): Attribution {
   const { settings, http, watches, local, findings, policies, exclusions, now } = context;
   const { log, caughtUp, attestContext, approvals, writeCheck, stored, isPartOfGate, onFound } = deps;
   const records = new RecordReader(log);
-  const mutating = new MutatingAdmission(http, now);
   return new Attribution({
     records: (name) => records.of(name),
     body: (record) => records.body(record),
     context: attestContext,
     stored,
     observed: {
-      baseline: new StoredBaselines(local),
+      baseline: new StoredBaselines(local, (shown) => mutators.judgedSound(shown)),
       approvals: (name) => approvals.of(name),
       attest: (change) => approvals.attest(change),
       needsVotes: (change) => holdsForAnybody(policies(), change),
@@ -154,7 +160,8 @@ function attributionOf(
     writeCheck,
     live: (resource, name) => readObject(http, resource, name),
     isScaled: (namespace, kind, name) => isScaled(http, namespace, kind, name),
-    mayBeMutated: async (group, resource) => settings.podsRewritten === true || mutating.mayBeMutated(group, resource),
+    isExcused: async (mutated) => settings.podsRewritten === true || mutators.isExcused(mutated),
+    verdicts: mutators.verdicts,
     caughtUp,
     isLate: (name, seenMs) => tickets.mayCover(name, seenMs),
     needsNoRecord: ungovernedOpenWrites(log.cluster, () => findings.scopes.current().required.zone, policies),

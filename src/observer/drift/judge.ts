@@ -6,12 +6,13 @@ import type { AdmittedRecord } from './admitted-record.ts';
 import { isBootstrapRole } from './bootstrap-versions.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
 import { excludedWrites, isExcludedWrite } from './excluded-writes.ts';
+import type { Verdicts } from '../mutators/verdicts.ts';
 import { withoutNullTimestamps } from '../watch/comparable.ts';
 import { contentText } from '../watch/normalised-object.ts';
 import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
 import { withoutPartialWrites, type PartialWrites } from './partial-writes.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import { matchTemplate, type TemplateDeps } from './template-match.ts';
+import { matchTemplate, type TemplateDeps, type TemplateMatch } from './template-match.ts';
 import { controllerOf, trace, type TraceDeps } from './owner-chain.ts';
 import {
   isTerminating,
@@ -28,6 +29,7 @@ export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, Record
    * an owner or its template.
    */
   readonly operators: readonly Exclusion[];
+  readonly verdicts?: Pick<Verdicts, 'unexcusedAt' | 'forget'>;
   /** Whether an autoscaler sets the replicas of this object. */
   readonly isScaled: (namespace: string, kind: string, name: string) => Promise<boolean>;
 }
@@ -59,6 +61,20 @@ export function findingAfter(
 
 /** Judges one version of an object by the log, as far as this node has executed it. Throws what `isScaled` throws. */
 export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: ObjectVersion): Promise<Judgement> {
+  const judgement = await judgeWrite(deps, tracked, version);
+  const [shown] = version.objects.values();
+  const foundAt = deps.verdicts?.unexcusedAt(tracked.uid) ?? 0n;
+  const isSound = judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared';
+  if (!isSound || version.isDeleted || shown === undefined || foundAt <= (deps.acceptedThrough() ?? 0n)) return judgement;
+  // An admitted write of a label does not repair a Pod that still runs something else than its template.
+  const isOwned = controllerOf(shown.resource, tracked.name.name, shown.object) !== undefined;
+  const isWrong = foundAt < version.resourceVersion && (!isOwned || (await matchTemplate(deps, tracked.name, shown, version)) !== 'same');
+  if (isWrong) return tracked.base === undefined ? 'unjustified' : 'derived';
+  deps.verdicts?.forget(tracked.uid);
+  return judgement;
+}
+
+async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: ObjectVersion): Promise<Judgement> {
   const [first] = version.objects.values();
   if (version.isDeleted) return deletionOf(deps, tracked, first, version.previous);
   if (first === undefined) return 'derived';
@@ -87,7 +103,9 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
     if (isUnseen && isDeleting && (found === 'absent' || found === 'untraced')) return 'uncompared';
     if (found === 'untraced') return 'unjustified';
     if (found !== 'traced') return found;
-    return (await matchesOwner(deps, tracked.name, first, version, whole)) ? 'derived' : (missing ?? 'unjustified');
+    const match = await matchOwner(deps, tracked.name, first, version, whole);
+    if (match === 'waiting') return match;
+    return match === 'other' ? (missing ?? 'unjustified') : 'derived';
   }
   if (await followsFrom(deps, tracked.name, version, base, partial)) return adoptionOf(deps, tracked.name, first, base);
   if (version.previous === null && (await followsFromRecord(deps, tracked.name, search, version))) return 'derived';
@@ -97,16 +115,16 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
 }
 
 /** An object of a controller runs what its owner specifies, or what an admitted change of its own has made of that. */
-async function matchesOwner(
+async function matchOwner(
   deps: JudgeDeps,
   name: ObjectName,
   { resource, object }: WatchedObject,
   version: ObjectVersion,
   whole: readonly AdmittedRecord[],
-): Promise<boolean> {
+): Promise<TemplateMatch> {
   for await (const { after, before } of recordedObjects(deps, whole, version))
-    if (keepsWorkload(resource, after, before)) return true;
-  return (await matchTemplate(deps, name, resource, object)) !== 'other';
+    if (keepsWorkload(resource, after, before)) return 'same';
+  return matchTemplate(deps, name, { resource, object }, version);
 }
 
 /**

@@ -11,8 +11,10 @@ const removedAfterMs = 60_000;
 /** In the node's own store: `observed/<group>/<version>/<resource>` once it is followed, and below it each object. */
 export class StoredBaselines implements Baselines {
   readonly #local: Store['local'];
+  readonly #onSave: (shown: WatchedObject) => void;
 
-  constructor(local: Store['local']) {
+  constructor(local: Store['local'], onSave: (shown: WatchedObject) => void) {
+    this.#onSave = onSave;
     this.#local = local;
   }
 
@@ -31,6 +33,7 @@ export class StoredBaselines implements Baselines {
 
   save({ resource, object }: WatchedObject): void {
     this.#local.save(`${nameOf(resource)}/${uidOf(object)}`, canonicalJson(object));
+    this.#onSave({ resource, object });
   }
 
   remove({ resource, object }: WatchedObject): void {

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
 import { templateLayer } from '../../../../cmd/kubectl-chain/gate/template-layer.ts';
+import { MutatorReports } from '../../../../cmd/kubectl-chain/gate/mutator-reports.ts';
+import { clusterReports } from '../../../../cmd/kubectl-chain/gate/observer-reports.ts';
+import { mutatorObject, textAt } from '../../../../src/change/index.ts';
+import { sha256 } from '../../app/test-chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const webhooks = (name: string, apiGroups: readonly string[], resources: readonly string[]): JsonObject => ({
@@ -8,21 +12,39 @@ const webhooks = (name: string, apiGroups: readonly string[], resources: readonl
 });
 const policy = (name: string, apiGroups: readonly string[], resources: readonly string[]): JsonObject => ({
   metadata: { name },
-  spec: { matchConstraints: { resourceRules: [{ apiGroups, resources }] } },
+  spec: { matchConstraints: { resourceRules: [{ apiGroups, apiVersions: ['v1'], operations: ['*'], resources }] } },
 });
 
-/** The layer for a cluster with these configurations. */
-function of(configurations: readonly JsonObject[] | undefined, policies: readonly JsonObject[] = [], trusting: readonly string[] = []) {
-  const list = async (path: string): Promise<readonly JsonObject[] | undefined> =>
-    path.endsWith('/v1/mutatingwebhookconfigurations') ? configurations : path.includes('/v1beta1/') ? policies : [];
-  return templateLayer(list, trusting);
-} // prettier-ignore
+/** The layer for a cluster with these configurations, which the `doubting` observers call unapproved. */
+function of(configurations: readonly JsonObject[] | undefined, policies: readonly JsonObject[] = [], trusting: readonly string[] = [], doubting: readonly string[] = []) {
+  const lists = Object.entries({
+    'v1/mutatingwebhookconfigurations': configurations,
+    'v1beta1/mutatingadmissionpolicies': policies,
+    'v1beta1/mutatingadmissionpolicybindings': policies.map((one) => ({ spec: { policyName: textAt(one, 'metadata', 'name') } })),
+  });
+  const hashes = lists.flatMap(([path, items = []]) => items.map((item) => mutatorObject(path.split('/')[1]!, item, sha256).hash));
+  const reports = ['alpha', 'beta', 'gamma'].flatMap((org) => {
+    const objects = hashes.map((hash) => ({ hash, unapprovedIn: doubting.includes(org) ? ['shop'] : [] }));
+    return clusterReports({ org, cluster: { observing: { templatesCompared: !trusting.includes(org), mutators: { objects } } } });
+  });
+  const list = async (path: string) => (lists.find(([end]) => path.endsWith(end)) ?? ([path, []] as const))[1];
+  return templateLayer(list, new MutatorReports(reports, 2));
+}
+
+test('an unapproved mutator is named, whatever a single observer says', async () => {
+  const sidecar = [webhooks('sidecar', [''], ['pods'])];
+  expect(await of(sidecar, [], [], ['alpha', 'beta'])).toMatchObject({
+    summary: 'unapproved mutator sidecar',
+    found: expect.stringContaining('sidecar is neither approved nor adopted for namespaces shop'),
+  });
+  expect((await of(sidecar, [], [], ['alpha'])).found).not.toContain('neither');
+});
 
 test('if nobody else changes Pods, they are compared with their owners', async () => {
   const layer = await of([webhooks('cert-manager', ['cert-manager.io'], ['*/*'])], [policy('x', ['apps'], ['deployments'])]);
   expect(layer).toMatchObject({ state: 'ok', required: false });
   expect(layer.found).toBe('pods, replicasets.apps, jobs.batch are compared with what their owners ask for');
-  expect(layer.notCovered).toContain('for ten minutes after');
+  expect(layer.notCovered).not.toContain('mutator');
 }); // prettier-ignore
 
 test.each<[string, readonly JsonObject[], readonly JsonObject[], string]>([

@@ -71,7 +71,7 @@ let isLate = false;
 let freeOperations: readonly string[] = [];
 let startVerdict: StartVerdict;
 let mayBeLate = false;
-let mayBeMutated = false;
+let isExcused = false;
 let live: JsonObject[] = [];
 let attribution: Attribution;
 let operators: readonly OperatorWrites[] = [];
@@ -124,7 +124,7 @@ beforeEach(() => {
   isLate = false;
   freeOperations = [];
   mayBeLate = false;
-  mayBeMutated = false;
+  isExcused = false;
   live = [];
   operators = [];
   namespaces = undefined;
@@ -161,7 +161,7 @@ function withCaughtUp(caughtUp: () => Promise<boolean>, contents?: AcceptedConte
     namespaces: () => namespaces,
     acceptedThrough: () => accepted,
     isScaled: async () => false,
-    mayBeMutated: async () => mayBeMutated,
+    isExcused: async () => isExcused,
     caughtUp,
     isLate: () => isLate,
     startVerdict: () => startVerdict,
@@ -665,9 +665,9 @@ describe('objects of controllers lead back to an admitted change (P4)', () => {
     expect(attribution.counts.compared).toBe(1);
   }); // prettier-ignore
 
-  test('if a webhook may change pods, their content proves nothing', async () => {
+  test('a pod that a mutator excuses is not found', async () => {
     live = [made(replicaSets, 'rs', 9)];
-    mayBeMutated = true;
+    isExcused = true;
     saw(pods, podOf({ containers: [container, { name: 'proxy', image: 'p' }] }));
     expect(await check()).toEqual([]);
   });

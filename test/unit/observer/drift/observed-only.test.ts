@@ -72,7 +72,7 @@ const started = (): Attribution => {
     namespaces: () => undefined,
     acceptedThrough: () => ratified,
     isScaled: async () => false,
-    mayBeMutated: async () => false,
+    isExcused: async () => false,
     caughtUp: async () => true,
     observed: {
       baseline: {

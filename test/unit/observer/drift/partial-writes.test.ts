@@ -107,7 +107,7 @@ function restart(): void {
     namespaces: () => undefined,
     acceptedThrough: () => 10n,
     isScaled: async () => false,
-    mayBeMutated: async () => false,
+    isExcused: async () => false,
     caughtUp: async () => true,
   });
 }
