@@ -18,7 +18,7 @@ import {
 import { conditionEvaluator } from './cel/evaluator.ts';
 import type { ClusterKeys } from './cluster-key.ts';
 import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX } from './limits.ts';
-import { isDryRun, normalise, normaliseDeleteOptions } from './canonical/normalise.ts';
+import { changesLastApplied, isDryRun, normalise, normaliseDeleteOptions } from './canonical/normalise.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
 import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
@@ -48,6 +48,8 @@ export interface AttestedChange {
   readonly passing?: string;
   /** An UPDATE that changes only bookkeeping: allowed without a vote, not recorded. */
   readonly empty: boolean;
+  /** From app version 8 on: it changes kubectl's last-applied-configuration, which is recorded even if the change is empty. */
+  readonly setsLastApplied?: true;
   /** Nothing will be stored: evaluate the change, but do not record it. */
   readonly dryRun: boolean;
 }
@@ -109,6 +111,8 @@ export function attest(review: Review, context: AttestContext): AttestedChange {
     ...(command === undefined ? {} : { command }),
     ...(passing === undefined ? {} : { passing }),
     empty: isEmpty(review, canonical),
+    ...((context.appVersion ?? 1) >= SINCE_VERSION.governedNamespaces &&
+      changesLastApplied(review) && { setsLastApplied: true }),
     dryRun: isDryRun(review),
   };
 }
@@ -142,7 +146,12 @@ function redactedPair(
 ): readonly [old: JsonObject | null, changed: JsonObject | null] {
   const old = review.oldObject && normalise(review.oldObject, review);
   const changed = review.object && replaceServerMade(normalise(review.object, review), review);
-  const [redactedOld = null, redactedNew = null] = redact(review, [old, changed], macOf(context));
+  const [redactedOld = null, redactedNew = null] = redact(
+    review,
+    [old, changed],
+    macOf(context),
+    context.appVersion ?? 1,
+  );
   return [redactedOld, redactedNew];
 }
 

@@ -4,7 +4,7 @@ export { openBody, verifyBody, type Attested, type VerifiedBody } from './body.t
 export { checkCondition } from './cel/evaluator.ts';
 export { CLUSTER_KEY_BYTES, clusterKeyId, deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 export type { WholeChange } from './canonical/canonical-change.ts';
-export { normalise } from './canonical/normalise.ts';
+export { LAST_APPLIED_PATH, normalise } from './canonical/normalise.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';
@@ -30,7 +30,7 @@ export {
 } from './gate/operator-exemptions.ts';
 export { ownersOf } from './owners.ts';
 export { ARGO_HOOK_FINALIZER, isToolHook, recreationHint } from './canonical/recreated-objects.ts';
-export { commandMark, isRedacted } from './canonical/redact.ts';
+export { commandMark, isRedacted, TOKEN_ACCOUNT } from './canonical/redact.ts';
 export { pathsOfChanges } from './diff/paths.ts';
 export { renderDiff } from './diff/render.ts';
 export { approvedCaBundles, approvedContent, isObserved, observedUid, type ObjectPair } from './observed-content.ts';
@@ -51,8 +51,24 @@ export { hasAllocations, hasRandomSuffix } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, mapAt, textAt, withMember } from './json.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
-export { coversCreation, MUTATOR_GROUP, MUTATOR_RESOURCES, mutatorObject, mutatorsOf, selectsCreation, type Mutator, type MutatorObject } from './workloads/mutators.ts';
-export { containersOf, followsTemplate, keepsPrograms, requestedLabels, TEMPLATED, workloadPair } from './workloads/templates.ts';
+export {
+  coversCreation,
+  MUTATOR_GROUP,
+  MUTATOR_RESOURCES,
+  mutatorObject,
+  mutatorsOf,
+  selectsCreation,
+  type Mutator,
+  type MutatorObject,
+} from './workloads/mutators.ts';
+export {
+  containersOf,
+  followsTemplate,
+  keepsPrograms,
+  requestedLabels,
+  TEMPLATED,
+  workloadPair,
+} from './workloads/templates.ts';
 export { hookAddress, withUrl, type HookAddress } from './gate/hook-address.ts';
 export { hookClientHash, hookEntryHash, hookEntryName, hookEntryProblems, isHookEntry } from './gate/hook-entry.ts';
 export { canaryNamespace, isGated, soleNamespace } from './gate/gate-scope.ts';

@@ -92,6 +92,11 @@ export class BypassDetector {
   }
 
   status(): Omit<ObserverStatus, 'looks' | 'coverage'> {
-    return { ...this.#gate.status(), ...this.#gaps.status(), ...this.#drift.mutators.status(), templatesCompared: this.#comparesTemplates };
+    return {
+      ...this.#gate.status(),
+      ...this.#gaps.status(),
+      ...this.#drift.mutators.status(),
+      templatesCompared: this.#comparesTemplates,
+    };
   }
 }

@@ -24,6 +24,7 @@ import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
 import { upgradeNote } from '../parameters/review-upgrade.ts';
+import { contentWarningText } from '../proposals/content-warnings.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../proposals/outdated.ts';
 import { describeProposal, type ProposalJson } from '../proposals/proposal-json.ts';
@@ -168,7 +169,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
   );
   await printPaged(terminal, options, 'stdout', proposalReview(terminal, { ...described, changes }, folded.diffs));
-  terminal.stderr(folded.note + baseWarnings(loaded, bases));
+  terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(read.map(({ body }) => body)));
   terminal.stderr(outdatedNote(await outdatedChanges(session.reader, loaded, bases)));
   if (loaded.proposal.kind === 'change' && loaded.details === undefined)
     terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');

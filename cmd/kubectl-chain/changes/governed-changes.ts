@@ -12,6 +12,7 @@ import type { Session } from '../chain/session.ts';
 import { canonicalise, canonicaliseWithoutKey, reviewRequest, type PredictedRequest } from '../prediction/canonical.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { printable } from '../terminal/printable.ts';
+import { contentWarnings } from '../proposals/content-warnings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */
@@ -65,6 +66,7 @@ export async function changesToVoteOn(
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
         remarks: [
+          ...contentWarnings(body),
           ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates)),
           ...(warning === undefined ? [] : [`warning: ${shortTitle(change)}: ${warning}`]),
         ],

@@ -11,8 +11,13 @@ export async function listMutatorObjects(
 ): Promise<readonly MutatorObject[] | undefined> {
   const [webhooks = '', policies = '', bindings = ''] = MUTATOR_RESOURCES;
   const read = async (version: string, resource: string): Promise<readonly MutatorObject[] | undefined> =>
-    (await list(`/apis/${MUTATOR_GROUP}/${version}/${resource}`))?.map((item) => mutatorObject(resource, item, nativeBackend.sha256));
-  const [hooks, ...served] = await Promise.all([read('v1', webhooks), ...POLICY_VERSIONS.map((version) => read(version, policies))]);
+    (await list(`/apis/${MUTATOR_GROUP}/${version}/${resource}`))?.map((item) =>
+      mutatorObject(resource, item, nativeBackend.sha256),
+    );
+  const [hooks, ...served] = await Promise.all([
+    read('v1', webhooks),
+    ...POLICY_VERSIONS.map((version) => read(version, policies)),
+  ]);
   const index = served.findIndex((items) => items?.length !== 0);
   const version = POLICY_VERSIONS[index];
   const lists = version === undefined ? [hooks] : [hooks, served[index], await read(version, bindings)];

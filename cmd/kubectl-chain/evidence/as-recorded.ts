@@ -1,4 +1,11 @@
-import { hasAllocations, type WholeChange } from '../../../src/change/index.ts';
+import {
+  hasAllocations,
+  isRedacted,
+  mapAt,
+  textAt,
+  TOKEN_ACCOUNT,
+  type WholeChange,
+} from '../../../src/change/index.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { ServedResource } from '../cluster/kube-api.ts';
@@ -26,6 +33,18 @@ export function reviewOf(
     object,
     options: {},
   });
+}
+
+/** Whether the account of a token Secret is redacted depends on the rules. This gives the canonical form of a live object that of its record. */
+export function withAccountAsRecorded(
+  canonical: JsonObject | null,
+  live: JsonObject,
+  recorded: JsonObject | null,
+): JsonObject | null {
+  const path = ['metadata', 'annotations', TOKEN_ACCOUNT];
+  const then = textAt(recorded, ...path);
+  if (canonical === null || isRedacted(then) === isRedacted(textAt(canonical, ...path))) return canonical;
+  return mapAt(canonical, path, () => (isRedacted(then) ? then : textAt(live, ...path)));
 }
 
 export function withoutControllers(object: JsonObject | null): JsonObject | null {

@@ -5,7 +5,13 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi, ServedResource } from '../cluster/kube-api.ts';
 import type { ObjectName } from '../records/latest-change.ts';
 
-const served = (group: string, kind: string): ServedResource => ({ group, version: 'v1', resource: `${kind.toLowerCase()}s`, kind, isNamespaced: true });
+const served = (group: string, kind: string): ServedResource => ({
+  group,
+  version: 'v1',
+  resource: `${kind.toLowerCase()}s`,
+  kind,
+  isNamespaced: true,
+});
 const PODS = served('', 'Pod');
 const REVISIONS = served('apps', 'ControllerRevision');
 
@@ -37,14 +43,21 @@ export interface DifferingPod {
 }
 
 /** The unfinished Pods of a workload that do not run its template; none for other objects. Throws CLI_KUBECTL. */
-export async function differingPods(kube: KubeApi, { group, resource, namespace, name }: ObjectName): Promise<readonly DifferingPod[]> {
+export async function differingPods(
+  kube: KubeApi,
+  { group, resource, namespace, name }: ObjectName,
+): Promise<readonly DifferingPod[]> {
   const between = TEMPLATES_IN[`${group}/${resource}`];
   if (between === undefined) return [];
-  const list = async (of: ServedResource | null): Promise<readonly JsonObject[]> => of === null ? [] : [...(await kube.list(of, namespace)).values()];
+  const list = async (of: ServedResource | null): Promise<readonly JsonObject[]> =>
+    of === null ? [] : [...(await kube.list(of, namespace)).values()];
   // Pods are read first, so that none is newer than the templates.
   const pods = (await list(PODS)).filter((pod) => !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase')));
   if (pods.length === 0) return [];
-  const [workload, all] = await Promise.all([kube.get(pathOf({ group, version: 'v1', resource }, namespace, name)), list(between)]);
+  const [workload, all] = await Promise.all([
+    kube.get(pathOf({ group, version: 'v1', resource }, namespace, name)),
+    list(between),
+  ]);
   if (workload === undefined) return [];
   const owned = all.filter((one) => isControlledBy(one, workload));
   const revisions = (between === REVISIONS ? owned : []).map((revision) =>
@@ -58,7 +71,9 @@ export async function differingPods(kube: KubeApi, { group, resource, namespace,
     if (followsTemplate(pod, asked)) return [];
     const deviations = [
       { resource: PODS, object: pod, owner, mayBeEarlier: revisions.some((one) => followsTemplate(pod, one)) },
-      ...(owner === workload || between === null ? [] : [{ resource: between, object: owner, owner: workload, mayBeEarlier: true }]),
+      ...(owner === workload || between === null
+        ? []
+        : [{ resource: between, object: owner, owner: workload, mayBeEarlier: true }]),
     ].filter((one) => !followsTemplate(one.object, one.owner));
     return [{ name: textAt(pod, 'metadata', 'name'), differences: differencesOf(pod, asked), deviations }];
   });
@@ -66,7 +81,8 @@ export async function differingPods(kube: KubeApi, { group, resource, namespace,
 
 function isControlledBy(object: JsonObject, owner: JsonObject): boolean {
   return listAt(object, 'metadata', 'ownerReferences').some(
-    (reference) => member(reference, 'controller') === true && textAt(reference, 'uid') === textAt(owner, 'metadata', 'uid'),
+    (reference) =>
+      member(reference, 'controller') === true && textAt(reference, 'uid') === textAt(owner, 'metadata', 'uid'),
   );
 }
 

@@ -33,7 +33,7 @@ import { approvalText } from './approval-text.ts';
 import { RECORD_FOLDER } from './export.ts';
 import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
 import { Approvals, verifyPeriod } from './verify-approvals.ts';
-import { reviewOf, withoutControllers } from './as-recorded.ts';
+import { reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
 import type { Verification } from './verification.ts';
 import { counted } from '../config/change-review.ts';
 import type { GlobalOptions } from '../output/options.ts';
@@ -226,7 +226,10 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
   const { cluster, group, version, resource, namespace } = attributes;
   const served = { group, version, resource, kind: object['kind'], isNamespaced: namespace !== '' };
   const { whole } = canonicaliseLocally(cluster, reviewOf(object, attributes, served, recorded));
-  return equalIgnoringRedacted(withoutControllers(whole.new), withoutControllers(recorded.new));
+  return equalIgnoringRedacted(
+    withoutControllers(withAccountAsRecorded(whole.new, object, recorded.new)),
+    withoutControllers(recorded.new),
+  );
 }
 
 /** Asks the nodes too. Throws CLIENT_BUNDLE if their log has another record there. */

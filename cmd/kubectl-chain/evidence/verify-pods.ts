@@ -10,7 +10,7 @@ import { clusterOf, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { listMutatorObjects } from '../cluster/mutators.ts';
 import { openFindings } from '../findings/findings.ts';
-import { listOf } from '../gate/layer.ts';
+import { listOf } from '../cluster/list-of.ts';
 import { MutatorReports } from '../gate/mutator-reports.ts';
 import { clusterReports } from '../gate/observer-reports.ts';
 import type { ObjectName } from '../records/latest-change.ts';
@@ -47,11 +47,17 @@ export async function withPods(session: Session, object: ObjectName, verified: V
   const facts = await factsOf(session, kube, object.namespace);
   const pods = differing.map(({ name, differences, deviations }): PodVerdict => {
     const verdicts = deviations.map((deviation) => verdictOn(deviation, facts));
-    return { name, outcome: worstOf(verdicts), differences, reason: verdicts.map(({ reason }) => reason).join(', and ') };
+    return {
+      name,
+      outcome: worstOf(verdicts),
+      differences,
+      reason: verdicts.map(({ reason }) => reason).join(', and '),
+    };
   });
   const alike = Map.groupBy(pods, ({ differences, reason }) => `${differences.join(', ')} (${reason})`);
   const clauses = [...alike].map(
-    ([text, [first, ...more]]) => `pod/${first?.name} ${more.length === 0 ? 'differs' : `and ${more.length} more differ`} from the template: ${text}`,
+    ([text, [first, ...more]]) =>
+      `pod/${first?.name} ${more.length === 0 ? 'differs' : `and ${more.length} more differ`} from the template: ${text}`,
   );
   return { ...verified, outcome: worstOf(pods), pods, reason: [verified.reason, ...clauses].join('; ') };
 }
@@ -96,7 +102,10 @@ function verdictOn(deviation: Deviation, facts: Facts): Verdict {
     : { outcome: 'DRIFT', reason: 'observers found no excuse at its creation' };
 }
 
-function byPresentMutators({ resource, object, owner, mayBeEarlier }: Deviation, { reports, needsApproval, mutators, namespaceLabels }: Facts): Verdict {
+function byPresentMutators(
+  { resource, object, owner, mayBeEarlier }: Deviation,
+  { reports, needsApproval, mutators, namespaceLabels }: Facts,
+): Verdict {
   const [namespace, name] = [textAt(object, 'metadata', 'namespace'), textAt(object, 'metadata', 'name')];
   const creation = { ...resource, namespace, name, labels: [requestedLabels(object, owner)], namespaceLabels };
   const selecting = mutatorsOf(mutators ?? []).filter((mutator) => selectsCreation(mutator, creation));
@@ -105,10 +114,14 @@ function byPresentMutators({ resource, object, owner, mayBeEarlier }: Deviation,
   if (unapproved.length > 0)
     return reports.areKnown
       ? { outcome: 'DRIFT', reason: `nobody approved the mutator ${names(unapproved)}` }
-      : { outcome: 'UNPROVEN', reason: `too few observers report whether the mutator ${names(unapproved)} is approved` };
+      : {
+          outcome: 'UNPROVEN',
+          reason: `too few observers report whether the mutator ${names(unapproved)} is approved`,
+        };
   if (mayBeEarlier) return { outcome: 'MATCH', reason: 'of another revision' };
   if (selecting.length > 0) return { outcome: 'MATCH', reason: `excused by the mutator ${names(selecting)}` };
   if (reports.arePodsRewritten) return { outcome: 'MATCH', reason: 'the API server rewrites Pods' };
-  if (mutators === undefined) return { outcome: needsApproval ? 'UNPROVEN' : 'MATCH', reason: 'you may not list mutators' };
+  if (mutators === undefined)
+    return { outcome: needsApproval ? 'UNPROVEN' : 'MATCH', reason: 'you may not list mutators' };
   return { outcome: 'DRIFT', reason: 'no approved or adopted mutator selects it' };
 }

@@ -20,7 +20,7 @@ import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace, resourceType, typeAndName, withScope } from '../cluster/resource-types.ts';
 import { approvalOf } from './approval.ts';
-import { reviewOf, withoutControllers } from './as-recorded.ts';
+import { reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, type Verification } from './verification.ts';
 import { verifyBaseline } from './verify-baseline.ts';
@@ -176,7 +176,12 @@ async function verifyLive(
 }
 
 /** Compares the object in the cluster with its newest recorded change. */
-async function verifyObject(session: Session, object: ObjectName, subject: string, options: VerifyOptions): Promise<Verification> {
+async function verifyObject(
+  session: Session,
+  object: ObjectName,
+  subject: string,
+  options: VerifyOptions,
+): Promise<Verification> {
   const { found: latest, isComplete, records } = await searchHistory(session, object, latestChange);
   if (latest === undefined && !isComplete)
     return {
@@ -236,7 +241,7 @@ async function verifyObject(session: Session, object: ObjectName, subject: strin
   const hidden = isExact ? '' : '; hidden values could not be compared';
   const { unexplained, paths, users } = explainDifference(
     withoutControllers(recorded) ?? {},
-    withoutControllers(now) ?? {},
+    withoutControllers(withAccountAsRecorded(now, live, recorded)) ?? {},
     writesAfter(records, record.index, attributes),
     isExact,
   );

@@ -4,7 +4,13 @@ import { observersNeeded } from '../../../src/machine/active-config.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
-import type { CheckName, CheckStatus, MutatorStatus, ObserverCoverage, ObserverStatus } from '../../../src/types/observing.ts';
+import type {
+  CheckName,
+  CheckStatus,
+  MutatorStatus,
+  ObserverCoverage,
+  ObserverStatus,
+} from '../../../src/types/observing.ts';
 
 /** After the installation of a hook, its observers need a moment to see and test it. */
 const settledAfterMs = 30_000;

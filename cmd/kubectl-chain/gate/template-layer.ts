@@ -25,24 +25,35 @@ export async function templateLayer(list: List, reports: MutatorReports): Promis
   });
   const open = kinds.filter(({ by }) => by.length > 0);
   const whole = kinds.filter(({ by }) => by.length === 0).map(({ title }) => title);
-  const unapproved = open.flatMap(({ by }) => by).filter((one) => reports.areKnown && reports.unapprovedIn(one).length > 0);
+  const unapproved = open
+    .flatMap(({ by }) => by)
+    .filter((one) => reports.areKnown && reports.unapprovedIn(one).length > 0);
   const { trusting } = reports;
   const found = [
     ...(whole.length === 0 ? [] : [`${whole.join(', ')} are compared with what their owners ask for`]),
     ...open.map(({ title, by }) => `${title} may be changed by ${distinct(by.map(({ name }) => name)).join(', ')}`),
     ...distinct(
       unapproved.map(
-        (one) => `${one.name} is neither approved nor adopted for namespaces ${reports.unapprovedIn(one).join(', ')}, so it excuses no difference there`,
+        (one) =>
+          `${one.name} is neither approved nor adopted for namespaces ${reports.unapprovedIn(one).join(', ')}, so it excuses no difference there`,
       ),
     ),
     ...(open.length === 0 || reports.areKnown ? [] : ['too few observers report which of them are approved']),
-    ...(trusting.length === 0 ? [] : [`not compared by ${trusting.join(', ')}, as their nodes are told (podsRewritten)`]),
+    ...(trusting.length === 0
+      ? []
+      : [`not compared by ${trusting.join(', ')}, as their nodes are told (podsRewritten)`]),
   ];
-  const compared = trusting.length === 0 ? `${whole.length} of ${kinds.length} kinds compared` : `not compared by ${trusting.length} nodes`;
+  const compared =
+    trusting.length === 0
+      ? `${whole.length} of ${kinds.length} kinds compared`
+      : `not compared by ${trusting.length} nodes`;
   return {
     ...layer,
     state: open.length === 0 && trusting.length === 0 ? 'ok' : 'missing',
-    summary: unapproved.length === 0 ? compared : `unapproved mutator ${distinct(unapproved.map(({ name }) => name)).join(', ')}`,
+    summary:
+      unapproved.length === 0
+        ? compared
+        : `unapproved mutator ${distinct(unapproved.map(({ name }) => name)).join(', ')}`,
     found: found.join('; '),
     notCovered: open.length === 0 ? NEVER_COMPARED : `${NEVER_COMPARED}; ${EXCUSED}`,
   };

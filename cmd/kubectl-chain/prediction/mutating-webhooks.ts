@@ -84,4 +84,5 @@ function calledWebhooks(
   );
 }
 
-export const selects = (selector: Json | undefined, object: Json): boolean => selectsLabels(selector, at(object, 'metadata', 'labels'));
+export const selects = (selector: Json | undefined, object: Json): boolean =>
+  selectsLabels(selector, at(object, 'metadata', 'labels'));

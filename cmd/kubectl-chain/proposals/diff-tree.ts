@@ -29,7 +29,9 @@ export function diffTree(diff: readonly string[]): DiffTree {
   for (const { header, body } of hunksOf(diff)) {
     let node = root;
     let path = '';
-    for (const name of header?.slice('@@ '.length).split('/') ?? []) {
+    // A header without a path is the title of a whole object.
+    const names = header?.startsWith('@@ /') === true ? header.slice('@@ '.length).split('/') : [];
+    for (const name of names) {
       path += `/${name}`;
       const child = name === '' ? node : (byPath.get(path) ?? childOf(node, name));
       byPath.set(path, child);
@@ -70,6 +72,8 @@ function withoutUnchanged(body: readonly string[]): readonly string[] {
     body.filter((line) => !line.startsWith(sign)).map((line) => line.slice(2));
   if (!['-', '+'].every((sign) => body.some((line) => line.startsWith(sign)))) return body;
   const lines = lineDiff(without('+'), without('-'));
+  // In an element of a list, such as a rule of a Role, the unchanged fields say what the changed one means.
+  if (body[0]?.startsWith('- - ') === true) return lines;
   const isShown = (at: number): boolean =>
     lines.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some((line) => !line.startsWith(' '));
   return lines.flatMap((line, at) => (isShown(at) ? [line] : isShown(at - 1) ? ['  ...'] : []));

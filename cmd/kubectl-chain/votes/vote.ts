@@ -15,6 +15,7 @@ import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { upgradeNote } from '../parameters/review-upgrade.ts';
+import { contentWarningText } from '../proposals/content-warnings.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../proposals/outdated.ts';
 import { describeProposal } from '../proposals/proposal-json.ts';
@@ -216,7 +217,11 @@ async function reviewFor(
       bodies.map((body, i) => [...renderDiff(body), ...(bases[i]?.lines ?? [])]),
       isFull,
     );
-    return { text: `${proposalReview(terminal, described, diffs)}\n`, note: note + baseWarnings(loaded, bases), bases };
+    return {
+      text: `${proposalReview(terminal, described, diffs)}\n`,
+      note: note + baseWarnings(loaded, bases) + contentWarningText(bodies),
+      bases,
+    };
   } catch (error) {
     const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');
     if (choice === 'approve' || !isContent) throw error;

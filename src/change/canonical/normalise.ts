@@ -1,10 +1,11 @@
 import { isEviction } from '../../governance/effects.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { hasStatusSubresource, losesEmptyLists } from './built-in-resources.ts';
-import { isList, isObject, member, newObject, without, withMember } from '../json.ts';
+import { isList, isObject, member, newObject, textAt, without, withMember } from '../json.ts';
 import type { Review } from '../review.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+export const LAST_APPLIED_PATH = `/metadata/annotations/${LAST_APPLIED.replace('/', '~1')}`;
 /** Bookkeeping fields that the server sets at each attempt. Never add finalizers, ownerReferences, labels or annotations here. */
 const BOOKKEEPING = ['resourceVersion', 'generation', 'managedFields', 'creationTimestamp'];
 /** Fields that the server adds when it begins to delete: of the two reviews of a forced deletion, only the second has them. */
@@ -33,6 +34,12 @@ export function isDryRun(review: Review): boolean {
   if (!isEviction(review)) return false;
   const dryRun = member(member(review.object ?? undefined, 'deleteOptions'), 'dryRun');
   return Array.isArray(dryRun) && dryRun.length > 0 && dryRun.every((stage: Json) => stage === 'All');
+}
+
+/** The annotation is in no digest, but decides which fields the next `kubectl apply` removes. */
+export function changesLastApplied({ object, oldObject }: Review): boolean {
+  const path = ['metadata', 'annotations', LAST_APPLIED];
+  return textAt(object, ...path) !== textAt(oldObject, ...path);
 }
 
 /** DeleteOptions without dry run and preconditions, which never allow more than was approved. */

@@ -3,6 +3,7 @@ import { canonicalJson, fromBase64, toHex, utf8Decode } from '../../codec/index.
 import { isChainError } from '../../errors/chain-error.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { at, isObject, mapAt, member, newObject, textAt } from '../json.ts';
 import type { Review } from '../review.ts';
 import { stableName } from './server-made.ts';
@@ -18,6 +19,9 @@ const COMMAND = ['command'];
 
 /** The public fields of a Secret. Every other field, known or not, is redacted. */
 const SECRET_CLEAR_FIELDS = ['apiVersion', 'kind', 'metadata', 'type', 'immutable'];
+/** The annotation that says whose token the cluster writes into a Secret. */
+export const TOKEN_ACCOUNT = 'kubernetes.io/service-account.name';
+const ACCOUNT_NAME = /^[a-z0-9.-]{1,253}$/;
 /** Shorter values occur in annotations by accident ("1", "true"). */
 const LEAK_CHARS_MIN = 4;
 
@@ -30,15 +34,25 @@ export function redact(
   review: Review,
   objects: readonly (JsonObject | null)[],
   mac: RedactionMac,
+  appVersion: number,
 ): (JsonObject | null)[] {
   const place = placeOf(review);
   const hide = (path: readonly string[], value: Json): string => markOf(place, path, value, mac);
   const leaks = objects.flatMap((object) => (object !== null && isSecret(review, object) ? clearValues(object) : []));
   return objects.map((object) => {
     if (object === null) return null;
-    if (isSecret(review, object)) return redactSecret(object, leaks, hide);
-    return redactRequest(object, review, hide);
+    if (!isSecret(review, object)) return redactRequest(object, review, hide);
+    const redacted = redactSecret(object, leaks, hide);
+    return appVersion < SINCE_VERSION.governedNamespaces ? redacted : withAccountOf(object, redacted);
   });
+}
+
+/** Voters must see whose token they approve. The name is shown whatever the values are, so it tells nothing about them. */
+function withAccountOf(secret: JsonObject, redacted: JsonObject): JsonObject {
+  const path = ['metadata', 'annotations', TOKEN_ACCOUNT];
+  const account = textAt(secret, ...path);
+  const isToken = secret['type'] === 'kubernetes.io/service-account-token' && ACCOUNT_NAME.test(account);
+  return isToken ? mapAt(redacted, path, () => account) : redacted;
 }
 
 /**

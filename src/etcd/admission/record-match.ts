@@ -1,6 +1,7 @@
 import { at, attest, hasStatedTraits, jsonEqual, textAt, type AttestContext, type Review } from '../../change/index.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import {
   approvesCertificate,
   differOnlyIn,
@@ -42,7 +43,13 @@ export function admits(record: ChangeAttestation, write: ObjectWrite, context: A
     subresource,
     options: options === '' ? null : (JSON.parse(options) as JsonObject),
   };
-  return attest(review, context).attestation.commitment.strict === record.commitment.strict;
+  const isCommitted = (rules: AttestContext): boolean =>
+    attest(review, rules).attestation.commitment.strict === record.commitment.strict;
+  // The redaction of a token Secret depends on the rules of its record.
+  return (
+    isCommitted(context) ||
+    (write.resource.kind === 'Secret' && isCommitted({ ...context, appVersion: SINCE_VERSION.governedNamespaces }))
+  );
 }
 
 const uidOf = ({ before, after }: ObjectWrite): string => textAt(before ?? after ?? undefined, 'metadata', 'uid');

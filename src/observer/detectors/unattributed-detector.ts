@@ -93,7 +93,8 @@ export class UnattributedDetector implements Detector {
         kind: 'unattributed',
         subject: 'objects',
         value: '',
-        detail: detailOf(found) + (names === '' ? '' : `; nobody approved the mutator ${names}, which may have changed them`),
+        detail:
+          detailOf(found) + (names === '' ? '' : `; nobody approved the mutator ${names}, which may have changed them`),
         objects,
         objectCount: objects.length,
         throughVersion: attribution.throughVersion,

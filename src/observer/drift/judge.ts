@@ -65,10 +65,13 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
   const [shown] = version.objects.values();
   const foundAt = deps.verdicts?.unexcusedAt(tracked.uid) ?? 0n;
   const isSound = judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared';
-  if (!isSound || version.isDeleted || shown === undefined || foundAt <= (deps.acceptedThrough() ?? 0n)) return judgement;
+  if (!isSound || version.isDeleted || shown === undefined || foundAt <= (deps.acceptedThrough() ?? 0n))
+    return judgement;
   // An admitted write of a label does not repair a Pod that still runs something else than its template.
   const isOwned = controllerOf(shown.resource, tracked.name.name, shown.object) !== undefined;
-  const isWrong = foundAt < version.resourceVersion && (!isOwned || (await matchTemplate(deps, tracked.name, shown, version)) !== 'same');
+  const isWrong =
+    foundAt < version.resourceVersion &&
+    (!isOwned || (await matchTemplate(deps, tracked.name, shown, version)) !== 'same');
   if (isWrong) return tracked.base === undefined ? 'unjustified' : 'derived';
   deps.verdicts?.forget(tracked.uid);
   return judgement;

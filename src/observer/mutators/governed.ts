@@ -25,5 +25,7 @@ export function isGovernedMutator({ cluster, policies = [] }: Rules, { resource,
   const matching = policies.map((policy) => ({ ...policy, spec: { ...policy.spec, exclude: [] } }));
   const write = { cluster, group: MUTATOR_GROUP, resource, subresource: '', namespace: '', name };
   const nobody = { user: '', groups: [] };
-  return (['CREATE', 'UPDATE'] as const).every((operation) => possiblePolicy(matching, { ...write, operation }, nobody) !== undefined);
+  return (['CREATE', 'UPDATE'] as const).every(
+    (operation) => possiblePolicy(matching, { ...write, operation }, nobody) !== undefined,
+  );
 }

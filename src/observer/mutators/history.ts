@@ -45,7 +45,10 @@ export class MutatorHistory {
     const earlier = this.#editions.find(({ hash }) => hash === content.hash);
     const createdMs = Date.parse(textAt(object, 'metadata', 'creationTimestamp'));
     this.ended(uid, sinceVersion, nowMs);
-    this.#save([...this.#editions, { ...content, uid, createdMs, sinceVersion, governed: earlier?.governed ?? governed }]);
+    this.#save([
+      ...this.#editions,
+      { ...content, uid, createdMs, sinceVersion, governed: earlier?.governed ?? governed },
+    ]);
   }
 
   ended(uid: string, version: string, atMs: number): void {

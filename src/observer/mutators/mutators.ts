@@ -1,4 +1,11 @@
-import { at, MUTATOR_GROUP, MUTATOR_RESOURCES, mutatorObject, type AttestContext, type MutatorObject } from '../../change/index.ts';
+import {
+  at,
+  MUTATOR_GROUP,
+  MUTATOR_RESOURCES,
+  mutatorObject,
+  type AttestContext,
+  type MutatorObject,
+} from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { readObject } from '../../kube/consistent-read.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
@@ -28,7 +35,11 @@ export class Mutators {
   readonly #watch: MutatorWatch;
   #followedMs = -Infinity;
 
-  constructor(context: DetectorContext, rules: () => AttestContext | undefined, attribution: () => Pick<Attribution, 'hasReached'>) {
+  constructor(
+    context: DetectorContext,
+    rules: () => AttestContext | undefined,
+    attribution: () => Pick<Attribution, 'hasReached'>,
+  ) {
     this.#context = context;
     this.#rules = rules;
     this.#attribution = attribution;
@@ -48,7 +59,8 @@ export class Mutators {
     this.#watch.follow();
     if (!watches().coverage.isComplete) return;
     this.#applyRatifications();
-    for (const verdict of this.verdicts.all()) if (this.#stateOf(verdict) === 'forgotten') this.verdicts.forget(verdict.uid);
+    for (const verdict of this.verdicts.all())
+      if (this.#stateOf(verdict) === 'forgotten') this.verdicts.forget(verdict.uid);
   }
 
   stop(): void {
@@ -57,12 +69,16 @@ export class Mutators {
 
   /** Attribution has no problem with this version. For a governed mutator, this means that it is approved or adopted. */
   judgedSound({ resource: { resource }, object }: WatchedObject): void {
-    if (MUTATOR_RESOURCES.includes(resource)) this.#approveIfGoverned(mutatorObject(resource, object, nativeBackend.sha256));
+    if (MUTATOR_RESOURCES.includes(resource))
+      this.#approveIfGoverned(mutatorObject(resource, object, nativeBackend.sha256));
   }
 
   /** Undefined while a mutator is not read or not judged yet. Throws CLUSTER_REQUEST. */
   async isExcused(mutated: MutatedObject): Promise<boolean | undefined> {
-    const { name: { group, resource, namespace }, version: { resourceVersion, isNew } } = mutated;
+    const {
+      name: { group, resource, namespace },
+      version: { resourceVersion, isNew },
+    } = mutated;
     const uid = uidOf(mutated.object);
     const judged = { uid, group, resource, version: String(resourceVersion), workload: workloadHash(mutated) };
     const decide = (isExcused: boolean, suspects: readonly Edition[] = []): boolean => {
@@ -84,14 +100,23 @@ export class Mutators {
   /** The unapproved mutators that may have changed these objects. */
   suspectsOf(objects: readonly FoundObject[]): readonly FoundObject[] {
     const hashes = new Set(objects.flatMap(({ uid }) => this.verdicts.get(uid)?.suspects ?? []));
-    return [...hashes].flatMap((hash) => this.#history.editions.findLast((one) => one.hash === hash) ?? []).map(asFound);
+    return [...hashes]
+      .flatMap((hash) => this.#history.editions.findLast((one) => one.hash === hash) ?? [])
+      .map(asFound);
   }
 
   status(): Pick<ObserverStatus, 'mutators'> {
     if (!this.#watch.isCurrent) return {};
     const uids = (isExcused: boolean): readonly string[] =>
-      this.verdicts.all().filter((one) => one.isExcused === isExcused).slice(0, reportedMax).map(({ uid }) => uid);
-    const objects = this.#history.present.map((one) => ({ hash: one.hash, unapprovedIn: this.#history.unapprovedIn(one) }));
+      this.verdicts
+        .all()
+        .filter((one) => one.isExcused === isExcused)
+        .slice(0, reportedMax)
+        .map(({ uid }) => uid);
+    const objects = this.#history.present.map((one) => ({
+      hash: one.hash,
+      unapprovedIn: this.#history.unapprovedIn(one),
+    }));
     return { mutators: { objects, excused: uids(true), unexcused: uids(false) } };
   }
 
@@ -132,5 +157,13 @@ export class Mutators {
 }
 
 function asFound({ resource, name, uid, sinceVersion }: Edition): FoundObject {
-  return { group: MUTATOR_GROUP, resource, namespace: '', name, uid, resourceVersion: sinceVersion, reason: 'no-record' };
+  return {
+    group: MUTATOR_GROUP,
+    resource,
+    namespace: '',
+    name,
+    uid,
+    resourceVersion: sinceVersion,
+    reason: 'no-record',
+  };
 }

@@ -503,15 +503,15 @@ describe('vote', () => {
   test('folds a long proposal, shows with --full everything, and on a terminal in the pager', async () => {
     const bob = keyFile(world, 'bob of beta');
     const web = deployment('v1');
-    const env = Array.from({ length: 300 }, (_, i) => ({ name: `E${i}`, value: 'x' }));
-    const long = { ...web, spec: { ...(web['spec'] as JsonObject), env } };
+    const annotations = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`E${100 + i}`, 'x']));
+    const long = { ...web, metadata: { ...(web['metadata'] as JsonObject), annotations } };
     const { change, body } = attested({ ...(updateRequest('v1', 'v2') as JsonObject), object: long, oldObject: web });
     made.node.bodies.set(change.bodyHash, body);
     made.chain.held(made.chain.review(change).result.proposal ?? 0);
     const shown = async (...flags: string[]): Promise<string> =>
       (await world.run('vote', '2', '--approve', '--dry-run', '--key', bob, ...flags)).err;
     const short = await shown();
-    expect(short).toMatch(/\+ {3}value: x\n~ 560 lines folded: E20, E21, E22, E23, E24 and 275 more\n/);
+    expect(short).toMatch(/\+ E109: x\n~ 290 lines folded: E110, E111, E112, E113, E114 and 285 more\n/);
     expect(short).toContain('note: parts of the diff are folded; --full shows everything');
     expect(short.split('\n').length).toBeLessThan(70);
     expect(await shown('--full')).toContain('E299');

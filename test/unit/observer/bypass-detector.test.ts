@@ -117,7 +117,12 @@ beforeEach(() => {
       kindOf: () => configMaps,
       resourceOf: () => configMaps,
     }),
-    local: { names: () => [], text: () => undefined, json: () => undefined, save: () => undefined } as unknown as Store['local'],
+    local: {
+      names: () => [],
+      text: () => undefined,
+      json: () => undefined,
+      save: () => undefined,
+    } as unknown as Store['local'],
     findings: new ClusterFindings(log.reader, cluster),
     policies: () => [],
     exclusions: { settings: {}, list: EXCLUSIONS, operators: () => clusterOperators() },

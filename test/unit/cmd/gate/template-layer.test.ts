@@ -16,16 +16,28 @@ const policy = (name: string, apiGroups: readonly string[], resources: readonly 
 });
 
 /** The layer for a cluster with these configurations, which the `doubting` observers call unapproved. */
-function of(configurations: readonly JsonObject[] | undefined, policies: readonly JsonObject[] = [], trusting: readonly string[] = [], doubting: readonly string[] = []) {
+function of(
+  configurations: readonly JsonObject[] | undefined,
+  policies: readonly JsonObject[] = [],
+  trusting: readonly string[] = [],
+  doubting: readonly string[] = [],
+) {
   const lists = Object.entries({
     'v1/mutatingwebhookconfigurations': configurations,
     'v1beta1/mutatingadmissionpolicies': policies,
-    'v1beta1/mutatingadmissionpolicybindings': policies.map((one) => ({ spec: { policyName: textAt(one, 'metadata', 'name') } })),
+    'v1beta1/mutatingadmissionpolicybindings': policies.map((one) => ({
+      spec: { policyName: textAt(one, 'metadata', 'name') },
+    })),
   });
-  const hashes = lists.flatMap(([path, items = []]) => items.map((item) => mutatorObject(path.split('/')[1]!, item, sha256).hash));
+  const hashes = lists.flatMap(([path, items = []]) =>
+    items.map((item) => mutatorObject(path.split('/')[1]!, item, sha256).hash),
+  );
   const reports = ['alpha', 'beta', 'gamma'].flatMap((org) => {
     const objects = hashes.map((hash) => ({ hash, unapprovedIn: doubting.includes(org) ? ['shop'] : [] }));
-    return clusterReports({ org, cluster: { observing: { templatesCompared: !trusting.includes(org), mutators: { objects } } } });
+    return clusterReports({
+      org,
+      cluster: { observing: { templatesCompared: !trusting.includes(org), mutators: { objects } } },
+    });
   });
   const list = async (path: string) => (lists.find(([end]) => path.endsWith(end)) ?? ([path, []] as const))[1];
   return templateLayer(list, new MutatorReports(reports, 2));

@@ -33,8 +33,6 @@ describe.each([
     ['an annotation in one line', annotated('x'.repeat(200_000))],
     ['an annotation that looks like images', annotated(many(900, () => 'image: good').join('\n'))],
     ['many annotations', withPod({}, Object.fromEntries(many(900, (i) => [`a${i}`, 'x'])))],
-    ['many variables', withPod({ containers: [{ ...container, env: many(900, (i) => ({ name: `E${i}` })) }] })],
-    ['many tolerations', withPod({ tolerations: many(900, (i) => ({ key: `k${i}` })) })],
   ])('%s', (_what, object) => {
     const diff = diffOf(old, object);
     const { diffs, note } = foldDiffs([diff], false);
@@ -46,13 +44,45 @@ describe.each([
     expect(foldDiffs([diff], true)).toEqual({ diffs: [diff], note: '' });
   });
 
-  test('the last of many containers and volumes', () => {
-    const containers = [...many(100, (i) => ({ name: `c${i}`, image: 'good', workingDir: '/' })), container];
-    const volumes = [...many(100, (i) => ({ name: `v${i}`, emptyDir: {} })), { name: 'z', hostPath: { path: '/etc' } }];
-    const text = shown(diffOf(old, withPod({ containers, volumes })));
-    for (const word of ['evil', 'privileged: true', 'path: /etc']) expect(text).toContain(word);
-    expect(text).not.toContain('v50');
+  const padding = many(300, (i) => ({ name: `E${i}`, value: 'x' }));
+  const notes = Object.fromEntries(many(300, (i) => [`a${i}`, 'x']));
+  const inContainer = (fields: JsonObject): JsonObject => withPod({ containers: [{ ...container, ...fields }] }, notes);
+  const ownAnnotation = { name: 'A', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['z']" } } };
+
+  test.each<[string, JsonObject]>([
+    ['a late variable', inContainer({ env: [...padding, { name: 'LD_PRELOAD', value: 'needle' }] })],
+    ['the end of a long argument', inContainer({ args: [`${' '.repeat(30_000)}needle`] })],
+    ['a late volume', withPod({ volumes: [...padding, { name: 'z', secret: { secretName: 'needle' } }] })],
+    ['the middle of a script', { ...web, data: { 'start.sh': lines(900).with(450, 'needle').join('\n') } }],
+    [
+      'a script that looks like annotations',
+      { ...web, data: { a: `metadata:\n  annotations:\n    a: ${'x'.repeat(30_000)}needle` } },
+    ],
+    ['an annotation for a controller', withPod({}, { ...notes, 'eks.amazonaws.com/role-arn': 'needle' })],
+    [
+      'an annotation that a container reads',
+      withPod({ containers: [{ ...container, env: [ownAnnotation] }] }, { ...notes, z: 'needle' }),
+    ],
+    [
+      'an annotation of the template',
+      { ...web, spec: { template: { metadata: { annotations: { ...notes, z: 'needle' } } } } },
+    ],
+    [
+      'a default of a schema',
+      { ...web, spec: { versions: [{ schema: { openAPIV3Schema: { ...notes, z: { default: 'needle' } } } }] } },
+    ],
+  ])('%s is shown, also in a large release', (_what, object) => {
+    const others = many(300, () => ['@@ /spec/replicas', '- 1', '+ 2']);
+    expect(foldDiffs([diffOf(old, object), ...others], false).diffs[0]?.join('\n')).toContain('needle');
   });
+});
+
+test('P1: a changed rule in a long list keeps its other fields', () => {
+  const role = (verb: string): JsonObject => ({
+    ...web,
+    rules: many(100, (i) => ({ resources: [`r${i}`], verbs: ['get', 'list', 'watch', i === 50 ? verb : 'patch'] })),
+  });
+  expect(shown(diffOf(role('patch'), role('impersonate')))).toContain('r50');
 });
 
 test('a short review is not folded, and neither is a small change among long ones', () => {

@@ -31,7 +31,12 @@ const webhook = (name: string, version: number, more: JsonObject = {}): void =>
 
 /** Whether a Pod with a sidecar, made at version 50, is excused; then the suspects. */
 function judged({ image = 'web:1', namespace = 'shop', isNew = true } = {}): readonly unknown[] {
-  const spec = { containers: [{ ...web, image }, { name: 'proxy', image: 'proxy:1' }] };
+  const spec = {
+    containers: [
+      { ...web, image },
+      { name: 'proxy', image: 'proxy:1' },
+    ],
+  };
   const object = { kind: 'Pod', metadata: { creationTimestamp, labels: { app: 'web', inject: 'yes' } }, spec };
   const name = { group: '', resource: 'pods', namespace, name: 'web-1' };
   const mutated = { name, object, owners: [owner], version: { resourceVersion: 50n, isNew } };
