@@ -291,9 +291,8 @@ describe('P1 approval of a result', () => {
     test('over a voted fix that its voters did not see', async () => {
       await stored(workload('fixed'));
       const next = workload('fixed', { image: 'nginx:2' });
-      const id = await needsVotes(next);
+      await voted(next);
       await stored(workload('fixed', { image: 'nginx:1-fixed' }));
-      await world.committee.approve(id, ['bob', 'carol']);
       await needsVotes(next);
     });
 

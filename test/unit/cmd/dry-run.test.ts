@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
 import type { Terminal } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
 import { ticketReply } from '../../../src/codec/ticket-request.ts';
-import type { ClusterId, OrgId, ValidatorId } from '../../../src/types/brand.ts';
+import type { ClusterId, Hash, OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
 import { findingBy } from '../modules/findings/findings.ts';
@@ -152,6 +152,7 @@ const record = chain.blocks.at(-2)!.txs[0]!.leaf;
 refused(made, 'v1', 'v3');
 for (const org of ['beta', 'gamma']) chain.vote(org, 2);
 refused(made, 'v1', 'v4');
+made.node.bodies.set(chain.proposal(3).details, (await made.node.details(chain.proposal(3).details as Hash))!);
 for (const org of ['beta', 'gamma']) chain.vote(org, 3, { choice: 'reject' });
 const hooks = ['hook-0'].map((name) => ({ name, hash: hashOf(name), client: hashOf(name) }));
 for (const node of ['alpha', 'beta'] as ValidatorId[]) {
