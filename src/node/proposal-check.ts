@@ -17,9 +17,14 @@ import { stateDocument } from '../replica/state-document.ts';
 export function checkProposal(reader: Application & LedgerReader, envelope: Uint8Array): void {
   const { payload } = decodeTransaction(envelope, nativeBackend.sha256);
   if (payload.kind !== 'proposal') return;
-  const added = payload.config.flatMap((change) => (change.type === 'cluster-put' ? [change.cluster.name] : []));
-  const names = [...(stateDocument<readonly string[]>(reader, KEY.clusters) ?? []), ...added];
-  const clusters = names.map((name) => reader.cluster(name) ?? { name });
+  const added = payload.config.flatMap((change) => (change.type === 'cluster-put' ? [change.cluster] : []));
+  const names = [...(stateDocument<readonly string[]>(reader, KEY.clusters) ?? []), ...added.map(({ name }) => name)];
+  // The same proposal may extend a gate to the namespaces of its policies.
+  const clusters = [...new Set(names)].map((name) => ({
+    name,
+    ...reader.cluster(name),
+    ...added.find((one) => one.name === name),
+  }));
   for (const change of payload.config) {
     const spec = change.type === 'policy-put' ? readable(change.spec) : undefined;
     if (change.type !== 'policy-put' || spec === undefined) continue;

@@ -14,7 +14,7 @@ import { checkReceiptsParameter } from '../ledger/genesis-rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
 import { gateScopeShape, operatorSchema, storeDefinitionShape } from '../schema/chain.ts';
-import type { ChainParams, Genesis } from '../types/chain.ts';
+import type { ChainParams, ConfigPolicy, Genesis } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
 
@@ -31,6 +31,8 @@ export const paramsDefault: ChainParams = {
   bodyRetentionMs: 400 * 86_400_000,
   proposalRetentionMs: 30 * 86_400_000,
 };
+
+export const configPolicyDefault: ConfigPolicy = { rule: 'majority', delayMs: 0, votingMs: 7 * 86_400_000 };
 
 /** The plan that the organisations agreed on, as one file that each of them reads. */
 const planSchema = z.strictObject({
@@ -71,7 +73,11 @@ const planSchema = z.strictObject({
   policies: z.array(z.strictObject({ name: z.string(), spec: z.unknown().transform(withChainDeadlines) })).default([]),
   configPolicy: z
     .strictObject({ rule: z.enum(['majority', 'two-thirds', 'all']), delay: durationSchema, voting: durationSchema })
-    .default({ rule: 'majority', delay: 0, voting: 7 * 24 * 3_600_000 }),
+    .default({
+      rule: configPolicyDefault.rule,
+      delay: configPolicyDefault.delayMs,
+      voting: configPolicyDefault.votingMs,
+    }),
   params: z
     .strictObject({
       ...Object.fromEntries(Object.keys(paramsDefault).map((name) => [name, parameterSchema(name).exactOptional()])),

@@ -57,7 +57,7 @@ test(
     // After a failure, both outputs show where it stopped.
     const told = code === 0 ? '' : `${output.stderr}\n${output.stdout.slice(-4_000)}`;
     expect({ code, told }).toEqual({ code: 0, told: '' });
-    expect(shownBefore).toMatch(/^production .* prod-\*/m);
+    expect(shownBefore).toMatch(/^prod-shop .* prod-shop/m);
     expect(shownBefore).toMatch(/alice .* cart +REFUSED/);
     expect(shownBefore).toMatch(/alice .* cart +ADMITTED/);
     const summary = JSON.parse(output.stdout.trimEnd().split('\n').at(-1) ?? '') as Summary;

@@ -1,6 +1,6 @@
 /** What `init` and `check` say about drivers, and what `init` writes, on an API server without a node. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
@@ -80,6 +80,18 @@ test.each([
   },
 );
 
+test('P1: before init asks, it shows the roles that colleagues gave themselves, a misspelt namespace, and what --protect leaves open', async () => {
+  await world.run('keys', 'generate', 'bob', '--org=acme', '--role=member', '--role=emergency');
+  const bob = inHome('chain/keys/bob.descriptor.json');
+  const { err } = await world.run('init', 'acme', '--me=alice', `--member=${bob}`, '--protect=shpo');
+  expect(err).toContain('the namespace shpo does not exist (did you mean shop?)');
+  expect(err).toMatch(
+    /acme\/bob has the role emergency: changes objects without votes[^]*leaves open.*ConfigMaps[^]*CLI_CONFIRM/,
+  );
+  expect(existsSync(inHome('chain/keys/alice.pem'))).toBe(false);
+  expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
+});
+
 test('P6: check names the drivers that are neither exempt nor outside the closed zone', async () => {
   const named = async (fields: Partial<ClusterRecord>, namespaces = ['*']) => {
     const spec = parsePolicySpec(
@@ -114,21 +126,29 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
       '--protect',
       's*',
       'scaling',
+      '--govern=net',
+      '--mode=warn',
       `--fail-closed=${mode}`,
       `--dir=${world.home}`,
       '--yes',
     );
   const file = inHome('production.invitation.json');
   const ports = () => kubectl('get deployments -n chain -o jsonpath={..containerPort}');
-  expect(await init('governed')).toMatchObject({ code: 0, err: expect.stringContaining('note: storage has drivers') });
+  const first = await init('governed');
+  expect(first).toMatchObject({ code: 0, err: expect.stringContaining('note: storage has drivers') });
+  expect(first.err).toMatch(/net\/unheard-of.* would be governed[^]*namespace net: found \d+ objects .*DaemonSet 1/);
+  expect(readInvitation(file).genesis.policies).toMatchObject([
+    { name: 'workloads' },
+    { name: 'net', spec: { mode: 'warn', baseline: 'adopt' } },
+  ]);
   expect(readInvitation(file).genesis.clusters).toMatchObject([
     { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['storage'] },
   ]);
   expect(await kubectl('get rolebindings -n kube-system -o name')).not.toContain('kubectl-chain');
   expect(await ports()).toBe('10250 10250');
-  expect((await world.run('join', file, '--yes')).err).toMatch(
-    /failClosed governed: .*\n.* kube-system, chain, storage\n/,
-  );
+  const joined = await world.run('join', file, '--yes');
+  expect(joined.err).toMatch(/failClosed governed: .*\n.* kube-system, chain, storage\n/);
+  expect(first.err.match(/^! .*/gm)).toEqual(joined.err.match(/^! .*/gm));
 
   const invitation = readFileSync(file, 'utf8');
   await deploy('san', 'disks', 'csi-provisioner');

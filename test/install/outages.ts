@@ -8,7 +8,7 @@ import type { People } from './people.ts';
 
 const WAIT_MS = 240_000;
 
-/** A chain from `init --protect shop`, with an approved `deployment/web` there. */
+/** A chain from `init --govern shop`, with an approved `deployment/web` there. */
 export interface Site {
   readonly machine: Machine;
   readonly dir: string;
@@ -54,8 +54,9 @@ export async function assertRepaired(site: Site): Promise<void> {
 const drainCommand = (flags: string): string =>
   `kubectl drain node1 --delete-emptydir-data --timeout=${WAIT_MS / 1_000}s ${flags}`;
 
-/** The budget of several pods would let only one of them go. */
+/** The budget of several pods would let only one of them go. A governed Pod is evicted first, because deleting it needs votes. */
 export async function drain(site: Site): Promise<void> {
+  if (site.operators.length > 1) await must(site, drainCommand('--pod-selector=app=web'));
   await must(site, drainCommand(site.operators.length > 1 ? '--disable-eviction' : ''));
   await assertDown(site);
   await must(site, 'kubectl uncordon node1');

@@ -30,7 +30,7 @@ const LATE_FINDINGS_MS = 60_000;
 
 async function oneCompany(people: People): Promise<Site['operators']> {
   await people.must('bob', 'kubectl chain keys generate bob --org acme');
-  await people.must('alice', 'kubectl chain init acme --me alice --member bob.descriptor.json --protect shop --yes');
+  await people.must('alice', 'kubectl chain init acme --me alice --member bob.descriptor.json --govern shop --yes');
   await people.must('alice', `${REFUSED} && ${APPROVE}`);
   await people.must('bob', `${JOIN} && ${APPROVE}`);
   return ['alice'];
@@ -39,7 +39,7 @@ async function oneCompany(people: People): Promise<Site['operators']> {
 async function fourPods(people: People): Promise<Site['operators']> {
   const orgs = ['alpha', 'beta', 'gamma', 'delta'] as const;
   await Promise.all(orgs.map((org) => people.must(org, `kubectl chain prepare ${org} --me ${org} --pod`)));
-  await people.must('alpha', 'kubectl chain init --request *.request.json --protect shop --yes');
+  await people.must('alpha', 'kubectl chain init --request *.request.json --govern shop --yes');
   for (const org of orgs) await people.must(org, JOIN);
   await people.must('alpha', `kubectl chain install --yes && ${REFUSED} && kubectl chain claim 1 --yes`);
   for (const org of ['beta', 'gamma']) await people.must(org, APPROVE);

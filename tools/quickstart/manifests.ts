@@ -7,18 +7,6 @@ kind: ConfigMap
 metadata: {name: settings, namespace: dev}
 data: {colour: blue}
 `,
-  'policy.yaml': `apiVersion: kubectl-chain.dev/v1alpha1
-kind: ChangePolicy
-metadata: {name: production}
-spec:
-  clusters: ["*"]
-  match:
-    - operations: [CREATE, UPDATE, DELETE]
-      resources: [{group: apps, resource: deployments}, {group: apps, resource: deployments/scale}]
-      namespaces: ["prod-*"]
-  require: {approvals: 2, requiredOrgs: [], veto: [], excludeAuthor: org}
-  deadlines: {voting: 24h, execution: 1h}
-`,
   'web.yaml': deployment('nginx:1.27'),
   'web-other-image.yaml': deployment('nginx:1.28'),
 } as const;

@@ -23,7 +23,8 @@ export async function approve(stage: Stage, id: number, people: readonly string[
 
 /** Step 2. */
 export async function policyStep(stage: Stage): Promise<void> {
-  const proposed = await stage.run('kubectl chain propose policy -f policy.yaml --key alice --yes', {
+  stage.say('They govern a namespace before it exists, so that nothing ever gets into it without votes:');
+  const proposed = await stage.run('kubectl chain propose govern prod-shop --key alice --yes', {
     stdout: [/proposal\/\d+ proposed/],
   });
   const id = Number(/proposal\/(\d+)/.exec(proposed.stdout)?.[1]);
@@ -32,7 +33,7 @@ export async function policyStep(stage: Stage): Promise<void> {
     await stage.run(`kubectl chain vote ${id} --approve --key ${person} --yes`, { stdout: [/voted/] });
   }
   await stage.run(`kubectl chain wait proposal/${id} --for=executed --timeout=20s`, { stdout: [/condition met/] });
-  await stage.run('kubectl chain policies', { stdout: [/production.*prod-\*/] });
+  await stage.run('kubectl chain policies', { stdout: [/^prod-shop /m] });
 }
 
 /** Step 5. Resolves with the proposal that the refusal created. */

@@ -102,7 +102,7 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
 }
 
 /** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
-async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
+export async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
   const validators = (await reader.validatorSets()).at(-1)?.validators ?? [];
   return validators.flatMap(({ peerAddress }) => /\.([a-z0-9-]+)\.svc[.:]/.exec(peerAddress)?.[1] ?? [])[0];
 }

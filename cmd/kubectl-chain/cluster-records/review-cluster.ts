@@ -95,7 +95,15 @@ function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly s
 const isExempt = (writes: OperatorWrites, cluster: ClusterRecord | undefined): boolean =>
   cluster?.operators?.some((old) => isDeepStrictEqual({ ...old, reason: '' }, { ...writes, reason: '' })) ?? false;
 
-function exemption({ user, operations, group, resources, names, namespaces, ownerKinds }: OperatorWrites): string {
+export function exemption({
+  user,
+  operations,
+  group,
+  resources,
+  names,
+  namespaces,
+  ownerKinds,
+}: OperatorWrites): string {
   const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
   const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;

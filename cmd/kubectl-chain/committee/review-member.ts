@@ -10,7 +10,7 @@ import { counted, missingIn, when, yamlDiff, type ChangeOf, type PartialReview }
 import { compare, staleWarning, versionOf } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 
-const POWERS: Readonly<Record<MemberRole, string>> = {
+export const POWERS: Readonly<Record<MemberRole, string>> = {
   member: 'proposes, votes, engages the brake, reads contents',
   proposer: 'proposes and reads contents, but does not vote',
   operator: 'engages the brake, freezes the keys of colleagues',

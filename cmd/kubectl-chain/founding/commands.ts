@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { governFlags } from '../govern/commands.ts';
 import type { CommandDefinition } from '../terminal/command-definition.ts';
 import { collect, proposalFlags } from '../terminal/flags.ts';
 
@@ -35,19 +36,27 @@ export const foundingCommands: readonly CommandDefinition[] = [
     description: 'found a chain for the current cluster: for one company, or from the requests of several',
     examples: [
       [
-        'One company: changes of workloads in shop need two people',
-        'init acme --me alice --member bob.descriptor.json carol.descriptor.json --protect shop',
+        'One company: changes in shop need two people',
+        'init acme --me alice --member bob.descriptor.json carol.descriptor.json --govern shop',
       ],
       [
         'Several companies: write the invitation for all that sent a request',
-        'init --request alpha.request.json beta.request.json gamma.request.json delta.request.json --protect shop',
+        'init --request alpha.request.json beta.request.json gamma.request.json delta.request.json --govern shop',
       ],
       ['Only write a genesis plan and Helm values, to edit them', 'init alpha beta gamma delta --dir committee'],
     ],
     flags: (command) =>
-      nodeFlags(command)
+      governFlags(
+        nodeFlags(command).option(
+          '--govern <namespace...>',
+          'everything in these namespaces needs votes, but for a short list',
+        ),
+      )
         .option('--request <file...>', 'requests of all organisations, from `prepare`')
-        .option('--protect <namespace...>', 'changes of workloads in these namespaces need votes; * is any text')
+        .option(
+          '--protect <namespace...>',
+          'only workloads in these namespaces need votes, not their configuration or Services; * is any text',
+        )
         .option(
           '--only-protected',
           'never ask the chain about other namespaces; `propose cluster --add-namespace` adds more',

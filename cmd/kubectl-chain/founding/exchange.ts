@@ -12,6 +12,7 @@ import { loadGenesis, type LoadedGenesis } from '../../../src/ledger/index.ts';
 import { openSelfSigned, signByEach } from '../../../src/ledger/self-signed.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
+import type { Genesis, Member, Organisation, Validator } from '../../../src/types/chain.ts';
 import { apiVersion } from '../output/print.ts';
 import { readText } from '../terminal/files.ts';
 import { contentError } from '../terminal/home.ts';
@@ -76,6 +77,20 @@ export interface Invitation extends LoadedGenesis {
   readonly nodes: readonly NodeDescriptor[];
   /** Of the whole file, so that one comparison covers the genesis, the authorities and the secrets. */
   readonly fingerprint: string;
+}
+
+/** When `init` asks its question, the node of one company and the user's own key may not exist yet. */
+export interface Founder extends Omit<Organisation, 'members'> {
+  readonly members: readonly (Omit<Member, 'key'> & Partial<Pick<Member, 'key'>>)[];
+  readonly validator?: Validator;
+}
+
+/** The choices in a genesis and its invitation. A new field of either is one of them, unless it is left out here. */
+export interface Terms
+  extends
+    Omit<Genesis, 'v' | 'chainName' | 'createdMs' | 'validators' | 'orgs'>,
+    Omit<InvitationFile, 'apiVersion' | 'kind' | 'genesis' | 'descriptors' | 'secrets'> {
+  readonly orgs: readonly Founder[];
 }
 
 const textOf = (content: object): string => `${JSON.stringify(content, null, 2)}\n`;

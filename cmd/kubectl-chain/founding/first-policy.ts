@@ -10,7 +10,7 @@ const workloads = [
   ...resourcesOf('', 'pods/exec', 'pods/attach', 'pods/ephemeralcontainers'),
 ];
 
-/** The policy with which a chain of these organisations begins. */
+/** The policy of `init --protect`. */
 export function firstPolicy(
   orgs: readonly string[],
   namespaces: readonly string[],

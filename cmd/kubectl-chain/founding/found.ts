@@ -7,17 +7,22 @@ import type { LoadedGenesis } from '../../../src/ledger/index.ts';
 import { makeGenesis } from '../../../src/operate/genesis-command.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
-import { hookGroups } from '../committee/genesis-plan.ts';
 import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { createClusterSide, observerAccess } from './cluster-side.ts';
-import { checkReachable, invitationText, refuse, sealSecrets, type NodeSecrets, type Request } from './exchange.ts';
-import { firstPolicy } from './first-policy.ts';
-import type { GatePlan, GatePlanOptions } from './gate-plan.ts';
-import { clusterName, defaultImage, foundingFolder, hookHost, namespaceOf } from './layout.ts';
-import { isOpenShift } from './pod-node.ts';
+import {
+  checkReachable,
+  invitationText,
+  refuse,
+  sealSecrets,
+  type NodeSecrets,
+  type Request,
+  type Terms,
+} from './exchange.ts';
+import { namedNamespaces, type GatePlanOptions } from './gate-plan.ts';
+import { defaultImage, foundingFolder, hookHost, namespaceOf } from './layout.ts';
 
 export interface FoundOptions extends GatePlanOptions {
   readonly image?: string;
@@ -37,7 +42,7 @@ const folderOf = (terminal: Terminal, name: string): string => join(foundingFold
 export async function checkCluster(terminal: Terminal, options: FoundOptions): Promise<void> {
   const kube = new KubeApi(terminal, options);
   // The roles of the observers will be in these.
-  for (const namespace of options.onlyProtected === true ? (options.protect ?? []) : [])
+  for (const namespace of options.onlyProtected === true ? namedNamespaces(options) : [])
     if ((await kube.get(`/api/v1/namespaces/${namespace}`)) === undefined)
       refuse(`--only-protected: the namespace ${namespace} does not exist`, 'Create it first.');
   if (readIfExists(join(folderOf(terminal, options.name), 'founded.json')) !== undefined) return;
@@ -53,7 +58,7 @@ export async function checkCluster(terminal: Terminal, options: FoundOptions): P
 export async function found(
   terminal: Terminal,
   given: readonly Request[],
-  gate: GatePlan,
+  terms: Terms,
   options: FoundOptions,
 ): Promise<string> {
   const requests = given.toSorted((a, b) => (a.node.org < b.node.org ? -1 : 1));
@@ -64,7 +69,7 @@ export async function found(
   const stateFile = join(folderOf(terminal, options.name), 'founded.json');
   const before = JSON.parse(readIfExists(stateFile) ?? 'null') as Founded | null;
   const created = before?.created ?? new Date(terminal.nowMs()).toISOString();
-  const { genesis, bytes, hash } = await genesisOf(terminal, requests, gate, created, options);
+  const { genesis, bytes, hash } = await genesisOf(terminal, requests, terms, created, options);
   if (
     readHomeConfig(home).chains.some(
       ({ name, genesisHash }) => name === (options.chain ?? options.name) && genesisHash !== hash,
@@ -72,12 +77,12 @@ export async function found(
   )
     refuse(
       `you have joined a chain ${options.name} with other organisations, members or policies`,
-      'Change a running chain by votes: `kubectl chain invite`, `propose member`, `propose policy`. For a new chain, choose another --name.',
+      'Change a running chain by votes: `kubectl chain invite`, `propose member`, `propose govern`, `propose policy`. For a new chain, choose another --name.',
     );
 
   const { hooks = [] } = genesis.clusters[0] ?? {};
   const canaries = canaryNamespace(genesis.clusters[0]);
-  const podsRewritten = await isOpenShift(kube);
+  const { podsRewritten } = terms;
   const { image = defaultImage } = options;
   const side = { namespace, canaries, image, isOpenShift: podsRewritten, hooks, requests };
   const paths = await createClusterSide(kube, side);
@@ -125,21 +130,19 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
 function genesisOf(
   terminal: Terminal,
   requests: readonly Request[],
-  gate: GatePlan,
+  { appVersion, clusters, policies }: Terms,
   created: string,
   options: FoundOptions,
 ): Promise<LoadedGenesis> {
-  const { name, protect = [] } = options;
-  const orgs = requests.map(({ node }) => node.org);
-  const cluster = { name: clusterName, hooks: hookGroups(orgs), observers: orgs, ...gate.cluster };
+  const { name } = options;
   const plan = {
     apiVersion: 'kubectl-chain.dev/v1alpha1',
     kind: 'GenesisPlan',
     chainName: name,
-    appVersion: gate.appVersion,
+    appVersion,
     created,
-    clusters: [cluster],
-    policies: protect.length === 0 ? [] : [firstPolicy(orgs, protect)],
+    clusters,
+    policies,
   };
   const written = (file: string, text: string): string => {
     const path = join(folderOf(terminal, name), file);

@@ -20,9 +20,15 @@ import { namespaceOf } from './layout.ts';
 export interface GatePlanOptions extends GlobalOptions {
   readonly name: string;
   readonly protect?: readonly string[];
+  readonly govern?: readonly string[];
   readonly onlyProtected?: boolean;
   readonly failClosed?: FailClosed;
 }
+
+export const namedNamespaces = ({
+  protect = [],
+  govern = [],
+}: Pick<GatePlanOptions, 'protect' | 'govern'>): readonly string[] => [...new Set([...protect, ...govern])];
 
 type GateFields = Omit<ClusterRecord, 'name' | 'uid' | 'hooks' | 'observers'>;
 
@@ -38,7 +44,7 @@ type Places = readonly ('pod' | 'host')[];
 /** Reads the cluster, and prints the choice with its consequences. */
 export async function planGate(terminal: Terminal, places: Places, options: GatePlanOptions): Promise<GatePlan> {
   const { protect = [] } = options;
-  const covered = options.onlyProtected === true ? { namespaces: protect } : {};
+  const covered = options.onlyProtected === true ? { namespaces: namedNamespaces(options) } : {};
   const joined = joinedGenesis(terminal, options);
   if (joined?.clusters[0] !== undefined)
     return { appVersion: joined.appVersion, cluster: { ...keptFields(joined.clusters[0], options), ...covered } };
@@ -85,7 +91,7 @@ function defaultMode(places: Places): readonly [FailClosed, reason: string] {
 const namespacesOf = (drivers: readonly Driver[]): readonly string[] =>
   [...new Set(drivers.flatMap(({ workload }) => workload?.namespace ?? []))].sort();
 
-function joinedGenesis(terminal: Terminal, options: GatePlanOptions): Genesis | undefined {
+export function joinedGenesis(terminal: Terminal, options: GatePlanOptions): Genesis | undefined {
   const home = homeFolder(terminal.env);
   const chain = readHomeConfig(home).chains.find(({ name }) => name === (options.chain ?? options.name));
   const text = chain && readIfExists(genesisFile(home, chain.genesisHash));

@@ -1,20 +1,24 @@
 import { join } from 'node:path';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { FAIL_CLOSED_MODES } from '../../../src/types/chain.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { writePlan } from '../committee/write-plan.ts';
 import { install } from '../gate/install.ts';
+import { checkGovernable, warnOfMissing } from '../govern/namespaces.ts';
+import type { GovernOptions } from '../govern/plan-policies.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { isOnHost, readInvitation, readRequest } from './exchange.ts';
+import { isOnHost, readInvitation, readRequest, type Invitation } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
-import { planGate } from './gate-plan.ts';
-import { accept, describeInvitation } from './join.ts';
+import { namedNamespaces, planGate } from './gate-plan.ts';
+import { accept } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
-import { prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
+import { planTerms } from './plan-terms.ts';
+import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
 
-export interface InitOptions extends NodeOptions, Omit<FoundOptions, 'name'> {
+export interface InitOptions extends NodeOptions, GovernOptions, Omit<FoundOptions, 'name'> {
   readonly request?: readonly string[];
   readonly name?: string;
   readonly dir: string;
@@ -23,19 +27,27 @@ export interface InitOptions extends NodeOptions, Omit<FoundOptions, 'name'> {
 
 type Named = InitOptions & FoundOptions;
 
+const COMPANY_VOTES = 2;
+
 const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
 
 export async function init(terminal: Terminal, orgs: readonly string[], given: InitOptions): Promise<void> {
-  const { request, protect, me, member, role, address, storageClass, onlyProtected, image, name } = given;
+  const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
     throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+  if (govern === undefined && (given.mode ?? given.exempt ?? given.cover) !== undefined)
+    throw usage('--mode, --exempt and --cover need --govern NAMESPACE');
   const isAboutNode = [me, member, role, address, storageClass].some((flag) => flag !== undefined);
-  const isOnlyPlan = !isAboutNode && [request, protect, onlyProtected, image, name].every((flag) => flag === undefined);
+  const isOnlyPlan =
+    !isAboutNode && [request, protect, govern, onlyProtected, image, name].every((flag) => flag === undefined);
   if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
   const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
   for (const namespace of protect ?? [])
     checkedLabel('--protect', onlyProtected === true ? namespace : namespace.replaceAll('*', 'x'));
-  if (onlyProtected === true && protect === undefined) throw usage('--only-protected needs --protect NAMESPACE');
+  checkGovernable(govern ?? [], [namespaceOf(options)]);
+  const hasPolicy = namedNamespaces(options).length > 0;
+  if (onlyProtected === true && !hasPolicy)
+    throw usage('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
   if (request !== undefined) {
     if (orgs.length > 0 || isAboutNode)
       throw usage('with --request, the requests name the organisations, their members and their nodes');
@@ -44,10 +56,12 @@ export async function init(terminal: Terminal, orgs: readonly string[], given: I
   const [org] = orgs;
   if (org === undefined || orgs.length > 1)
     throw usage('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
-  if (protect === undefined) throw usage('give --protect NAMESPACE: where changes shall need a second person');
+  if (!hasPolicy) throw usage('give --govern NAMESPACE: where changes shall need a second person');
   return initCompany(terminal, org, options);
 }
 
+const describeIdentity = ({ genesis, hash, fingerprint }: Invitation): string =>
+  `chain ${genesis.chainName}, rules ${genesis.appVersion}, genesis ${hash}\nfingerprint: ${fingerprint}\n`;
 const invitationFile = ({ dir, name }: Named): string => join(dir, `${name}.invitation.json`);
 const contextText = (terminal: Terminal, options: Named): string =>
   `the cluster of kube context ${kubeContext(terminal.env, options).name || '(none)'}`;
@@ -56,12 +70,13 @@ async function initCommittee(terminal: Terminal, files: readonly string[], optio
   const requests = files.map(readRequest);
   await checkCluster(terminal, options);
   const places = requests.map((request) => (isOnHost(request) ? 'host' : 'pod'));
-  const plan = await planGate(terminal, places, options);
+  const founders = requests.map(({ node }) => ({ ...node, name: node.org }));
+  const terms = await planTerms(terminal, founders, await planGate(terminal, places, options), options);
   const orgs = requests.map(({ node }) => node.org).join(', ');
   await confirm(terminal, options, `let ${orgs} read everything in ${contextText(terminal, options)}, Secrets too`);
   const file = invitationFile(options);
-  writePublicly(file, await found(terminal, requests, plan, options));
-  terminal.stderr(describeInvitation(readInvitation(file)));
+  writePublicly(file, await found(terminal, requests, terms, options));
+  terminal.stderr(describeIdentity(readInvitation(file)));
   terminal.stdout(`${file}\n`);
   terminal.stderr(`
 Next, send ${file} to all organisations; each can read only its own secrets in it. Each of them, and you, run:
@@ -74,25 +89,26 @@ When all nodes have started, you run:
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, options: Named): Promise<void> {
   await checkCluster(terminal, options);
-  terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(options)}, and installs the gate.
-Changes of workloads in ${options.protect?.join(', ')} will need two members.
-`);
-  const plan = await planGate(terminal, ['pod'], options);
+  terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(options)}, and installs the gate.\n`);
+  const gatePlan = await planGate(terminal, ['pod'], options);
+  const terms = await planTerms(terminal, [plannedFounder(terminal, org, COMPANY_VOTES, options)], gatePlan, options);
   await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
-  const node = await prepareNode(terminal, org, { ...options, pod: true, votesRequired: '2' });
+  const node = await prepareNode(terminal, org, { ...options, pod: true, votesRequired: String(COMPANY_VOTES) });
   const requestFile = join(foundingFolder(homeFolder(terminal.env)), `${org}.request.json`);
   writePrivately(requestFile, requestOf(node));
   const file = invitationFile(options);
-  writePublicly(file, await found(terminal, [readRequest(requestFile)], plan, options));
+  writePublicly(file, await found(terminal, [readRequest(requestFile)], terms, options));
   const invitation = readInvitation(file);
-  terminal.stderr(describeInvitation(invitation));
+  terminal.stderr(describeIdentity(invitation));
   await accept(terminal, invitation, options);
   terminal.stderr('waiting for the node, then installing the gate\n');
   const gate = { name: 'kubectl-chain', failurePolicy: 'Fail', profile: 'standard' };
   await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });
   terminal.stdout(`${file}\n`);
+  // Again, because the last lines are those that people read.
+  await warnOfMissing(terminal, new KubeApi(terminal, options), namedNamespaces(options));
   terminal.stderr(`
-The cluster is guarded. Next, send ${file} to your colleagues. Each of them runs:
+${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues. Each of them runs:
   kubectl chain join ${file}
 `);
 }

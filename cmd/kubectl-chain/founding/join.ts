@@ -1,10 +1,5 @@
 import { join as joinPath } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
-import { recoveryNamespaces } from '../../../src/governance/zone.ts';
-import { paramsDefault } from '../../../src/operate/genesis-command.ts';
-import type { ChainParams, ClusterRecord, Genesis, Organisation } from '../../../src/types/chain.ts';
 import { keyNames } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
@@ -15,9 +10,14 @@ import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, keysFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { invitationText, isInsideCluster, readInvitation, refuse, type Invitation } from './exchange.ts';
-import { firstPolicy } from './first-policy.ts';
-import { describeMode } from './gate-plan.ts';
+import {
+  invitationText,
+  isInsideCluster,
+  readInvitation,
+  refuse,
+  type Invitation,
+  type NodeSecrets,
+} from './exchange.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
 import {
   acceptedFile,
@@ -31,6 +31,7 @@ import {
 } from './layout.ts';
 import { configurePod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
+import { describeInvitation } from './terms.ts';
 
 export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
@@ -46,6 +47,11 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
     terminal.stderr(
       `warning: no member of ${org} has a key of yours. If your name is listed, somebody else may vote as you: compare with \`kubectl chain keys list\`\n`,
     );
+  for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
+    if (secrets !== undefined)
+      terminal.stderr(
+        `note: your node will observe the API server at ${printable(secrets.server)}: check that it is the right one\n`,
+      );
   await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
   const steps = await accept(terminal, invitation, options);
   terminal.stdout(`chain/${name} joined\n`);
@@ -61,84 +67,11 @@ function orgsWithoutOwnKey(home: string, { nodes }: Invitation): readonly string
   });
 }
 
-/** Everything that somebody agrees to by joining. */
-export function describeInvitation({ genesis, hash, nodes, fingerprint }: Invitation): string {
-  const { rule, delayMs } = genesis.configPolicy;
-  const lines = [
-    `chain ${genesis.chainName}, rules ${genesis.appVersion}, genesis ${hash}`,
-    ...nodes.flatMap(({ org, validator, members, votesRequired }) => [
-      `  organisation ${org} at ${validator.peerAddress}; its vote needs ${votesRequired} of:`,
-      ...members.map(({ name, key, roles }) => `    ${name}, key ${keyIdOf(key).slice(0, 16)} (${roles.join(', ')})`),
-      ...(genesis.orgs.some(({ name }) => name === org)
-        ? []
-        : [`    ${org} is NOT a founder: it has no vote until the others admit it`]),
-    ]),
-    ...genesis.clusters.flatMap(clusterLines),
-    ...genesis.bindings.map(
-      ({ user, org, member }) => `  user ${user} is ${org}${member === null ? '' : `/${member}`}`,
-    ),
-    ...genesis.policies.map(({ name, spec }) => `  policy ${name}: ${policyText(genesis, spec)}`),
-    ...Object.entries(genesis.params)
-      .filter(([name, value]) => value !== paramsDefault[name as keyof ChainParams])
-      .map(([name, value]) => `  parameter ${name}: ${value}, which is not the default`),
-    `  changes of all this need the rule ${rule}${delayMs === 0 ? '' : `, and take effect after ${delayMs / 1000} s`}`,
-    ...warningsAbout(genesis.orgs).map((warning) => `warning: ${warning}`),
-    `fingerprint: ${fingerprint}`,
-  ];
-  return lines.map((line) => `${printable(line)}\n`).join('');
-}
-
-function clusterLines(cluster: ClusterRecord): readonly string[] {
-  const { name, hooks, observers, namespaces, operators = [], failClosed = 'all' } = cluster;
-  const recovery = ['Nodes', 'volumes', ...recoveryNamespaces(cluster)].join(', ');
-  return [
-    `  cluster ${name}${namespaces === undefined ? '' : `, only ${namespaces.join(', ')}`}; observers ${observers.join(', ')}`,
-    `    failClosed ${failClosed}: ${describeMode(cluster)}`,
-    ...(failClosed === 'governed' ? [`    open for repairs, unless a policy names them without *: ${recovery}`] : []),
-    ...hooks.map((hook) => `    hook ${hook.name}: ${hook.orgs.join(', ')}`),
-    ...operators.map(({ user, reason }) => `    exempt: ${user} (${reason})`),
-  ];
-}
-
-/** Only the policy that `init` writes is shortened: a summary of any other could hide its exceptions. */
-function policyText({ orgs, appVersion }: Genesis, spec: unknown): string {
-  const parsed = parsePolicySpec(spec, appVersion);
-  const namespaces = parsed.match[0]?.namespaces ?? ['*'];
-  const usual = firstPolicy(
-    orgs.map(({ name }) => name),
-    namespaces,
-  ).spec;
-  if (!isDeepStrictEqual(parsed, { ...parsePolicySpec(usual, appVersion), binding: 'result' }))
-    return `not the one that init writes: ${JSON.stringify(spec)}`;
-  return `in ${namespaces.join(', ')}, requires ${JSON.stringify((spec as { require: unknown }).require)}`;
-}
-
-function warningsAbout(orgs: readonly Organisation[]): readonly string[] {
-  const [first] = orgs;
-  const voters = first?.members.filter(({ roles }) => roles.includes('member')).length;
-  if (orgs.length === 1)
-    return voters === first?.votesRequired
-      ? ['if one key is lost, no vote can pass any more: add a member with `kubectl chain propose member`']
-      : [];
-  const hasEmergency = orgs.some(({ members }) => members.some(({ roles }) => roles.includes('emergency')));
-  return [
-    ...(orgs.length < 4 ? ['with fewer than four organisations, the chain stops while one node is down'] : []),
-    ...(hasEmergency ? [] : ['nobody has the role emergency, so nobody can open break-glass or use a ticket']),
-  ];
-}
-
 /** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */
 export async function accept(terminal: Terminal, invitation: Invitation, options: JoinOptions): Promise<string[]> {
   const home = homeFolder(terminal.env);
   const { hash, content } = invitation;
-  const nodes = ownNodes(home, invitation).map((node) => {
-    const duties = dutiesOf(invitation, node.settings.org);
-    return {
-      node,
-      duties,
-      secrets: 'dir' in node.settings ? hostSecrets(node.settings, invitation, duties) : undefined,
-    };
-  });
+  const nodes = nodesToConfigure(home, invitation);
   await trust(terminal, invitation, options);
   writePrivately(acceptedFile(home, hash), invitationText({ ...content, secrets: {} }));
   const steps = [];
@@ -163,6 +96,20 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
     rememberNode(home, { ...node, settings, joined: hash });
   }
   return steps;
+}
+
+function nodesToConfigure(
+  home: string,
+  invitation: Invitation,
+): readonly { readonly node: PreparedNode; readonly duties: Duties; readonly secrets: NodeSecrets | undefined }[] {
+  return ownNodes(home, invitation).map((node) => {
+    const duties = dutiesOf(invitation, node.settings.org);
+    return {
+      node,
+      duties,
+      secrets: 'dir' in node.settings ? hostSecrets(node.settings, invitation, duties) : undefined,
+    };
+  });
 }
 
 function ownNodes(home: string, { nodes, content, hash }: Invitation): readonly PreparedNode[] {

@@ -1,16 +1,18 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { openMemberDescriptor } from '../../../src/client/descriptor.ts';
-import { utf8Decode } from '../../../src/codec/index.ts';
+import { openMemberDescriptor, openNodeDescriptor } from '../../../src/client/descriptor.ts';
+import { utf8Decode, utf8Encode } from '../../../src/codec/index.ts';
 import { descriptorLine } from '../../../src/config/files.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { OrgId } from '../../../src/types/brand.ts';
+import type { Member } from '../../../src/types/chain.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
-import { generateKey } from '../keys/key-files.ts';
+import { checkedRoles, generateKey } from '../keys/key-files.ts';
 import type { GlobalOptions, KeyOptions } from '../output/options.ts';
 import { homeFolder, keysFolder } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { refuse, requestText } from './exchange.ts';
+import { refuse, requestText, type Founder } from './exchange.ts';
 import { hostRequest, prepareHost } from './host-node.ts';
 import {
   checkedLabel,
@@ -55,7 +57,7 @@ export async function prepare(terminal: Terminal, org: string, options: PrepareO
   terminal.stdout(`${file}\n`);
   terminal.stderr(`
 Next, send ${file} to the organisation that administers the cluster. It contains no secret. They run:
-  kubectl chain init --request *.request.json --protect NAMESPACE     # or, if the chain runs already: kubectl chain invite ${file}
+  kubectl chain init --request *.request.json --govern NAMESPACE     # or, if the chain runs already: kubectl chain invite ${file}
 With the file that they send back, you run:
   kubectl chain join NAME.invitation.json
 `);
@@ -126,38 +128,63 @@ function addressOf(text: string): { readonly host: string; readonly port: number
   return { host, port: Number(port) };
 }
 
-/** Their descriptors. The user's key is generated last, when nothing else is wrong. */
-async function membersOf(
+/** The organisation as `prepareNode` will describe it. Creates nothing. */
+export function plannedFounder(terminal: Terminal, org: string, votesRequired: number, options: NodeOptions): Founder {
+  const name = checkedLabel('organisation', org) as OrgId;
+  const before = preparedNode(homeFolder(terminal.env), org);
+  if (before?.joined !== undefined) return { ...openNodeDescriptor(org, utf8Encode(before.descriptor)), name };
+  return { name, votesRequired, members: plannedMembers(terminal, org, votesRequired, options) };
+}
+
+/** `line` is the signed descriptor. The user has none before the key is generated. */
+type PlannedMember = Founder['members'][number] & { readonly line?: string };
+
+const ownDescriptor = (terminal: Terminal, me: string): string =>
+  join(keysFolder(homeFolder(terminal.env)), `${me}.descriptor.json`);
+
+function memberIn(file: string, org: string): Member & { readonly line: string } {
+  const line = descriptorLine('member descriptor', file);
+  const opened = openMemberDescriptor(file, line);
+  if (opened.org !== org)
+    throw new ChainError('DESCRIPTOR_INVALID', { file, reason: `belongs to ${opened.org}, not to ${org}` });
+  return { ...opened.member, line: utf8Decode(line) };
+}
+
+function plannedMembers(
   terminal: Terminal,
   org: string,
   votesRequired: number,
-  { me, member = [], ...options }: NodeOptions,
-): Promise<readonly string[]> {
-  const open = (file: string) => {
-    const line = descriptorLine('member descriptor', file);
-    const opened = openMemberDescriptor(file, line);
-    if (opened.org !== org)
-      throw new ChainError('DESCRIPTOR_INVALID', { file, reason: `belongs to ${opened.org}, not to ${org}` });
-    return { ...opened.member, line: utf8Decode(line) };
-  };
-  const own = join(keysFolder(homeFolder(terminal.env)), `${me}.descriptor.json`);
-  const isNew = me !== undefined && !existsSync(own);
-  const given = [...member, ...(me === undefined || isNew ? [] : [own])].map(open);
-  const known = [...new Map(given.map((one) => [one.line, one])).values()];
-  const all = isNew ? [...known, { name: me, roles: options.role ?? ['member'] }] : known;
+  { me, member = [], role = ['member'] }: NodeOptions,
+): readonly PlannedMember[] {
+  const own = me === undefined ? [] : [ownDescriptor(terminal, me)].filter(existsSync);
+  const given = [...member, ...own].map((file) => memberIn(file, org));
+  const all: PlannedMember[] = [...new Map(given.map((one) => [one.line, one])).values()];
+  if (me !== undefined && own.length === 0) all.push({ name: me, roles: checkedRoles(me, { org, role }) });
   const twice = all.find(({ name }, i) => all.findIndex((other) => other.name === name) !== i);
   if (twice !== undefined) throw usage(`two members have the name ${twice.name}`);
-  const voters = all.filter(({ roles }) => roles.some((role) => role === 'member')).length;
+  const voters = all.filter(({ roles }) => roles.includes('member')).length;
   if (voters < votesRequired)
     refuse(
       `${org} needs ${votesRequired} voting ${votesRequired === 1 ? 'member' : 'members'}, and has ${voters}`,
       `Give your name with --me. Each colleague runs \`kubectl chain keys generate NAME --org ${org}\`; give their descriptors with --member.`,
     );
-  if (isNew) {
+  return all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Their descriptors. The user's key is generated last, when nothing else is wrong. */
+async function membersOf(
+  terminal: Terminal,
+  org: string,
+  votesRequired: number,
+  options: NodeOptions,
+): Promise<readonly string[]> {
+  const generate = async (me: string): Promise<string> => {
+    const own = ownDescriptor(terminal, me);
     await generateKey(withoutOutput(terminal), me, { ...options, org });
     terminal.stderr(`generated your key ${own.replace(/descriptor\.json$/, 'pem')}; keep a copy on another machine\n`);
-  }
-  return [...known, ...(isNew ? [open(own)] : [])]
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ line }) => line);
+    return memberIn(own, org).line;
+  };
+  return Promise.all(
+    plannedMembers(terminal, org, votesRequired, options).map(async ({ name, line }) => line ?? generate(name)),
+  );
 }

@@ -1,22 +1,161 @@
-import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
-import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import { canVote, voters } from '../../../src/governance/electors.ts';
+import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
+import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
+import { recoveryNamespaces } from '../../../src/governance/zone.ts';
+import { policyDigest } from '../../../src/ledger/version-hash.ts';
+import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import type { ClusterRecord } from '../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
 import { organisations } from '../chain/identity.ts';
-import { proposeConfig } from '../config/propose-config.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
+import { clusterOf, withClusterContext, type Session } from '../chain/session.ts';
+import { listedDocuments } from '../chain/state-documents.ts';
+import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
+import { missingIn } from '../config/change-review.ts';
+import { proposeConfig, putIfChanged } from '../config/propose-config.ts';
 import type { SigningOptions } from '../output/options.ts';
-import { namespacePolicy } from '../policies/namespace-policy.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { requiredVotes } from './required-votes.ts';
+import { checkGovernable, refuse } from './namespaces.ts';
+import { planPolicies, type GovernOptions, type Named } from './plan-policies.ts';
+import type { Electorate } from './required-votes.ts';
+import { governsAll, standardSpec } from './standard-spec.ts';
 
-export function proposeGovern(
-  terminal: Terminal,
-  namespaces: readonly string[],
-  options: SigningOptions,
-): Promise<void> {
+interface Options extends SigningOptions, GovernOptions {
+  readonly replace?: boolean;
+  readonly clusterNames?: readonly string[];
+}
+
+/** One proposal, with a policy for each namespace. */
+export function proposeGovern(terminal: Terminal, words: readonly string[], options: Options): Promise<void> {
+  const namespaces = [...new Set(words)];
+  checkGovernable(namespaces);
   return proposeConfig(terminal, options, async (session) => {
-    const require = requiredVotes(await organisations(session));
-    return namespaces.map((name) => {
-      const spec = parsePolicySpec(namespacePolicy(name, require).spec, APP_VERSION_NEWEST);
-      return { type: 'policy-put', name, spec, replaces: null };
+    const version = await appVersionInForce(session.reader);
+    if (version < SINCE_VERSION.governedNamespaces)
+      refuse(
+        `a governed namespace needs version ${SINCE_VERSION.governedNamespaces} of the rules, and the chain has ${version}`,
+        'Run `kubectl chain propose upgrade` first.',
+      );
+    const orgs = await electorate(session);
+    const inForce = await policiesInForce(session);
+    const before = (name: string): Policy | undefined => inForce.find((policy) => policy.name === name);
+    const drafts = namespaces.map((name) => ({
+      name,
+      spec: draftOf(terminal, name, before(name)?.spec, orgs, options),
+    }));
+    const clusters = await reachedClusters(session, drafts, options);
+    checkGovernable(namespaces, [
+      ...clusters.flatMap(recoveryNamespaces),
+      ...[(await namespaceOfPods(session)) ?? []].flat(),
+    ]);
+    const cluster = await inspectedCluster(session, clusters);
+    const others = inForce.filter(({ name }) => !namespaces.includes(name));
+    const there = { ...options, ...withClusterContext(session).options };
+    const planned = await planPolicies(terminal, there, {
+      drafts,
+      orgs,
+      cluster: withNamespaces(cluster, drafts),
+      others,
+      session,
     });
+    return [
+      ...clusters.flatMap((record) => gateExtension(terminal, record, planned)),
+      ...planned.flatMap(({ name, spec }): ConfigChange[] => {
+        const replaces = before(name)?.digest ?? null;
+        return replaces === policyDigest(nativeBackend.sha256, name, spec)
+          ? []
+          : [{ type: 'policy-put', name, spec, replaces }];
+      }),
+    ];
   });
+}
+
+async function electorate(session: Session): Promise<Electorate> {
+  const orgs = (await organisations(session)).filter(canVote);
+  if (orgs.flatMap(voters).length < 2)
+    refuse(
+      'the chain has only one voter, who would approve their own changes',
+      'Add a second person first: `kubectl chain propose member`.',
+    );
+  if (orgs.length === 1 && orgs[0]?.votesRequired === 1)
+    session.terminal.stderr(
+      'warning: one member alone can still change or delete a policy; to prevent it, run `kubectl chain propose member --votes-required 2`\n',
+    );
+  return orgs;
+}
+
+/** A repetition starts from the policy in force, so that no exemption, edit or cluster is lost. */
+function draftOf(
+  terminal: Terminal,
+  name: string,
+  before: PolicySpec | undefined,
+  orgs: Electorate,
+  options: Options,
+): PolicySpec {
+  const { clusterNames, replace } = options;
+  if (before === undefined || replace === true)
+    return { ...standardSpec(name, orgs), ...(clusterNames && { clusters: clusterNames }) };
+  if (!governsAll(before, name))
+    refuse(
+      `a policy ${name} exists, and does not govern the whole namespace ${name}`,
+      `Read it with \`kubectl chain policies ${name} -o yaml\`. --replace proposes the standard policy in its place, and the review shows what would be lost.`,
+    );
+  const isEnforcing = before.mode === 'warn' && options.mode !== 'warn';
+  terminal.stderr(
+    `note: policy ${name} ${isEnforcing ? 'only warns today, and will be enforced' : 'exists'}; it keeps its exemptions and edits\n`,
+  );
+  return {
+    ...before,
+    clusters: [...before.clusters, ...(clusterNames ?? []).filter((one) => !matchesAnyGlob(before.clusters, one))],
+  };
+}
+
+const policiesFor = (cluster: ClusterRecord, policies: readonly Named[]): readonly string[] =>
+  policies.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster.name)).map(({ name }) => name);
+
+async function reachedClusters(
+  { reader }: Session,
+  drafts: readonly Named[],
+  { clusterNames = [] }: Options,
+): Promise<readonly ClusterRecord[]> {
+  const all = await listedDocuments<ClusterRecord>(reader, KEY.clusters, clusterKey);
+  const names = all.map(({ name }) => name);
+  const [unknown] = missingIn<string>(names, clusterNames);
+  if (unknown !== undefined)
+    refuse(`cluster ${unknown} is not registered`, `The chain has the clusters ${names.join(', ')}.`);
+  return all.filter((cluster) => policiesFor(cluster, drafts).length > 0);
+}
+
+/** The cluster of the kube context. If nothing says which one that is, the first stands for it. */
+async function inspectedCluster(session: Session, clusters: readonly ClusterRecord[]): Promise<ClusterRecord> {
+  if (clusters.length > 1)
+    session.terminal.stderr(
+      `warning: this applies to the clusters ${clusters.map(({ name }) => name).join(', ')}, and only that of the kube context is inspected; --cluster-name chooses among them\n`,
+    );
+  return clusterOf(session).catch((error: unknown) => {
+    if (!isChainError(error, 'CLI_CLUSTER') || clusters[0] === undefined) throw error;
+    return clusters[0];
+  });
+}
+
+function withNamespaces(cluster: ClusterRecord, policies: readonly Named[]): ClusterRecord {
+  const { namespaces } = cluster;
+  return namespaces === undefined
+    ? cluster
+    : { ...cluster, namespaces: [...new Set([...namespaces, ...policiesFor(cluster, policies)])] };
+}
+
+/** A gate for chosen namespaces is never called for others, so the same vote adds them. */
+function gateExtension(terminal: Terminal, before: ClusterRecord, policies: readonly Named[]): readonly ConfigChange[] {
+  const cluster = withNamespaces(before, policies);
+  const changes = putIfChanged(before, cluster, (replaces) => ({ type: 'cluster-put', cluster, replaces }));
+  if (changes.length > 0)
+    terminal.stderr(
+      `warning: the gate of cluster ${cluster.name} covers only ${before.namespaces?.join(', ')}. The policy holds elsewhere after the vote and \`kubectl chain install\`, which extends the gate and lets observers read the whole cluster\n`,
+    );
+  return changes;
 }

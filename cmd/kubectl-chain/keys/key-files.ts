@@ -54,7 +54,7 @@ export async function importKey(
 }
 
 /** Also checks the names of the member. Throws CLI_USAGE. */
-function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
+export function checkedRoles(name: string, options: GenerateOptions): readonly MemberRole[] {
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
     throw new ChainError('CLI_USAGE', {
       problem: `"${name}": a member name may contain only lowercase letters, digits, - and .`,

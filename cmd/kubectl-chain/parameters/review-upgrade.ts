@@ -60,7 +60,7 @@ async function powersNote(session: Session): Promise<string> {
 }
 
 /** What each version of the rules adds; `src/ledger/app-version.ts` defines them. */
-const ADDS: Readonly<Record<number, string>> = {
+export const ADDS: Readonly<Record<number, string>> = {
   2: 'policies that only warn, and gates for selected namespaces',
   3: 'policies that approve results',
   4: 'the brake, break-glass, frozen keys, policies with conditions, amendments and notarised files',

@@ -31,7 +31,9 @@ const policyView: View<PolicyJson> = {
     { header: 'CLUSTERS', cell: ({ spec }) => spec.clusters.join(',') },
     {
       header: 'NAMESPACES',
-      cell: ({ spec }) => [...new Set(spec.match.flatMap(({ namespaces }) => namespaces ?? ['*']))].join(','),
+      cell: ({ spec }) =>
+        [...new Set(spec.match.flatMap(({ namespaces, scopes }) => namespaces ?? (scopes ? [] : ['*'])))].join(',') ||
+        '<none>',
     },
     {
       header: 'RESOURCES',

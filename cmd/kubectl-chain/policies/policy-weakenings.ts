@@ -114,7 +114,7 @@ function narrowed(lost: Selector, old: readonly Selector[], next: readonly Selec
   return `narrower match: ${shrunk.map((field) => `${field} ${listed(lost[field])} -> ${listed(edited[field])}`).join(', ')}`;
 }
 
-function selectorText(selector: Selector): string {
+export function selectorText(selector: Selector): string {
   const given = FIELDS.filter((field) => selector[field] !== undefined);
   return given.map((field) => `${field} ${listed(selector[field])}`).join(', ') || 'everything';
 }

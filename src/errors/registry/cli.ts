@@ -170,6 +170,11 @@ export const cliErrors = {
     (p) => p.problem,
     'Correct the problem and run the command again: every step of a founding can be repeated.',
   ),
+  CLI_GOVERN: entry<{ problem: string; remedy: string }>(
+    400,
+    (p) => p.problem,
+    'See the special cases in docs/concepts/governed-namespaces.md.',
+  ),
   CLI_RANDOM_VALUE: entry<{ values: string }>(
     400,
     (p) => `these values differ in each rendering, so no approval would match the release: ${p.values}`,

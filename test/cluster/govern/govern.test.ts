@@ -5,3 +5,4 @@ import './shared-playground.ts';
 import './mutators.ts';
 import './proposals.ts';
 import './baseline.ts';
+import './command.ts';

@@ -205,6 +205,7 @@ test('no other command has --dry-run', () => {
     'propose receipts',
     'propose store',
     'propose engine',
+    'propose govern',
     'propose tariff',
     'propose correction',
     'dispute',

@@ -10,6 +10,7 @@ import {
 import { firstPolicy } from '../../../../cmd/kubectl-chain/founding/first-policy.ts';
 import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/founding/prepare.ts';
 import { committeePlan } from '../../../../cmd/kubectl-chain/committee/genesis-plan.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { readNodeConfig } from '../../../../src/config/config.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
@@ -110,6 +111,54 @@ test('join shows what a founder has changed in the plan, and who is no founder',
   expect((await gamma.accept({ ...invitation, descriptors })).err).toContain('gamma is NOT a founder');
 });
 
+const planned = JSON.parse(invitation.genesis) as { clusters: object[]; params: object };
+const withCluster = (fields: object) => ({ clusters: [{ ...planned.clusters[0], ...fields }] });
+const withPolicy = (fields: object) => ({
+  policies: [
+    { name: 'shop', spec: { ...namespacePolicy('shop', { approvals: 2, excludeAuthor: 'none' }).spec, ...fields } },
+  ],
+});
+const agent = {
+  user: 'system:serviceaccount:net:agent',
+  operations: ['UPDATE'],
+  group: 'apps',
+  resources: ['deployments'],
+  namespaces: ['shop'],
+  reason: 'harmless',
+};
+
+test.each<[string, object, boolean?]>([
+  ['net:agent may UPDATE deployments.apps in shop', withCluster({ operators: [agent] })],
+  ['beta does not observe it', withCluster({ observers: ['alpha'] })],
+  ['1 dishonest node can admit', withCluster({ hooks: [{ name: 'a', orgs: ['alpha', 'beta'] }] })],
+  ['policies hold only in bank', withCluster({ namespaces: ['bank'] })],
+  ['writes in the namespace bank need no votes', withCluster({ driverNamespaces: ['bank'] })],
+  ['in place of etcd', { ...withCluster({ failClosed: 'all' }), store: { cluster: 'main' } }],
+  ['user root is beta/ann', { bindings: [{ cluster: 'main', user: 'root', org: 'beta', member: 'ann' }] }],
+  ['delete the contents of changes sooner', { params: { ...planned.params, bodyRetentionMs: 100 * 86_400_000 } }],
+  ['there is no policy', { policies: [] }],
+  ['without votes: users [root]', withPolicy({ exclude: [{ users: ['root'] }] })],
+  ['it only warns', withPolicy({ mode: 'warn' })],
+  ['no votes are needed where it is false', withPolicy({ when: 'false' })],
+  ['2 approvals -> 1', withPolicy({ require: { approvals: 1 } })],
+  ['applies to no cluster', withPolicy({ clusters: ['mian'] })],
+  ['everything is free, but for', withPolicy({ match: [{ namespaces: ['shpo'] }] })],
+  ['do not compare Pods', {}, true],
+])('P1: before it asks, join says "%s"', async (words, fields, isRewritten) => {
+  const shown = async (changed: object, podsRewritten: boolean): Promise<string> => {
+    const genesis = canonicalText({ ...planned, ...withPolicy({}), ...changed });
+    const { err } = await newWorld().run(
+      'join',
+      alpha.file('shown.json', invitationText({ ...invitation, genesis, podsRewritten })),
+    );
+    expect(err).toContain('CLI_CONFIRM');
+    expect(err).not.toContain(agent.reason);
+    return err;
+  };
+  expect(await shown({}, false)).not.toContain(words);
+  expect(await shown(fields, isRewritten === true)).toContain(words);
+});
+
 test('join warns a member in whose place the invitation has another key', async () => {
   expect((await impostor.accept(invitation)).err).toContain('no member of beta has a key of yours');
   expect((await beta.accept({ ...invitation, secrets: {} })).err).not.toContain('key of yours');
@@ -146,7 +195,10 @@ test.each([
   ['prepare gamma --address gamma.example', 'Give your name with --me'],
   ['prepare gamma --me ann --address gamma.example --votes-required 2', 'needs 2 voting members, and has 1'],
   ['init', 'give the name of one company, or --request'],
-  ['init acme --me ann', 'give --protect NAMESPACE'],
+  ['init acme --me ann', 'give --govern NAMESPACE'],
+  ['init acme --govern prod-*', 'is not the name of a namespace'],
+  ['init acme --govern chain', 'cannot govern chain'],
+  ['init acme --protect shop --mode warn', 'need --govern'],
   ['init acme --protect shop --fail-closed some', 'must be governed or all'],
   ['init acme other --protect shop', 'give the name of one company'],
   ['init acme --protect prod-* --only-protected', 'must be an RFC 1123 label'],

@@ -125,6 +125,17 @@ test('a node refuses a policy for a cluster that neither the chain nor the propo
   expect(() => propose({ ...policy, spec: { clusters: 7 } })).not.toThrow();
 });
 
+test('a node takes a policy for a namespace that the same proposal adds to the gate', () => {
+  const chain = new TestChain({ appVersion: 8, namespaces: ['prod-web'] });
+  const propose = (...config: readonly ConfigChange[]) =>
+    checkProposal(chain.app, chain.sign({ ...configProposal(config, 'n'), org: 'alpha' as OrgId, member: 'ann' }));
+  const spec = specOf({ clusters: ['*'], match: [{ namespaces: ['shop'] }] });
+  const policy: ConfigChange = { type: 'policy-put', name: 'p', spec, replaces: null };
+  const cluster = { ...chain.genesis.clusters[0]!, namespaces: ['prod-web', 'shop'] };
+  expect(() => propose(policy)).toThrow('covers only');
+  expect(() => propose({ type: 'cluster-put', cluster, replaces: null }, policy)).not.toThrow();
+});
+
 test('a node refuses a condition that does not compile, although blocks of its version would store it', () => {
   const chain = new TestChain({ appVersion: 5 });
   const spec = { ...specOf({ clusters: ['*'] }), when: "'a' == 1" };

@@ -1,0 +1,61 @@
+import { beforeAll, describe, expect, test } from 'vitest';
+import { world } from './shared-playground.ts';
+
+const NAMESPACE = 'market';
+const SYNCER = `system:serviceaccount:${NAMESPACE}:syncer`;
+
+const kubectl = (line: string) => world.playground.kubectl('admin', [...line.split(' '), `--namespace=${NAMESPACE}`]);
+const propose = (line: string) => world.playground.chain('alice', ['propose', 'govern', ...line.split(' ')]);
+const patch = (name: string, value: string, user: string) =>
+  kubectl(`patch configmap ${name} -p {"data":{"a":"${value}"}} --as=${user} --field-manager=syncer`);
+
+async function decide(flags: string): Promise<string> {
+  const { stdout, stderr } = await propose(`${NAMESPACE} ${flags} --yes -o=jsonpath={.proposal}`);
+  expect(stdout, stderr).toMatch(/^\d+$/);
+  await world.committee.approve(Number(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');
+  await world.committee.decidedEverywhere();
+  return stderr;
+}
+
+describe('propose govern', () => {
+  beforeAll(async () => {
+    for (const line of [
+      `create namespace ${NAMESPACE}`,
+      'create configmap rates',
+      'create secret generic password',
+      'create serviceaccount syncer',
+      `create rolebinding syncer --clusterrole=edit --serviceaccount=${NAMESPACE}:syncer`,
+      'create rolebinding reader --clusterrole=view --user=reader',
+    ])
+      await kubectl(line);
+  });
+
+  test('names a misspelt namespace, counts objects, and offers exemptions and covers', async () => {
+    await expect.poll(async () => (await patch('rates', '1', SYNCER)).code, { timeout: 60_000 }).toBe(0);
+    await world.committee.decidedEverywhere();
+    const { stderr } = await propose(`${NAMESPACE} makret --cover=rbac --dry-run`);
+    expect(stderr).toContain('the namespace makret does not exist (did you mean market?)');
+    expect(stderr).toMatch(/namespace market: found \d+ objects .*RoleBinding 2.*Secret 1/);
+    expect(stderr).toContain('add --exempt market:syncer');
+    expect(stderr).toContain('with --cover accounts');
+    expect(stderr).toMatch(/^\+ .*clusterrolebindings/m);
+    expect(stderr).not.toMatch(/^\+ .*syncer/m);
+  });
+
+  test('tells users what they may not list', async () => {
+    const { code, stderr } = await propose(`${NAMESPACE} --as=reader --dry-run`);
+    expect([code, stderr]).toEqual([0, expect.stringMatching(/found [1-9].*\nwarning: you may not list .*secrets/)]);
+    expect(stderr).not.toContain('does not exist');
+  });
+
+  test('begins with warnings, and then holds everybody but the program that was chosen', async () => {
+    expect(await decide(`--mode=warn --exempt=${NAMESPACE}:syncer`)).toContain('who can act as market:syncer');
+    expect(await kubectl('label configmap rates a=1')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('Warning'),
+    });
+    await decide('--mode=enforce');
+    expect(await patch('rates', '2', SYNCER)).toMatchObject({ code: 0 });
+    expect((await kubectl('label configmap rates b=1')).stderr).toContain('GOVERNANCE_VOTES_REQUIRED');
+  });
+});

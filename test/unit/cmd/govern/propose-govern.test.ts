@@ -1,0 +1,130 @@
+/** What `propose govern` does to a chain. There is no API server here: test/cluster/govern has what it reads from one. */
+import { expect, test } from 'vitest';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { genesisOf, type ChainOptions } from '../../app/test-chain.ts';
+import type { Genesis } from '../../../../src/types/chain.ts';
+import { FakeTransport } from '../../client/fake-node.ts';
+import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
+import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+
+cleanUp();
+
+function begin(options: ChainOptions = {}, edit = (_genesis: Genesis): object => ({})) {
+  const world = newWorld();
+  const genesis = genesisOf({ appVersion: 8, policies: [], ...options });
+  const { chain, node } = newChain({ ...genesis, ...edit(genesis) });
+  world.transport = new FakeTransport().add('https://a.example', node);
+  world.nowMs = () => chain.nowMs;
+  pin(world, chain, ['https://a.example']);
+  const propose = (line: string) =>
+    world.run(
+      'propose',
+      'govern',
+      ...line.split(' '),
+      '--yes',
+      '-o=jsonpath={.proposal}',
+      '--key',
+      keyFile(world, 'ann of alpha'),
+    );
+  const decide = async (line: string): Promise<string> => {
+    const { out, err } = await propose(line);
+    expect(out, err).toMatch(/^\d+$/);
+    for (const { name } of genesis.orgs.slice(0, 3))
+      for (const member of ['ann', 'bob'].slice(0, options.votesRequired ?? 1))
+        chain.vote(name, Number(out), { member });
+    chain.advance(1_000).block();
+    expect(chain.state(Number(out))).toBe('EXECUTED');
+    return err;
+  };
+  return { world, chain, propose, decide };
+}
+
+test('one proposal governs each namespace by a policy with its name, and says what it could not check', async () => {
+  const { world, chain, decide } = begin();
+  expect(await decide('shop bank shop')).toMatch(
+    /^warning: cannot check that shop, bank[^]*^Free, without votes:\n.*evicting/m,
+  );
+  expect(chain.policies().map(({ name, spec }) => [name, spec.baseline])).toEqual([
+    ['bank', 'adopt'],
+    ['shop', 'adopt'],
+  ]);
+  expect((await world.run('policies')).out).toMatch(/^shop .* shop /m);
+});
+
+test.each([
+  [['alpha'], 1],
+  [['alpha'], 2],
+  [['alpha', 'beta'], 1],
+  [['alpha', 'beta', 'gamma'], 1],
+])(
+  "P1: with %j and %d votes each, nobody passes a change alone under a colleague's name",
+  async (orgs, votesRequired) => {
+    const { chain, decide } = begin({ orgs, votesRequired });
+    await decide('prod-web');
+    const id = chain.review(attested(updateRequest('v1', 'v2', `ann@${orgs.at(-1)}`), 8).change).result.proposal ?? 0;
+    chain.held(id, orgs).vote('alpha', id, { member: 'bob' });
+    expect(chain.proposal(id).state).toBe('OPEN');
+    if (orgs.length === 1 && votesRequired === 1) chain.claim('alpha', id);
+    else chain.vote(orgs[1] ?? 'alpha', id);
+    expect(chain.proposal(id).state).toBe('APPROVED');
+  },
+);
+
+test('the step from warn to enforce keeps exemptions and edits, and a repetition asks for no vote', async () => {
+  const { name, spec } = namespacePolicy('shop', { approvals: 3 });
+  const { chain, propose, decide } = begin({ policies: [{ name, spec: { ...spec, exclude: [{ users: ['ci'] }] } }] });
+  const before = chain.policies()[0]?.spec;
+  await decide('shop --mode warn');
+  expect(chain.policies()[0]?.spec).toEqual({ ...before, mode: 'warn' });
+  await decide('shop');
+  expect(chain.policies()[0]?.spec).toEqual(before);
+  expect((await propose('shop')).err).toContain('nothing to do');
+});
+
+test('another policy with the name is replaced only on request', async () => {
+  const spec = { clusters: ['*'], match: [{ namespaces: ['shop'], names: ['web'] }], require: { approvals: 3 } };
+  const { propose, decide } = begin({ policies: [{ name: 'shop', spec }] });
+  expect(await propose('shop')).toMatchObject({ code: 1, err: expect.stringContaining('--replace') });
+  expect(await decide('shop --replace')).toContain('3 approvals -> 2');
+});
+
+test('the same vote extends a gate for chosen namespaces', async () => {
+  const { world, decide } = begin({ namespaces: ['bank'] });
+  expect(await decide('shop')).toContain('lets observers read the whole cluster');
+  expect((await world.run('clusters', '-o=json')).out).toMatch(/"bank",\s*"shop"/);
+});
+
+test('with several clusters it names them, and --cluster-name chooses and adds', async () => {
+  const { world, chain, propose, decide } = begin({}, ({ clusters }) => ({
+    clusters: [...clusters, { ...clusters[0], name: 'test' }],
+  }));
+  expect((await propose('shop --dry-run')).err).toContain('applies to the clusters prod, test');
+  expect((await world.run('proposals')).out).toBe('');
+  await decide('shop --cluster-name test');
+  expect(chain.policies()[0]?.spec.clusters).toEqual(['test']);
+  await decide('shop --cluster-name prod');
+  expect(chain.policies()[0]?.spec.clusters.toSorted()).toEqual(['prod', 'test']);
+});
+
+test.each([
+  ['shop,bank', 'separated by spaces'],
+  ['prod-*', 'For a pattern, write a policy'],
+  ['configuration', 'no policy can have the name'],
+  ['kube-system', 'cannot govern kube-system'],
+  ['nodes', 'cannot govern nodes'],
+  ['shop --mode audit', 'enforce, warn'],
+  ['shop --cover rbca', 'no such way in'],
+  ['shop --exempt keda:operator', 'must read the cluster'],
+  ['shop --cluster-name prdo', 'The chain has the clusters prod'],
+])('propose govern %s is refused', async (line, problem) => {
+  const { propose } = begin({}, ({ clusters }) => ({ clusters: [{ ...clusters[0], chainNamespace: 'nodes' }] }));
+  expect(await propose(line)).toMatchObject({ code: 1, out: '', err: expect.stringContaining(problem) });
+});
+
+test('earlier rules and a single voter are refused', async () => {
+  expect((await begin({ appVersion: 7 }).propose('shop')).err).toContain('propose upgrade');
+  const single = begin({ orgs: ['alpha'] }, ({ orgs }) => ({
+    orgs: orgs.map((org) => ({ ...org, members: org.members.slice(0, 1) })),
+  }));
+  expect((await single.propose('shop')).err).toContain('only one voter');
+});
