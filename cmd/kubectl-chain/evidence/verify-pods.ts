@@ -111,6 +111,9 @@ function byPresentMutators(
   const selecting = mutatorsOf(mutators ?? []).filter((mutator) => selectsCreation(mutator, creation));
   const names = (some: typeof selecting): string => [...new Set(some.map((mutator) => mutator.name))].join(', ');
   const unapproved = selecting.filter((mutator) => needsApproval && !reports.isAccepted(mutator, namespace));
+  // A Pod was compared with the earlier templates. A ReplicaSet or Job is their only copy, and a mutator may have made it.
+  if (mayBeEarlier && (resource.kind === 'Pod' || unapproved.length === 0))
+    return { outcome: 'MATCH', reason: 'of another revision' };
   if (unapproved.length > 0)
     return reports.areKnown
       ? { outcome: 'DRIFT', reason: `nobody approved the mutator ${names(unapproved)}` }
@@ -118,7 +121,6 @@ function byPresentMutators(
           outcome: 'UNPROVEN',
           reason: `too few observers report whether the mutator ${names(unapproved)} is approved`,
         };
-  if (mayBeEarlier) return { outcome: 'MATCH', reason: 'of another revision' };
   if (selecting.length > 0) return { outcome: 'MATCH', reason: `excused by the mutator ${names(selecting)}` };
   if (reports.arePodsRewritten) return { outcome: 'MATCH', reason: 'the API server rewrites Pods' };
   if (mutators === undefined)

@@ -8,7 +8,7 @@ import type { MutatorStatus } from '../../../src/types/observing.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { allFindings, openFindings } from '../harness/findings.ts';
 import { restart, stopAll } from '../harness/killing.ts';
-import { asAdmin, call, createNamespace, proposalOf } from '../harness/objects.ts';
+import { asAdmin, call, createNamespace, proposalOf, withImage } from '../harness/objects.ts';
 import { until } from '../harness/outage.ts';
 import { world } from './shared-playground.ts';
 
@@ -19,6 +19,11 @@ const BINDINGS = `/apis/${GROUP}/v1/mutatingadmissionpolicybindings`;
 const DEPLOYMENTS = `/apis/apps/v1/namespaces/${NS}/deployments`;
 const PODS = `/api/v1/namespaces/${NS}/pods`;
 const podSpec = { terminationGracePeriodSeconds: 0, containers: [{ name: 'web', image: 'web:1' }] };
+const labels = { app: 'web' };
+const web = {
+  metadata: { name: 'web' },
+  spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } },
+};
 const protect = firstPolicy(['alpha', 'beta', 'gamma'], [NS]).spec as { readonly match: readonly object[] };
 
 interface Pod {
@@ -98,8 +103,8 @@ async function findingOf({ metadata }: Pod): Promise<Finding> {
   return (await find())!;
 }
 
-async function verified(): Promise<Verification> {
-  const { stdout } = await world.playground.chain('alice', ['verify', 'deployment/web', `-n=${NS}`, '-o=json']);
+async function verified(workload = 'deployment/web', namespace = NS): Promise<Verification> {
+  const { stdout } = await world.playground.chain('alice', ['verify', workload, `-n=${namespace}`, '-o=json']);
   return JSON.parse(stdout) as Verification;
 }
 
@@ -113,12 +118,7 @@ describe('an unapproved mutator excuses nothing', { timeout: 300_000 }, () => {
     await untilObserved('the injector', ({ objects }) => objects.length === 2);
     await committee.enforce(NS, protect);
     await playground.installHooks();
-    const labels = { app: 'web' };
-    const body = {
-      metadata: { name: 'web' },
-      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } },
-    };
-    const create = () => call(playground, 'alice', DEPLOYMENTS, { method: 'POST', body });
+    const create = () => call(playground, 'alice', DEPLOYMENTS, { method: 'POST', body: web });
     await committee.approve(proposalOf(await create()), ['bob', 'carol']);
     expect((await create()).status).toBe(201);
     pod = await nextPod('excused');
@@ -129,11 +129,35 @@ describe('an unapproved mutator excuses nothing', { timeout: 300_000 }, () => {
   });
 
   test('a change of last-applied-configuration alone is recorded, and needs no vote', async () => {
+    const before = await world.committee.liveProposals();
     const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
     await asAdmin(world.playground, 'PATCH', `${DEPLOYMENTS}/web`, { metadata: { annotations } });
     await until('its record', async () => {
       const { records } = await world.committee.records({ actor: 'admin' });
       return records.some(({ transaction }) => JSON.stringify(transaction.payload).includes(LAST_APPLIED_PATH));
+    });
+    expect(await world.committee.liveProposals()).toSatisfy((ids: readonly number[]) =>
+      ids.every((id) => before.includes(id)),
+    );
+  });
+
+  test('a Pod of an earlier revision is named, and is no drift', async () => {
+    const { playground } = world;
+    const sets = '/apis/apps/v1/namespaces/revisions/statefulsets';
+    await createNamespace(playground, 'revisions');
+    await asAdmin(playground, 'POST', sets, { ...web, spec: { ...web.spec, updateStrategy: { type: 'OnDelete' } } });
+    await until(
+      'its Pod',
+      async () => (await call(playground, 'admin', '/api/v1/namespaces/revisions/pods/web-0')).status === 200,
+    );
+    await asAdmin(playground, 'PATCH', `${sets}/web`, withImage('web', 'web:2'));
+    await until(
+      'the record of the change',
+      async () => (await verified('statefulset/web', 'revisions')).pods !== undefined,
+    );
+    expect(await verified('statefulset/web', 'revisions')).toMatchObject({
+      outcome: 'MATCH',
+      pods: [{ differences: ['container web runs web:1 instead of web:2'], reason: 'of another revision' }],
     });
   });
 

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { attestRequest, deriveClusterKeys, exclusionsFor, type AttestContext } from '../../../../src/change/index.ts';
 import { AcceptedContents } from '../../../../src/observer/drift/accepted-contents.ts';
 import type { StartVerdict } from '../../../../src/observer/drift/api-server-starts.ts';
+import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
 import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
@@ -72,6 +73,7 @@ let freeOperations: readonly string[] = [];
 let startVerdict: StartVerdict;
 let mayBeLate = false;
 let isExcused = false;
+let unexcusedAt: bigint | undefined;
 let live: JsonObject[] = [];
 let attribution: Attribution;
 let operators: readonly OperatorWrites[] = [];
@@ -125,6 +127,7 @@ beforeEach(() => {
   freeOperations = [];
   mayBeLate = false;
   isExcused = false;
+  unexcusedAt = undefined;
   live = [];
   operators = [];
   namespaces = undefined;
@@ -162,6 +165,7 @@ function withCaughtUp(caughtUp: () => Promise<boolean>, contents?: AcceptedConte
     acceptedThrough: () => accepted,
     isScaled: async () => false,
     isExcused: async () => isExcused,
+    verdicts: { unexcusedAt: () => unexcusedAt, forget: () => undefined },
     caughtUp,
     isLate: () => isLate,
     startVerdict: () => startVerdict,
@@ -670,6 +674,26 @@ describe('objects of controllers lead back to an admitted change (P4)', () => {
     isExcused = true;
     saw(pods, podOf({ containers: [container, { name: 'proxy', image: 'p' }] }));
     expect(await check()).toEqual([]);
+  });
+
+  test('P4 an admitted label does not repair a pod that runs another image, also after a restart', async () => {
+    live = [made(replicaSets, 'rs', 9)];
+    const wrong = podOf({ containers: [{ ...container, image: 'evil' }] });
+    const labelled = {
+      ...wrong,
+      metadata: { ...(wrong['metadata'] as JsonObject), resourceVersion: '14', labels: { a: 'b' } },
+    };
+    saw(pods, wrong);
+    await check();
+    unexcusedAt = 13n;
+    records.unshift(attestRequest(requestOf(pods, 'UPDATE', labelled, wrong), context));
+    saw(pods, labelled);
+    await check();
+    attribution.reported(attribution.problems());
+    expect(await check()).toEqual(['pod unjustified 13']);
+    attribution = withCaughtUp(async () => true);
+    attribution.listed(pods, [labelled], 20n);
+    expect(await check()).toEqual(['pod unjustified 14']);
   });
 
   test('a ReplicaSet with a template that its Deployment never had is found', async () => {
