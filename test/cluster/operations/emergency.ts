@@ -112,6 +112,7 @@ describe('in an emergency', () => {
       const { playground, committee } = world;
       await putOnCall();
 
+      const overtaken = proposalOf(await set('pink', 'dave'));
       const refused = await set('yellow');
       expect(refused).toMatchObject({ status: 403 });
       const open = ['breakglass', 'open', 'configmap/settings', '-n', NS, '--incident=INC-7', '--uses=1', '--yes'];
@@ -120,6 +121,7 @@ describe('in an emergency', () => {
       expect(await createConfigMap(playground, 'alice', NS, 'other')).toMatchObject({ status: 403 });
       expect(await set('yellow')).toMatchObject({ status: 200 });
       expect(await set('orange')).toMatchObject({ status: 403 });
+      await committee.until(overtaken, ({ state }) => state === 'SUPERSEDED');
 
       await committee.decidedEverywhere();
       const { stderr } = await playground.chain(null, ['status']);

@@ -195,6 +195,9 @@ describe('the base of a difference', () => {
   });
 
   test('is reported as no longer in force, and is still the one that the proposal names', async () => {
+    // Later rules close such a proposal.
+    world = newWorld();
+    made = samples.committee(world, 7);
     propose(policy(1));
     expect(decide(made.chain, [policy(3)])).toBe('EXECUTED');
     const text = await voted(1);
