@@ -16,14 +16,14 @@ interface Inspected {
 }
 
 /**
- * Attests the trait `replaced-pod` where a policy asks for it. Undefined if the cluster does not answer: a guess would not pair with the attestations of
+ * Attests the trait `replaced-pod` where a policy asks for it. Undefined if the API server is slow or busy: a guess would not pair with the attestations of
  * the other webhooks.
  */
 export async function inspectEviction(
   review: ReadReview,
   answerByMs: number,
-  { policies, evictionObstacle }: StepContext,
-  logger: WebhookLogger,
+  { policies, evictionObstacle }: Pick<StepContext, 'policies' | 'evictionObstacle'>,
+  logger: Pick<WebhookLogger, 'warn'>,
 ): Promise<Inspected | undefined> {
   const { change, isForced = false } = review;
   if (change === undefined || !isEviction(review.subject) || evictionObstacle === undefined) return { review };
@@ -35,8 +35,13 @@ export async function inspectEviction(
     (obstacle) => (obstacle === undefined ? { review: replaced } : { review, obstacle }),
     (error: unknown) => {
       logger.warn({ reason: isChainError(error) ? error.message : 'invalid answer' }, 'cannot read an evicted Pod');
-      return undefined;
+      return lacksAccess(error) ? { review: replaced } : undefined;
     },
   );
   return withTimeout((answerByMs - Date.now()) * LOOKUP_SHARE, inspecting);
+}
+
+/** It would last, and stop every drain. So this webhook leaves the Pod to the others, whose attestations must still agree, and to the observers. */
+function lacksAccess(error: unknown): boolean {
+  return isChainError(error) && !/HTTP (?:429|5\d\d)/.test(error.message);
 }

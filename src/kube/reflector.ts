@@ -114,6 +114,15 @@ export class Reflector<Item = JsonObject> {
     this.#watch(bookmarkWatchSeconds);
   }
 
+  /** Lists again, if possible at the present position, so that no version is missed. Only while it is synced. */
+  relist(): void {
+    this.#stopWatch?.();
+    this.#isSynced = false;
+    this.#from = this.#version;
+    this.#version = '';
+    void this.#cycle();
+  }
+
   async #cycle(): Promise<void> {
     if (this.#isStopped) return;
     try {

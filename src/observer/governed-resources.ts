@@ -1,35 +1,45 @@
 import { EXCLUSIONS, type Exclusion } from '../change/index.ts';
 import { governs } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
+import type { ApiResource } from '../kube/discovery.ts';
 import type { ClusterId } from '../types/brand.ts';
 import { isOwnedBy, OWNED_RESOURCES } from './drift/owner-chain.ts';
 
-/** Whether a policy may match a resource, or the objects that it owns. Asked for all resources after each block, and worked out when a policy changes. */
+/**
+ * Globs of the namespaces in which the objects of a resource are compared with the log; none if no policy may match them, or the objects that they own.
+ * Asked for all resources after each block, and worked out when a policy changes.
+ */
 export function governedBy(
   policies: () => readonly Policy[],
   cluster: ClusterId,
-): () => (group: string, resource: string) => boolean {
+): () => (resource: ApiResource) => readonly string[] {
   let cachedFor: readonly Policy[] | undefined;
-  const answers = new Map<string, boolean>();
-  const matches = (group: string, resource: string): boolean =>
-    cachedFor?.some(({ spec }) => governs(spec, cluster, group, resource)) ?? false;
-  const isGoverned = (group: string, resource: string): boolean =>
-    !needsNoRecord(group, resource) &&
-    (matches(group, resource) ||
-      OWNED_RESOURCES.some(
-        ([ownedGroup, owned]) => isOwnedBy(ownedGroup, owned, { group, resource }) && matches(ownedGroup, owned),
-      ));
+  const answers = new Map<string, readonly string[]>();
   return () => {
     const current = policies();
     if (current !== cachedFor) answers.clear();
     cachedFor = current;
-    return (group, resource) => {
-      const key = `${group}/${resource}`;
-      const known = answers.get(key) ?? isGoverned(group, resource);
+    return (served) => {
+      const key = `${served.group}/${served.resource}/${served.namespaced}`;
+      const known = answers.get(key) ?? comparedNamespaces(current, cluster, served);
       answers.set(key, known);
       return known;
     };
   };
+}
+
+/** A resource that a policy names is compared everywhere. An entry for all resources would then make each observer hold the whole cluster. */
+function comparedNamespaces(policies: readonly Policy[], cluster: ClusterId, served: ApiResource): readonly string[] {
+  const { group, resource, namespaced } = served;
+  if (needsNoRecord(group, resource)) return [];
+  const reached = [[group, resource] as const, ...OWNED_RESOURCES.filter((owned) => isOwnedBy(...owned, served))];
+  const globs = policies.flatMap(({ spec }) =>
+    spec.match
+      .filter((entry) => reached.some((one) => governs({ ...spec, match: [entry] }, cluster, ...one)))
+      .flatMap(({ resources, namespaces = ['*'] }) => (resources === undefined ? namespaces : ['*'])),
+  );
+  if (globs.includes('*')) return ['*'];
+  return namespaced || (group === '' && resource === 'namespaces') ? globs : [];
 }
 
 /** Anybody may write these without a record: there is nothing to compare. */

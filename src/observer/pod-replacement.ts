@@ -1,14 +1,16 @@
 /** Whether a Pod would come back after its eviction. The review of an eviction shows only a name, so the webhook asks this node's observer. */
 import { at, isList, textAt } from '../change/index.ts';
 import { customOwnerOf } from '../change/owners.ts';
+import { dependsOnReplacement, EVICTION } from '../governance/free-evictions.ts';
 import { matchedPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
+import { unknownChange } from '../governance/possible-policy.ts';
 import type { ApiResource } from '../kube/discovery.ts';
 import type { OperatorWrites } from '../types/chain.ts';
-import type { ChangeAttributes } from '../types/change.ts';
+import type { ChangeAttributes, ObjectPlace } from '../types/change.ts';
 import type { JsonObject } from '../types/json.ts';
 import { controllerOf, type ControllerRef, type TraceDeps } from './drift/owner-chain.ts';
-import { isTerminating } from './drift/tracked-object.ts';
+import { isTerminating, uidOf } from './drift/tracked-object.ts';
 
 const PODS: ApiResource = { group: '', version: 'v1', resource: 'pods', kind: 'Pod', namespaced: true };
 const NODES: ApiResource = { group: '', version: 'v1', resource: 'nodes', kind: 'Node', namespaced: false };
@@ -55,7 +57,23 @@ export async function evictionObstacle(
   return `${title} would fail or run again, and the Node is not cordoned`;
 }
 
-/** Whether nobody may create this running Pod again without votes. It reads nothing from the cluster, so observers can ask it afterwards. */
+/** Whether this Pod, whose deletion has just begun, was evicted without the votes that a webhook would have asked for. */
+export async function isUnvotedEviction(deps: LogDeps, place: ObjectPlace, pod: JsonObject): Promise<boolean> {
+  const conditions = place.group === '' && place.resource === 'pods' ? at(pod, 'status', 'conditions') : undefined;
+  if (!isList(conditions) || !conditions.some((one) => textAt(one, 'reason') === 'EvictionByEvictionAPI')) return false;
+  const eviction = unknownChange({ ...place, ...EVICTION });
+  if (!dependsOnReplacement(matchedPolicies(deps.policies(), eviction), eviction)) return false;
+  for await (const record of deps.records(place)) {
+    if (record === null) return false;
+    const { operation, subresource, trait, uid } = record.attestation.attributes;
+    if (uid !== '' && uid !== uidOf(pod)) continue;
+    if (operation === 'DELETE' || (subresource === 'eviction' && trait === undefined)) return false;
+    if (operation === 'CREATE' && subresource === '') break;
+  }
+  return staysDown(deps, eviction, pod);
+}
+
+/** Whether nobody may create this running Pod again without votes. It reads nothing from the cluster, which may have changed since an eviction. */
 async function staysDown(deps: LogDeps, eviction: ChangeAttributes, pod: JsonObject): Promise<boolean> {
   if (hasFinished(pod)) return false;
   const owner = controllerOf(PODS, eviction.name, pod);
@@ -63,7 +81,7 @@ async function staysDown(deps: LogDeps, eviction: ChangeAttributes, pod: JsonObj
   if (builtInResourceOf(owner) !== undefined) return false;
   const ownerKind = customOwnerOf([pod]);
   const creation = { ...eviction, subresource: '', ...(ownerKind !== undefined && { owner: ownerKind }) };
-  const creator = await creatorOf(deps, eviction, textAt(pod, 'metadata', 'uid'));
+  const creator = await creatorOf(deps, eviction, uidOf(pod));
   const actors = creator ? [creator] : likelyOperators(deps, owner).map((user) => ({ user, groups: [] }));
   return actors.every(
     ({ user, groups }) =>

@@ -21,10 +21,13 @@ export const FREE_WRITES: readonly { readonly title: string; readonly selector: 
   },
 ];
 
-/** What anybody with the permission may do there without a record, under any policy: no webhook is called for it. */
+/** What anybody with the permission may do there without a record, under any policy: no webhook is called. Resources are globs of `GROUP/RESOURCE`. */
 export const NEVER_ASKED: readonly { readonly title: string; readonly resources: readonly string[] }[] = [
   { title: 'Leases and Events', resources: ['coordination.k8s.io/leases', '/events', 'events.k8s.io/events'] },
-  { title: 'access reviews, which store nothing', resources: ['authorization.k8s.io/localsubjectaccessreviews'] },
+  {
+    title: 'access reviews, which store nothing',
+    resources: ['authorization.k8s.io/*reviews', 'authentication.k8s.io/*reviews'],
+  },
   { title: "reading, also of Secrets, logs and a kubelet's metrics", resources: [] },
 ];
 

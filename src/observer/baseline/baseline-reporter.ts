@@ -155,7 +155,11 @@ export class BaselineReporter {
 
   /** Whether this observer would have found the listed version by now, if it had bypassed the gate. */
   #isJudged(object: ListedObject): boolean {
-    const isWatched = this.#context.watches().closest({ ...object, version: '' }) !== undefined;
+    const isWatched =
+      this.#context
+        .watches()
+        .closest({ ...object, version: '' })
+        ?.hasListed(object.namespace) === true;
     return isWatched && this.#deps.attribution.hasReached(object);
   }
 

@@ -11,6 +11,7 @@ import type { Detector } from '../detectors/detector.ts';
 import { UnattributedDetector } from '../detectors/unattributed-detector.ts';
 import { RecordReader, type RecordSources } from '../log/record-reader.ts';
 import { Mutators } from '../mutators/mutators.ts';
+import { isUnvotedEviction } from '../pod-replacement.ts';
 import { AcceptedContents } from './accepted-contents.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { ApiServerStarts } from './api-server-starts.ts';
@@ -159,6 +160,12 @@ function attributionOf(
     resourceOf: (apiVersion, kind) => watches().resourceOf(apiVersion, kind),
     writeCheck,
     live: (resource, name) => readObject(http, resource, name),
+    isUnvotedEviction: (name, object) =>
+      isUnvotedEviction(
+        { records: (of) => records.of(of), policies, operators: () => exclusions.operators().known },
+        { ...name, cluster: log.cluster },
+        object,
+      ),
     isScaled: (namespace, kind, name) => isScaled(http, namespace, kind, name),
     isExcused: async (mutated) => settings.podsRewritten === true || mutators.isExcused(mutated),
     verdicts: mutators.verdicts,

@@ -30,6 +30,7 @@ export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, Record
    */
   readonly operators: readonly Exclusion[];
   readonly verdicts?: Pick<Verdicts, 'unexcusedAt' | 'forget'>;
+  readonly isUnvotedEviction?: (name: ObjectName, object: JsonObject) => Promise<boolean>;
   /** Whether an autoscaler sets the replicas of this object. */
   readonly isScaled: (namespace: string, kind: string, name: string) => Promise<boolean>;
 }
@@ -79,6 +80,9 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
 
 async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: ObjectVersion): Promise<Judgement> {
   const [first] = version.objects.values();
+  const isGoing = first !== undefined && (version.isDeleted || isTerminating(first.object));
+  const wasRunning = tracked.base !== undefined && !wasTerminating(tracked);
+  if (isGoing && wasRunning && (await deps.isUnvotedEviction?.(tracked.name, first.object))) return 'deleted';
   if (version.isDeleted) return deletionOf(deps, tracked, first, version.previous);
   if (first === undefined) return 'derived';
   const { base } = tracked;

@@ -21,8 +21,8 @@ type ServedName = Pick<ApiResource, 'group' | 'version' | 'resource'>;
 export interface WatchesDeps {
   readonly http: KubeHttp;
   readonly attestContext: () => AttestContext | undefined;
-  /** Whether a policy could match a change of this resource. */
-  readonly governing: () => (group: string, resource: string) => boolean;
+  /** Globs of the namespaces whose objects of this resource the sink needs; none if no policy could match one. */
+  readonly governing: () => (resource: ApiResource) => readonly string[];
   /** The only ones that the gate covers; absent or undefined: the whole cluster. */
   readonly namespaces?: () => readonly string[] | undefined;
   /** Also receives every version of every watched object. */
@@ -130,7 +130,7 @@ export class GovernedWatches {
       this.#discoveredMs = this.#deps.now();
     }
     const pending = new Set(awaited.map(keyOf));
-    const isGoverned = this.#deps.governing();
+    const governedIn = this.#deps.governing();
     const namespaces = this.#deps.namespaces?.();
     const isWholeCluster = namespaces === undefined;
     // The gate covers a further namespace, whose objects the running watches have skipped.
@@ -139,10 +139,12 @@ export class GovernedWatches {
     const wanted = new Set<string>();
     for (const resource of this.#resources) {
       const key = keyOf(resource);
-      const isNeeded = pending.has(key) || isGoverned(resource.group, resource.resource) || this.#isKept(key, resource);
+      const compared = governedIn(resource);
+      const isNeeded = pending.has(key) || compared.length > 0 || this.#isKept(key, resource);
       if (!isNeeded || !(resource.namespaced || isWholeCluster)) continue;
       wanted.add(key);
-      if (!this.#watches.has(key)) this.#start(key, resource);
+      if (!this.#watches.has(key)) this.#start(key, resource, compared.length > 0 ? compared : ['*']);
+      this.#watches.get(key)?.compare(compared);
     }
     for (const [key, watch] of this.#watches) if (!wanted.has(key) && this.#isOver(watch)) this.#stop(key, watch);
     this.#isWatchingAll = true;
@@ -176,13 +178,14 @@ export class GovernedWatches {
     if (this.closest(watch.resource) === undefined) this.#deps.sink?.stopped(watch.resource);
   }
 
-  #start(key: string, resource: ApiResource): void {
+  #start(key: string, resource: ApiResource, compared: readonly string[]): void {
     const { http, namespaces, sink, positions, now, warn } = this.#deps;
     const watch = new ResourceWatch(resource, {
       http,
       contentOf: (of, object) => this.#contentOf(of, object),
       onChange: this.#onChange,
       sink,
+      compared,
       position: positions?.load(key),
       namespace: soleNamespace(namespaces?.()),
       limitLists: (list) => this.#limitLists(list),

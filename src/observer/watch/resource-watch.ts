@@ -1,5 +1,6 @@
 import { textAt } from '../../change/index.ts';
 import { pathOf } from '../../codec/object-path.ts';
+import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { Reflector } from '../../kube/reflector.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
@@ -46,11 +47,19 @@ interface SeenObject {
   readonly deleting: boolean;
 }
 
+interface ListedObject {
+  readonly seen: SeenObject | null;
+  /** Only if the sink gets it. */
+  readonly object: JsonObject | undefined;
+}
+
 interface Deps {
   /** The only namespace that is read; absent: all. */
   readonly namespace?: string | undefined;
   readonly position?: WatchPosition | undefined;
   readonly sink?: ObjectSink | undefined;
+  /** Globs of the namespaces whose objects the sink gets; absent: all. Of the others, only hashes are kept. */
+  readonly compared?: readonly string[];
   readonly http: Pick<KubeHttp, 'get' | 'watch'>;
   /** Lists wait for each other, because each takes memory. */
   readonly limitLists?: (list: () => Promise<void>) => Promise<void>;
@@ -68,19 +77,25 @@ export class ResourceWatch {
   /** Only for pods, because evictions name a pod without its uid. */
   readonly holders: NameHolders | undefined;
   readonly #deps: Deps;
-  readonly #list: Reflector;
+  readonly #list: Reflector<ListedObject>;
   #sinceMs = Infinity;
+  #compared: readonly string[];
 
   constructor(resource: ApiResource, deps: Deps) {
     this.resource = resource;
     this.holders = resource.group === '' && resource.resource === 'pods' ? new NameHolders() : undefined;
     this.#deps = deps;
+    this.#compared = deps.compared ?? ['*'];
     this.#list = new Reflector(pathOf(resource, deps.namespace ?? '', ''), {
       http: deps.http,
       // etcd keeps five minutes of history, so that even objects that were created and deleted in between are seen.
       from: deps.position?.resourceVersion,
       ...(deps.limitLists && { limitLists: deps.limitLists }),
-      onList: (items, version, isResumed) => this.#onList(items, version, isResumed ? deps.position : undefined),
+      read: (item) => {
+        const object = withType(resource, item);
+        return { seen: this.#read(object), object: this.#isCompared(object) ? object : undefined };
+      },
+      onList: (items, version, isResumed) => this.#onList(items, version, isResumed),
       onEvent: (type, object) => this.#onEvent(type, object),
       onState: (error) => this.#onState(error),
     });
@@ -122,17 +137,37 @@ export class ResourceWatch {
     this.#list.requestBookmark();
   }
 
-  #onList(items: readonly JsonObject[], version: string, from: WatchPosition | undefined): void {
-    const objects = items.map((item) => withType(this.resource, item));
-    const found = objects.flatMap((object) => {
-      const seen = this.#read(object);
-      return seen === null ? [] : [{ ...seen, content: seen.content ?? '' }];
-    });
+  /** Hands the sink the objects of these namespaces too. The caller repeats this: a watch that is not synced ignores it. */
+  compare(namespaces: readonly string[]): void {
+    const added = namespaces.filter((glob) => !matchesAnyGlob(this.#compared, glob));
+    if (added.length === 0 || !this.isSynced) return;
+    this.#compared = [...this.#compared, ...added];
+    this.#list.relist();
+  }
+
+  /** Whether the sink has got the objects of this namespace. */
+  hasListed(namespace: string): boolean {
+    return this.isSynced && matchesAnyGlob(this.#compared, namespace);
+  }
+
+  /** For admission, a Namespace is in itself. */
+  #isCompared(object: JsonObject): boolean {
+    return matchesAnyGlob(this.#compared, textAt(object, 'metadata', this.resource.namespaced ? 'namespace' : 'name'));
+  }
+
+  #onList(items: readonly ListedObject[], version: string, isResumed: boolean): void {
+    if (!isResumed) this.#beginHistory(items, version, undefined);
+    else if (this.#sinceMs === Infinity) this.#beginHistory(items, version, this.#deps.position);
+    const objects = items.map(({ object }) => object).filter((object) => object !== undefined);
+    this.#deps.sink?.listed(this.resource, objects, BigInt(version));
+  }
+
+  #beginHistory(items: readonly ListedObject[], version: string, from: WatchPosition | undefined): void {
+    const found = items.flatMap(({ seen }) => (seen === null ? [] : [{ ...seen, content: seen.content ?? '' }]));
     const atMs = from?.atMs ?? this.#deps.now();
     this.history.relist(version, found, atMs);
     this.holders?.listed(found, atMs);
     this.#sinceMs = from?.sinceMs ?? this.#deps.now();
-    this.#deps.sink?.listed(this.resource, objects, BigInt(version));
   }
 
   #onEvent(type: string, object: JsonObject): void {
@@ -146,7 +181,8 @@ export class ResourceWatch {
       isDeleted || seen.deleting,
     );
     this.holders?.saw(seen.name, seen.uid, isDeleted || seen.deleting, this.#deps.now());
-    this.#deps.sink?.changed(this.resource, object, isDeleted, seen.content);
+    if (this.#isCompared(object)) this.#deps.sink?.changed(this.resource, object, isDeleted, seen.content);
+    else this.#deps.sink?.readTo(this.resource, revisionOf(seen.resourceVersion) ?? 0n);
     this.#deps.onChange();
   }
 

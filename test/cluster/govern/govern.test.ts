@@ -3,6 +3,10 @@
 import './shared-playground.ts';
 // First: it needs a time in which no policy governs mutators.
 import './mutators.ts';
+// Before other scenarios add resources for which it has no sample.
+import './every-verb.ts';
 import './proposals.ts';
 import './baseline.ts';
 import './command.ts';
+// Last, because it stops the chain.
+import './evictions.ts';

@@ -59,6 +59,27 @@ function undecidedWrite(chain: Recorder): void {
   chain.send(spooled(head?.next ?? 0, head?.hash ?? '', [{ ...pod(), undecided: 'NO_QUORUM' }]));
 }
 
+function traits(chain: Recorder): void {
+  const namespace = chain.fresh('traits');
+  const exclude = [{ secretTypes: ['free'] }, { traits: ['replaced-pod'] }];
+  const spec = policyFor(namespace, { match: [{ namespaces: [namespace] }], exclude });
+  chain.decide({ type: 'policy-put', name: namespace, spec, replaces: null });
+  const secret = { namespace, group: '', resource: 'secrets' };
+  const eviction = { ...secret, operation: 'CREATE', resource: 'pods', subresource: 'eviction' } as const;
+  const crd = {
+    namespace: '',
+    operation: 'DELETE',
+    group: 'apiextensions.k8s.io',
+    resource: 'customresourcedefinitions',
+  } as const;
+  for (const unattested of [secret, eviction, crd]) chain.request(chain.change(unattested), 'REFUSED');
+  chain.request(chain.change({ ...secret, secretType: 'free' }), 'ADMITTED');
+  chain.request(chain.change({ ...eviction, trait: 'replaced-pod' }), 'ADMITTED');
+  chain.request(chain.change({ ...crd, trait: 'no-namespaced-objects' }), 'ADMITTED');
+  const policy = chain.policies().find(({ name }) => name === namespace)!;
+  chain.decide({ type: 'policy-delete', name: namespace, replaces: policy.digest });
+}
+
 function votedChange(chain: Recorder): void {
   const change = chain.change();
   const { proposal } = chain.request(change, 'REFUSED');
@@ -298,4 +319,5 @@ export const CHANGES: readonly Scene[] = [
   { name: 'pages of reviews', since: 7, play: reviewPages },
   { name: 'exemptions', since: 8, play: exemptions },
   { name: 'a write of the open zone without a quorum', since: 8, play: undecidedWrite },
+  { name: 'types of Secrets, and traits', since: 8, play: traits },
 ];

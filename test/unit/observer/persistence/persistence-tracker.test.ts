@@ -56,7 +56,7 @@ function observe(
   const observer = new PersistenceTracker({
     http: api as unknown as KubeHttp,
     attestContext: () => context,
-    governing: () => () => true,
+    governing: () => () => ['*'],
     pending,
     publish: async (results) => void said.push(...results),
     health: new DetectorHealth(['approvals'], { now: () => performance.now(), warn: () => undefined }),

@@ -67,7 +67,10 @@ beforeEach(() => {
       http,
       sink,
       attestContext: () => ({}) as AttestContext,
-      governing: () => (_group, resource) => governed.includes(resource),
+      governing:
+        () =>
+        ({ resource }) =>
+          governed.includes(resource) ? ['*'] : [],
       now: () => nowMs,
       warn: nothing,
     },

@@ -3,9 +3,9 @@ import type { KubeHttp } from '../../../../src/kube/kube-http.ts';
 import { ResourceWatch, type ObjectSink } from '../../../../src/observer/watch/resource-watch.ts';
 
 const resource = { group: '', version: 'v1', resource: 'configmaps', kind: 'ConfigMap', namespaced: true };
-const shown = (type: string, resourceVersion: string, uid: string): unknown => ({
+const shown = (type: string, resourceVersion: string, uid: string, namespace = 'shop'): unknown => ({
   type,
-  object: { metadata: { uid, resourceVersion } },
+  object: { metadata: { uid, resourceVersion, namespace } },
 });
 
 /** An API server with an empty list at version 5; the test controls each watch. */
@@ -34,23 +34,25 @@ function followed() {
     },
   } as unknown as KubeHttp;
   const read: bigint[] = [];
+  const changed = vi.fn<ObjectSink['changed']>();
   const sink = {
     willWatch: () => undefined,
     readTo: (_: unknown, version: bigint) => read.push(version),
     interrupted: () => read.splice(0),
     listed: () => undefined,
-    changed: () => undefined,
+    changed,
   } as unknown as ObjectSink;
   const watch = new ResourceWatch(resource, {
     http,
     sink,
+    compared: ['shop'],
     contentOf: () => 'content',
     onChange: () => undefined,
     now: () => 1_000,
     warn: () => undefined,
   });
   watch.start();
-  return { watch, watches, lists, read };
+  return { watch, watches, lists, read, changed };
 }
 
 test('P4: a watch that requests a bookmark resumes at its position, without a new list, and does not request another immediately', async () => {
@@ -91,5 +93,25 @@ test('P4: after a lost connection nothing is read again, even if there are no ev
   await vi.waitFor(() => expect(watches).toHaveLength(3), 30_000);
   expect(lists).toHaveLength(2);
   expect(watches[2]?.path).toMatch(/resourceVersion=5$/);
+  watch.stop();
+});
+
+test('P4: the sink gets a further namespace from the present position on, and the history stays', async () => {
+  const { watch, watches, lists, read, changed } = followed();
+  await vi.waitFor(() => expect(watches).toHaveLength(1), 30_000);
+  watches[0]?.onEvent(shown('ADDED', '7', 'a', 'dev'));
+  expect(changed).not.toHaveBeenCalled();
+  expect(read.at(-1)).toBe(7n);
+
+  expect(watch.hasListed('dev')).toBe(false);
+  watch.compare(['shop', 'dev']);
+  expect(watch.hasListed('dev')).toBe(false);
+  await vi.waitFor(() => expect(watches).toHaveLength(2), 30_000);
+  watch.compare(['shop', 'dev']);
+  expect(lists.slice(1)).toEqual([expect.stringContaining('resourceVersion=7&resourceVersionMatch=Exact')]);
+  expect(watch.history.current('a').kind).toBe('version');
+  expect(watch.hasListed('dev')).toBe(true);
+  watches[1]?.onEvent(shown('MODIFIED', '8', 'a', 'dev'));
+  expect(changed).toHaveBeenCalledOnce();
   watch.stop();
 });
