@@ -39,8 +39,8 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
   }
 }
 
-async function kubectl(playground: Playground, line: string, input = ''): Promise<string> {
-  const { code, shown } = await playground.kubectl('alice', line.split(' '), { input, timeoutMs: WAIT_MS });
+async function kubectl(playground: Playground, line: string, stdin = ''): Promise<string> {
+  const { code, shown } = await playground.kubectl('alice', line.split(' '), { stdin, timeoutMs: WAIT_MS });
   assert.equal(code, 0, shown);
   return shown;
 }
@@ -55,13 +55,26 @@ async function fill(playground: Playground): Promise<void> {
     await kubectl(playground, `create deployment web --image=web:1 -n ${namespace}`);
   }
   await kubectl(playground, 'autoscale deployment web --max=3 -n shop');
-  const items = Array.from({ length: OBJECTS }, (_, i) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `settings-${i}` } }));
-  await kubectl(playground, 'create --validate=false -n shop -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  const items = Array.from({ length: OBJECTS }, (_, i) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: `settings-${i}` },
+  }));
+  await kubectl(
+    playground,
+    'create --validate=false -n shop -f -',
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  );
 }
 
 const isFinished = ({ observers }: BaselineProgress): boolean => observers.filter(hasFinished).length >= 3;
 
-async function progressOf(committee: Committee, policy: string, proposal: number, holds: (progress: BaselineProgress) => boolean): Promise<BaselineProgress> {
+async function progressOf(
+  committee: Committee,
+  policy: string,
+  proposal: number,
+  holds: (progress: BaselineProgress) => boolean,
+): Promise<BaselineProgress> {
   for (const endMs = performance.now() + WAIT_MS; ; await sleep(500)) {
     const progress = await stateOf<BaselineProgress>(committee.reader, baselineKey(CLUSTER_NAME, { policy, proposal }));
     if (progress !== undefined && holds(progress)) {
@@ -84,7 +97,7 @@ async function rollBack(playground: Playground, committee: Committee): Promise<v
   assert.match(await chain(playground, 'verify deployment/web -n shop'), /MATCH.*as adopted .*rolled back/);
   assert.match(await kubectl(playground, 'chain policies shop'), /\d+ objects adopted/);
   assert.match(await kubectl(playground, 'chain audit -n shop --decision ADOPTED'), /web .*ADOPTED/);
-  assert.match(await kubectl(playground, 'chain report --since 1h -o csv'), /adopted baseline/);
+  assert.match(await kubectl(playground, 'chain report -A --since 1h -o csv'), /adopted baseline/);
   const folder = join(playground.dir, 'period');
   await kubectl(playground, `chain export --since 1h --out ${folder}`);
   assert.match(await kubectl(playground, `chain verify --bundle ${folder} --offline`), /led to an adopted baseline/);
@@ -92,7 +105,9 @@ async function rollBack(playground: Playground, committee: Committee): Promise<v
 
 /** One observer is down when the proposal opens, and two others are killed during the vote. */
 async function adoptUnderFaults(playground: Playground, committee: Committee): Promise<void> {
-  await putConfigMapIntoEtcd(playground.cluster, { metadata: { name: 'forged', namespace: 'depot', uid: randomUUID() } });
+  await putConfigMapIntoEtcd(playground.cluster, {
+    metadata: { name: 'forged', namespace: 'depot', uid: randomUUID() },
+  });
   await playground.stopNode(3);
   const policy = namespacePolicy('depot', { approvals: 2 });
   const proposal = await committee.proposeConfig('alice', [{ type: 'policy-put', ...policy, replaces: null }]);

@@ -306,7 +306,17 @@ async function foundChain(
     say('creating the genesis from the descriptors of all organisations');
     const chainName = 'playground';
     const { appVersion, receipts, namespaces, failClosed, policies = [] } = options;
-    writePlan(layout, { chainName, appVersion, receipts, store, hooks: groups, orgs, namespaces, failClosed, policies });
+    writePlan(layout, {
+      chainName,
+      appVersion,
+      receipts,
+      store,
+      hooks: groups,
+      orgs,
+      namespaces,
+      failClosed,
+      policies,
+    });
     const genesisHash = await (run === undefined ? makeGenesis(layout, orgs) : runGenesisCommands(layout, orgs, run));
     const state: PlaygroundState = {
       version: 1,

@@ -191,7 +191,8 @@ async function verifyObject(
       reason: `the newest ${historyMax} records about this object do not contain it, and older ones were not read`,
     };
   const undecided = undecidedSince(records, object, latest?.record.index);
-  const adopted = latest === undefined ? await verifyBaseline(session, object, records, options) : undefined;
+  const isInLog = latest?.attestation !== undefined && latest.attributes.subresource === '' && undecided === '';
+  const adopted = isInLog ? undefined : await verifyBaseline(session, object, records, options);
   if (latest === undefined)
     return {
       subject,
@@ -207,6 +208,7 @@ async function verifyObject(
     record: record.index,
     reason: why + undecided,
   });
+  if (adopted?.outcome === 'MATCH') return { ...result('MATCH', adopted.reason), proposal: null, adopted: true };
   const kube = new KubeApi(session.terminal, session.options);
   const live = await liveObject(kube, attributes);
   if (attributes.operation === 'DELETE') return result(...afterDeletion(live, attributes));
