@@ -39,7 +39,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         .option('--prune-allowlist <group/version/kind>', 'with --prune: only this kind; repeat for several', collect)
         .option(
           '--applied-by <tool>',
-          'add the labels and annotations of the tool that will apply: helm/RELEASE, argocd/APPLICATION, flux/NAMESPACE/KUSTOMIZATION or helmrelease/NAMESPACE/NAME[/RELEASE]',
+          'add the labels and annotations of the tool that will apply: helm/RELEASE, argocd/APPLICATION, flux/NAMESPACE/KUSTOMIZATION, helmrelease/NAMESPACE/NAME[/RELEASE] or opentofu',
         )
         .option(
           '--tracking-label <key>',

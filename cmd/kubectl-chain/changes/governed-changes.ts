@@ -51,12 +51,17 @@ export async function changesToVoteOn(
   const needsVotes = (attributes: ChangeAttributes): boolean =>
     matchedPolicies(policies, attributes).length > 0 && isGated(namespaces, attributes);
   const steps = formed.map(({ change }) => change.attributes).filter(needsVotes);
+  const isUnchanged = formed.map(
+    ({ change, body }) => change.attributes.operation === 'UPDATE' && body.changes.length === 0,
+  );
+  const isIdle = requests.every(({ isOnlyInSync }, i) => isOnlyInSync ?? isUnchanged[i]);
   for (const [i, { change, body }] of formed.entries()) {
     const { attributes } = change;
     const request = requests[i] as PredictedRequest;
     const { recreates, warning, randomPaths = [] } = request;
     const matched = matchedPolicies(policies, attributes);
-    if (attributes.operation === 'UPDATE' && body.changes.length === 0) unchanged.push(shortTitle(change));
+    if (isIdle && request.isOnlyInSync) continue;
+    if (isUnchanged[i] === true) unchanged.push(shortTitle(change));
     else if (!needsVotes(attributes)) free.push(shortTitle(change));
     else {
       found.push({
@@ -83,6 +88,10 @@ export async function changesToVoteOn(
   if (random.length > 0) throw new ChainError('CLI_RANDOM_VALUE', { values: random.join(', ') });
   for (const [why, titles] of passing) session.terminal.stderr(`note: ${titles.join(', ')}: ${why}\n`);
   printTitles(session.terminal, unchanged, 'unchanged');
+  if (isIdle && isUnchanged.includes(false))
+    session.terminal.stderr(
+      'note: Argo CD starts no sync; to propose the hooks for a manual one, leave out --previous\n',
+    );
   printTitles(session.terminal, free, 'needs no vote');
   return found;
 }

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { isToolHook } from '../../../src/change/index.ts';
-import { textAt } from '../../../src/change/json.ts';
+import { jsonEqual, textAt } from '../../../src/change/json.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { identityOf } from '../chain/identity.ts';
@@ -17,6 +17,7 @@ import type { PagerOptions } from '../output/pager.ts';
 import { asAppliedBy, helmReleaseOf, lastApplierOf } from '../prediction/applied-by.ts';
 import type { ClusterRequests, PredictedRequest } from '../prediction/canonical.ts';
 import { deletionRequest, type RecreationOptions } from '../prediction/deletion.ts';
+import { liveGenerations } from '../prediction/generations.ts';
 import { definitionsIn, objectsIn, predictHelmUpgrade, previousManifest } from '../prediction/helm-release.ts';
 import { isArgoHook, predictArgoHooks, predictRemovals } from '../prediction/hooks-and-removals.ts';
 import { withWebhookWarnings } from '../prediction/mutating-webhooks.ts';
@@ -137,7 +138,13 @@ async function requestsOfSource(
   const former = helm === undefined ? previous : (previous ?? (await previousManifest(terminal, kube, helm)));
   const requests = await retryOnConflict(kube, async () => {
     const counted = { ...how, counter: changeCounter(session, options) };
-    if (helm === undefined) return predictApply(counted, labelled, former ?? [], options);
+    if (helm === undefined)
+      return predictApply(
+        counted,
+        labelled,
+        { former: former ?? [], isSame: jsonEqual(source, former ?? []) },
+        options,
+      );
     const texts = [stdin ?? '', ...localTexts(options.filename ?? [], options.recursive === true)];
     const definitions = new Set(texts.flatMap((text) => [...definitionsIn(text)]));
     const all = await predictHelmUpgrade(counted, helm.release, labelled, former, definitions);
@@ -156,11 +163,11 @@ async function objectsOfFile(kube: KubeApi, file: string): Promise<readonly Json
   return kube.read([`--filename=${file}`]);
 }
 
-/** The requests of `kubectl apply`, Argo CD and Flux. `former`: the objects that the tool applied last. */
+/** The requests of `kubectl apply`, Argo CD and Flux. `former`: the objects that the tool applied last; `isSame`: the source equals them. */
 async function predictApply(
   how: Omit<ApplyContext, 'missing'>,
   source: readonly JsonObject[],
-  former: readonly JsonObject[],
+  { former, isSame }: { readonly former: readonly JsonObject[]; readonly isSame: boolean },
   options: ProposeChangeOptions,
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
@@ -175,10 +182,14 @@ async function predictApply(
   const objects = await underNewSchemas(kube, live);
   const requests = await withRecreations(context, objects, (those) => predictRequests(context, those));
   const before = (await locateObjects(kube, namespace, former)).filter((one) => !isOfHooks(one));
+  // A version that the tool never prunes must not make an unchanged source need votes.
+  const released = live.filter(({ old }) => !isSame || old === null);
+  const generations = former.length === 0 ? [] : await liveGenerations(kube, released);
+  const hooks = await predictArgoHooks(context, all.filter(isOfHooks));
   return [
     ...requests,
-    ...(await predictArgoHooks(context, all.filter(isOfHooks))),
-    ...(await predictRemovals(context, all, before, isNeverPruned)),
+    ...hooks.map((one) => ({ ...one, ...(isSame && { isOnlyInSync: isSame }) })),
+    ...(await predictRemovals(context, all, [...before, ...generations], isNeverPruned)),
     ...(await pruned(context, live, requests, options)),
   ];
 }
@@ -226,6 +237,8 @@ async function asAppliedLast(
   const isServed = options.serverSide !== undefined || options.fieldManager !== undefined;
   if (!isServed && options.appliedBy?.startsWith('flux/') === true)
     return { ...options, serverSide: true, forceConflicts: true, fieldManager: 'kustomize-controller' };
+  if (!isServed && options.appliedBy === 'opentofu')
+    return { ...options, serverSide: true, forceConflicts: true, fieldManager: 'Terraform' };
   if (isServed || (await policiesInForce(session)).every(({ spec }) => spec.binding !== 'result')) return options;
   const { release, fieldManager } = lastApplierOf(await withLive(kube, await locateObjects(kube, namespace, source)));
   const appliedBy = options.appliedBy ?? (release === undefined ? undefined : `helm/${release}`);

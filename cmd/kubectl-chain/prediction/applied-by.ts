@@ -9,7 +9,8 @@ type ToolMetadata = Readonly<Record<'labels' | 'annotations', Readonly<Record<st
 type ToolMetadataOf = (object: JsonObject) => ToolMetadata;
 
 const NONE: ToolMetadata = { labels: {}, annotations: {} };
-const TOOLS = 'helm/RELEASE, argocd/APPLICATION, flux/NAMESPACE/KUSTOMIZATION or helmrelease/NAMESPACE/NAME[/RELEASE]';
+const TOOLS =
+  'helm/RELEASE, argocd/APPLICATION, flux/NAMESPACE/KUSTOMIZATION, helmrelease/NAMESPACE/NAME[/RELEASE] or opentofu';
 
 /**
  * The objects of a source with the labels and annotations by which the tool that applies them recognises them later.
@@ -43,6 +44,7 @@ function metadataOfTool(
   if (tool === 'helmrelease' && [2, 3].includes(count))
     return (object) => (isHelmHook(object) ? NONE : fluxMetadata('helm', first, second));
   if (tool === 'argocd' && count === 1) return (object) => argoMetadata(object, first, namespace, trackingLabel);
+  if (tool === 'opentofu' && words.length === 1) return () => NONE;
   throw new ChainError('CLI_USAGE', { problem: `--applied-by must be ${TOOLS}` });
 }
 

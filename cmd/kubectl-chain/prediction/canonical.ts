@@ -39,6 +39,8 @@ export interface PredictedRequest {
   readonly recreates?: string;
   /** No dry run was possible for its object. */
   readonly isComputed?: true;
+  /** An unchanged hook of Argo CD, which syncs by itself only if another object differs. */
+  readonly isOnlyInSync?: true;
   /** Why the real request may differ. */
   readonly warning?: string;
   /** Paths whose values differ each time the source is rendered. */

@@ -27,10 +27,8 @@ export async function predictRemovals(
   isKept: (object: JsonObject) => boolean,
 ): Promise<readonly PredictedRequest[]> {
   const kept = new Set(source.map(keyOf));
-  const gone = await withLive(
-    kube,
-    before.filter((one) => !kept.has(keyOf(one))),
-  );
+  const removed = new Map(before.filter((one) => !kept.has(keyOf(one))).map((one) => [keyOf(one), one]));
+  const gone = await withLive(kube, [...removed.values()]);
   return gone.flatMap(({ old, ...one }) => (old === null || isKept(old) ? [] : [deletionRequest(user, one, old)]));
 }
 
