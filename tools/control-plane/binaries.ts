@@ -20,6 +20,7 @@ export const BINARY_NAMES = [
   'helm4',
   'argocd',
   'flux',
+  'kustomize-controller',
   'cometbft',
   'cometbft-amd64',
   'cometbft-arm64',
@@ -58,6 +59,7 @@ const HELM4_VERSION = '4.3.2';
 /** Version of the library that our few lines use. */
 const ARGOCD_VERSION = '0.0.0-20260914071520-c9c369efcc5b';
 const FLUX_VERSION = '0.78.0';
+const KUSTOMIZE_CONTROLLER_VERSION = '1.9.4';
 const COMETBFT_VERSION = '0.38.27';
 const KREW_VERSION = '0.4.3';
 
@@ -172,6 +174,14 @@ export function describeBinary(name: BinaryName): Binary {
         version: FLUX_VERSION,
         moduleDir: join(REPOSITORY_DIR, 'test', 'peers', 'flux'),
         goPackage: '.',
+        ldflags: STRIPPED,
+        isOptimised: false,
+      };
+    case 'kustomize-controller':
+      return {
+        version: KUSTOMIZE_CONTROLLER_VERSION,
+        moduleDir: join(REPOSITORY_DIR, 'test', 'peers', 'kustomize-controller'),
+        goPackage: 'github.com/fluxcd/kustomize-controller',
         ldflags: STRIPPED,
         isOptimised: false,
       };

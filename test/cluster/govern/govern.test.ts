@@ -10,3 +10,5 @@ import './baseline.ts';
 import './command.ts';
 // Last, because it stops the chain.
 import './evictions.ts';
+// Last: it leaves CRDs, and an account with all permissions.
+import './argo-cd.ts';

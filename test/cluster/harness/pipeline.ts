@@ -9,12 +9,12 @@ export const TIMEOUT_MS = 400_000;
 const POLL_MS = 300;
 const PAGE = readFileSync(join(import.meta.dirname, '../../../docs/gitops.md'), 'utf8');
 
-/** The first block of commands under a heading of docs/gitops.md. */
-export function recipe(heading: string): string {
-  const [, section = ''] = PAGE.split(`## ${heading}\n`);
-  const [, commands] = /^```\n(.*?)^```$/ms.exec(section) ?? [];
-  if (commands === undefined) throw new Error(`docs/gitops.md has no recipe "${heading}"`);
-  return commands;
+/** The first block of commands, or in this language, under a heading of docs/gitops.md. */
+export function recipe(heading: string, language = ''): string {
+  const [, section = ''] = PAGE.split(`# ${heading}\n`);
+  const block = section.matchAll(/^```(\w*)\n(.*?)^```$/gms).find(([, tag]) => tag === language)?.[2];
+  if (block === undefined) throw new Error(`docs/gitops.md has no recipe "${heading}"`);
+  return block;
 }
 
 /** A checkout, and a shell with the key and the kube context of one person. Pipelines that run at the same time need different people. */
@@ -57,7 +57,10 @@ export class Pipeline {
   }
 
   /** The script must succeed, and open exactly one proposal, which is approved meanwhile. */
-  async oneRound(script: string): Promise<{ readonly id: number; readonly shown: string }> {
+  async oneRound(
+    script: string,
+    beforeVotes?: () => Promise<void>,
+  ): Promise<{ readonly id: number; readonly shown: string }> {
     const { committee } = this.#world;
     const seen = new Set(await committee.liveProposals());
     const voters = committee.people.filter((one) => one !== this.person).slice(0, 2);
@@ -71,6 +74,7 @@ export class Pipeline {
         seen.add(id);
         if ((await committee.proposal(id)).requester.member !== this.person) continue;
         ids.push(id);
+        await beforeVotes?.();
         await committee.approve(id, voters);
       }
     }

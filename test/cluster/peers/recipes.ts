@@ -65,7 +65,7 @@ export function describeRecipes(world: World, programs: () => Programs): void {
         pipeline.write(`${folder}/kustomization.yaml`, { resources: ['objects/all.yaml'] });
         pipeline.write(`${folder}/objects/all.yaml`, ...objects);
       }
-      await pipeline.oneRound(recipe(heading));
+      await pipeline.oneRound(recipe(heading).replaceAll(/^git .*\n/gm, ''));
       expect(await pipeline.passes(`${sync} -name=${name} apps/${name}/objects`)).not.toContain('proposal/');
     }
     expect(await pipeline.passes(`kubectl get configmap former -n ${namespace} --ignore-not-found`)).toBe('');
