@@ -1,5 +1,6 @@
-/** P1, P4, P6: the life of a cluster causes no lock-out, false finding, missed bypass or needless vote. */
+/** P1, P4, P6: the life of a cluster causes no lock-out, false finding, missed bypass, needless vote or downtime. */
 import { drain, driver, powerFailure, recompilation } from '../cluster/year/outages.ts';
+import { releases } from '../cluster/year/releases.ts';
 import { imitation, upgrade } from '../cluster/year/upgrades.ts';
 import { governEverything, governProduction, release } from '../cluster/year/votes.ts';
 import { playYear, type YearEvent } from '../cluster/year/year.ts';
@@ -27,6 +28,8 @@ const log = (line: string): void => void process.stderr.write(`${new Date().toIS
 const CLUSTERS: Readonly<Record<string, () => Promise<Readonly<Record<string, readonly string[]>>>>> = {
   governed: () => playYear({ failClosed: 'governed', hasAuditLog: false }, EVENTS, log),
   all: () => playYear({ failClosed: 'all', hasAuditLog: true }, EVENTS, log),
+  releases: () =>
+    playYear({ failClosed: 'governed', hasAuditLog: true, steady: true }, [governProduction, releases(20)], log),
   // Here the chain runs in the cluster that it guards. The part needs root, and ends at its first fault.
   'real-node': async () => {
     await repair();

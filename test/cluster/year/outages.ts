@@ -40,12 +40,14 @@ function maintenance(name: string, work: (year: Year) => Promise<void>): YearEve
   return { name, play: (year) => (year.failClosed === 'all' ? work(year) : withChainDown(year, () => work(year))) };
 }
 
-export const drain = maintenance('each Node is drained and uncordoned', async (year) => {
+export async function drainNodes(year: Year): Promise<void> {
   for (const node of FAKE_NODES) {
     await kubectl(year, 'drain', node, '--timeout=50s');
     await kubectl(year, 'uncordon', node);
   }
-});
+}
+
+export const drain = maintenance('each Node is drained and uncordoned', drainNodes);
 
 export const driver = maintenance('a driver needs a token and an attachment', async (year) => {
   await kubectl(year, 'create', 'token', DRIVER, '--namespace', FREE);

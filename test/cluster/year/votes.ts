@@ -1,3 +1,4 @@
+import { governByRecipe } from '../gitops/story.ts';
 import { call, proposalOf, withImage, type ApiResult } from '../harness/objects.ts';
 import { FREE, GOVERNED, webIn } from './workloads.ts';
 import type { Year, YearEvent } from './year.ts';
@@ -13,12 +14,15 @@ function govern(name: string, selectors: object): YearEvent {
 }
 
 const groups = ['rbac.authorization.k8s.io', 'flowcontrol.apiserver.k8s.io'];
-export const governProduction = govern('production', {
-  match: [
-    { namespaces: [GOVERNED], resources: [{ group: 'apps', resource: 'deployments' }] },
-    { resources: groups.map((group) => ({ group, resource: '*' })) },
-  ],
-});
+const governAccess = govern('access', { match: [{ resources: groups.map((group) => ({ group, resource: '*' })) }] });
+
+export const governProduction: YearEvent = {
+  name: `the committee governs the namespace ${GOVERNED}, RBAC and flow control`,
+  async play(year) {
+    await governByRecipe(year, GOVERNED);
+    await governAccess.play(year);
+  },
+};
 
 export const governEverything = govern('everything', {
   match: [{ resources: [{ group: '*', resource: '*/*' }] }],

@@ -40,3 +40,25 @@ function untilScheduled(playground: Playground, namespace: string, replicas: num
     return (items as readonly unknown[]).length === replicas;
   });
 }
+
+export interface Pod {
+  readonly metadata: {
+    readonly name: string;
+    readonly labels?: { readonly app?: string };
+    readonly deletionTimestamp?: string;
+  };
+  readonly spec: {
+    readonly containers: readonly {
+      readonly image: string;
+      readonly envFrom?: readonly { readonly configMapRef: { readonly name: string } }[];
+    }[];
+  };
+  readonly status: { readonly phase: string };
+}
+
+/** Of the governed namespace. */
+export const podsOf = async (playground: Playground): Promise<readonly Pod[]> =>
+  (await asAdmin(playground, 'GET', `/api/v1/namespaces/${GOVERNED}/pods`))['items'] as readonly Pod[];
+
+export const isServing = ({ metadata, status }: Pod): boolean =>
+  status.phase === 'Running' && metadata.deletionTimestamp === undefined;

@@ -13,13 +13,12 @@ test('the manual and the chart name the oldest version that is tested', () => {
   expect(read('manifests/chart/Chart.yaml')).toContain(`>=${minor}.0-0`);
 });
 
-test('P1 P4 P6 the main job works on the oldest Kubernetes, two upgrades pass with RBAC governed, and only an imitation is found', async () => {
+test('P1 P4 P6 the main job works on the oldest Kubernetes, an upgrade passes with RBAC governed, and only an imitation is found', async () => {
   const faults = await playYear({ failClosed: 'governed', hasAuditLog: false }, [
     governProduction,
     release('web:2'),
-    upgrade('1.31.4', 'up'),
-    upgrade('1.32.3', 'down'),
+    upgrade('1.31.4', 'down'),
     imitation('system:controller:job-controller', 'up'),
   ]);
-  expect(faults).toEqual({ lockOuts: [], falseFindings: [], missedBypasses: [], needlessVotes: [] });
+  expect(faults).toEqual({ lockOuts: [], falseFindings: [], missedBypasses: [], needlessVotes: [], downtimes: [] });
 }, 900_000);

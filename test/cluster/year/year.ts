@@ -9,11 +9,15 @@ import { allFindings } from '../harness/findings.ts';
 import { fillCluster, scaleUp } from './workloads.ts';
 
 /** A line for each fault. */
-export type Faults = Readonly<Record<'lockOuts' | 'falseFindings' | 'missedBypasses' | 'needlessVotes', string[]>>;
+export type Faults = Readonly<
+  Record<'lockOuts' | 'falseFindings' | 'missedBypasses' | 'needlessVotes' | 'downtimes', string[]>
+>;
 
 export interface Setting {
   readonly failClosed: FailClosed;
   readonly hasAuditLog: boolean;
+  /** No event stops a node. */
+  readonly steady?: boolean;
 }
 
 export interface Year extends Setting {
@@ -24,6 +28,7 @@ export interface Year extends Setting {
   /** Names of the objects that were written past the gate on purpose. A finding about anything else is false. */
   readonly bypassed: Set<string>;
   readonly fault: (kind: keyof Faults, what: string) => void;
+  readonly log: (line: string) => void;
 }
 
 export interface YearEvent {
@@ -36,7 +41,7 @@ export interface YearEvent {
 export async function playYear(
   setting: Setting,
   events: readonly YearEvent[],
-  onProgress?: (line: string) => void,
+  log: Year['log'] = () => {},
 ): Promise<Faults> {
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-year-'));
   const cluster = { release: RELEASES[0], leaderElection: true };
@@ -48,20 +53,20 @@ export async function playYear(
     beforeInstall: fillCluster,
   });
   const committee = new Committee(playground);
-  const faults: Faults = { lockOuts: [], falseFindings: [], missedBypasses: [], needlessVotes: [] };
+  const faults: Faults = { lockOuts: [], falseFindings: [], missedBypasses: [], needlessVotes: [], downtimes: [] };
   const counted = new Set<string>();
   let during = '';
   const fault: Year['fault'] = (kind, what) => {
     if (counted.has(what)) return;
     faults[kind].push(`${during}: ${what}`);
-    onProgress?.(`${kind}: ${what}`);
+    log(`${kind}: ${what}`);
     counted.add(what);
   };
-  const year: Year = { ...setting, playground, committee, proposals: new Set(), bypassed: new Set(), fault };
+  const year: Year = { ...setting, playground, committee, proposals: new Set(), bypassed: new Set(), fault, log };
   try {
     for (const { name, play } of events) {
       during = name;
-      onProgress?.(name);
+      log(name);
       await play(year);
       await inspect(year);
     }
