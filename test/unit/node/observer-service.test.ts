@@ -32,7 +32,10 @@ beforeEach(() => {
     observationSequence: () => 4,
     validators: () => [],
   };
-  const store = { gap: null, local: { text: () => undefined, json: () => undefined, save: () => undefined } };
+  const store = {
+    gap: null,
+    local: { text: () => undefined, json: () => undefined, save: () => undefined, within: () => ({}), names: () => [] },
+  };
   const cluster = { name: 'main', kubeconfig: join(folder, 'config') };
   service = new ObserverService({
     ports: realPorts,
