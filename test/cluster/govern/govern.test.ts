@@ -8,7 +8,7 @@ import './every-verb.ts';
 import './proposals.ts';
 import './baseline.ts';
 import './command.ts';
-// Last, because it stops the chain.
+// Late: it stops the chain, which leaves a gap.
 import './evictions.ts';
 // Last: it leaves CRDs, and an account with all permissions.
 import './argo-cd.ts';
