@@ -14,11 +14,11 @@ export function exemptionHint(
   const hint = (target: string): readonly string[] => [
     `if this is a controller, not a deployer, one vote exempts it: kubectl chain propose exemption ${target}`,
   ];
-  // Another user may have opened the proposal for the same change.
-  if (proposal?.origin === 'refusal' && proposal.requester.user === user) return hint(`proposal/${proposal.id}`);
-  return hint(
-    leaf === null
-      ? `--serviceaccount ${shortUser(user)}${namespace === '' ? '' : ` -n ${namespace}`}`
-      : `record/${leaf}`,
-  );
+  const opened = proposal?.origin === 'refusal' ? proposal : undefined;
+  if (opened?.requester.user === user) return hint(`proposal/${opened.id}`);
+  if (leaf !== null) return hint(`record/${leaf}`);
+  // Another user has asked for the same change, so this request has no record.
+  const account = `--serviceaccount ${shortUser(user)}`;
+  if (opened?.changeCount === 1) return hint(`proposal/${opened.id} ${account}`);
+  return hint(namespace === '' ? account : `${account} -n ${namespace}`);
 }

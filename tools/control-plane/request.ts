@@ -32,13 +32,12 @@ export interface HttpsClient {
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 
-/** HTTP/1.1 over TLS with a client certificate. Connections stay open. `baseUrl` is like `https://127.0.0.1:6443`. */
-export function createHttpsClient(baseUrl: string, caFile: string, client: PairFiles): HttpsClient {
+/** HTTP/1.1 over TLS, with a client certificate if one is given. Connections stay open. `baseUrl` is like `https://127.0.0.1:6443`. */
+export function createHttpsClient(baseUrl: string, caFile: string, client?: PairFiles): HttpsClient {
   const agent = new Agent({
     keepAlive: true,
     ca: readFileSync(caFile),
-    cert: readFileSync(client.certFile),
-    key: readFileSync(client.keyFile),
+    ...(client && { cert: readFileSync(client.certFile), key: readFileSync(client.keyFile) }),
   });
   return {
     request: (path, init = {}) => send(new URL(path, baseUrl), agent, init),

@@ -32,7 +32,8 @@ export function reconciledGroup({ operation, group, subresource, paths, owner }:
 }
 
 export function profileOf(survey: Survey, name: string, writes: readonly ChangeAttributes[]): Profile | undefined {
-  const groups = groupsOf(survey, name, writes);
+  const shown = groupsOf(survey, name, writes);
+  const groups = shown.length > 0 ? shown : groupsByRole(survey, name);
   const isMarked = (rule: Selector): boolean => (rule.names ?? rule.paths) !== undefined;
   return (
     profileNamed(name) ??
@@ -59,7 +60,7 @@ function groupsOf(
 export function groupsByRole({ rbac = [], inventory }: Survey, user: string): readonly string[] {
   return rulesOf(rbac, user, inventory.namespace)
     .filter(({ verbs = [] }) => verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)))
-    .filter(({ resources = [] }) => resources.some((resource) => resource === '*' || resource.endsWith('/status')))
+    .filter(({ resources = [] }) => resources.some((resource) => resource.endsWith('/status')))
     .flatMap(({ apiGroups = [] }) => apiGroups.filter(isCustom));
 }
 

@@ -19,15 +19,15 @@ import {
   resourceOf,
 } from './narrowest.ts';
 import { OPERATOR, profileNamed, PROFILES, type Profile } from './profiles.ts';
-import { distinct, merged, resourceText, writesText } from './selectors.ts';
-import { isProgram, tracesIn, type Survey, type Trace } from './survey.ts';
+import { distinct, resourceText, writesText } from './selectors.ts';
+import { isProgram, tracesIn, type SeenWrite, type Survey, type Trace } from './survey.ts';
 
 export interface Program {
   readonly name: string;
   /** Absent if neither the log nor RBAC tells its account. */
   readonly user?: string;
   readonly sources: readonly string[];
-  readonly writes: readonly ChangeAttributes[];
+  readonly writes: readonly SeenWrite[];
   readonly profile: Profile | undefined;
   /** Empty for a deployer. Without `user`, it has no user either, and must not go into a policy. */
   readonly exemption: readonly Selector[];
@@ -37,7 +37,7 @@ interface Sighting {
   /** A user, or else a description. */
   readonly who: string;
   readonly source: string;
-  readonly writes: readonly ChangeAttributes[];
+  readonly writes: readonly SeenWrite[];
 }
 
 export function programsIn(survey: Survey): readonly Program[] {
@@ -47,7 +47,7 @@ export function programsIn(survey: Survey): readonly Program[] {
       const writes = sightings.flatMap((one) => one.writes).filter(isLiteral);
       const sources = distinct(sightings.map(({ source }) => source));
       const profile = profileOf(survey, who, writes);
-      const deploys = isDeployer(who) || (profile === undefined && writes.some(isRelease));
+      const deploys = isDeployer(who) || (profileNamed(who) === undefined && beyondProfile(profile, writes).some(isRelease));
       const entries = deploys ? [] : entriesOf(survey, who, profile, writes);
       const program = { name: shortUser(who), sources, writes, profile, exemption: entries };
       const isUser = isProgram(who) || sources.includes(LOG);
@@ -56,19 +56,25 @@ export function programsIn(survey: Survey): readonly Program[] {
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** A known program gets its profile and no more, whatever else was tried under its name. */
+/** The writes that count besides a profile. What else was tried under the name of a known program must not become exempt. */
+function beyondProfile(profile: Profile | undefined, writes: readonly SeenWrite[]): readonly SeenWrite[] {
+  if (profile === undefined) return writes;
+  return writes.filter(({ isRefused, subresource }) => isRefused !== true && (profile === OPERATOR || subresource === 'scale'));
+}
+
 function entriesOf(
   survey: Survey,
   user: string,
   profile: Profile | undefined,
-  writes: readonly ChangeAttributes[],
+  writes: readonly SeenWrite[],
 ): readonly Selector[] {
-  return profile === undefined ? covering([], writes) : merged(profileEntries(survey, user, profile, writes));
+  return covering(profile === undefined ? [] : profileEntries(survey, user, profile, writes), beyondProfile(profile, writes));
 }
 
-const isRelease = ({ operation, group, resource, subresource, paths }: ChangeAttributes): boolean =>
+const isRelease = ({ operation, group, resource, subresource, paths, owner }: ChangeAttributes): boolean =>
   (group === 'apps' || resource === 'cronjobs') &&
   subresource === '' &&
+  owner === undefined &&
   (operation === 'CREATE' || paths.some((path) => path.endsWith('/image')));
 
 const LOG = 'the log';
@@ -149,11 +155,7 @@ export function neededBy(survey: Survey, user: string, chosen?: Profile): readon
   const programs = programsIn(survey);
   const own = programs.find((program) => program.user === user);
   if (chosen === undefined && (isDeployer(user) || own?.exemption.length === 0)) throw deployerError(user);
-  const groups = groupsByRole(survey, user);
-  const byRole =
-    PROFILES.find((one) => one.groups.some((group) => groups.includes(group))) ??
-    (groups.length > 0 ? OPERATOR : undefined);
-  const profile = chosen ?? own?.profile ?? profileNamed(user) ?? byRole;
+  const profile = chosen ?? own?.profile ?? profileOf(survey, user, []);
   if (own !== undefined || profile !== undefined) return entriesOf(survey, user, profile, own?.writes ?? []);
   // Whoever names a real account for the only program without one has told its account.
   const [only, other] = programs.filter((program) => program.user === undefined && program.exemption.length > 0);

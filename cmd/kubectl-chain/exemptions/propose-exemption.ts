@@ -1,3 +1,4 @@
+import { canonicalText } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { shortUser } from '../../../src/governance/accounts.ts';
 import { usersIn, withExemptions, type ExemptionChange } from '../../../src/governance/exemptions.ts';
@@ -15,6 +16,7 @@ import { clusterPut } from '../cluster-records/propose-cluster.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { proposeConfig } from '../config/propose-config.ts';
 import { uncovered } from '../policies/policy-weakenings.ts';
+import { loadProposals, proposalIds } from '../proposals/proposal.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -56,12 +58,20 @@ export function proposeExemption(
       options.remove === true
         ? removal(request, configuration, options)
         : await addition(request, configuration, options);
+    await refuseDuplicate(session, changes);
     if (changes.some(({ type }) => type === 'policy-put'))
       terminal.stderr(
         'warning: with the rules of this chain, this vote ends the open proposals and unused approvals of the policy; to keep them, run `kubectl chain propose upgrade` first\n',
       );
     return changes;
   });
+}
+
+/** A controller is refused again and again, so several people may paste the same command. */
+async function refuseDuplicate({ reader }: Session, changes: readonly ConfigChange[]): Promise<void> {
+  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
+  const same = live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(changes))?.proposal;
+  if (same !== undefined) throw usage(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
 }
 
 async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {
@@ -84,7 +94,7 @@ async function addition(
   const writes = targetsOf(request).flatMap((target) => target.writes);
   // A policy also refuses a write for what it does to other objects, such as the deletion of their namespace.
   const isGoverned = (entry: Selector, { spec }: Policy): boolean =>
-    spec.match.some((selector) => overlaps(selector, entry)) ||
+    spec.match.some((selector) => overlaps(selector, { namespaces: [''], ...entry })) ||
     writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
   const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
   if (governed.length === 0 && withoutQuorum !== true)

@@ -54,11 +54,13 @@ function meet(a: Value, b: Value): boolean {
 const valuesOf = (entry: Selector, field: (typeof FIELDS)[number]): readonly Value[] | undefined =>
   field === 'resources' ? selectedResources(entry) : entry[field];
 
+/** The API server reviews a Namespace as an object in itself. */
+export const isOutsideNamespaces = (entry: Selector): boolean =>
+  isClusterScoped(entry) && entry.resources?.some(({ resource }) => resource.startsWith('namespaces')) !== true;
+
 /** Whether a write may fit both, whatever its fields. */
 export function overlaps(entry: Selector, other: Selector): boolean {
-  if (isClusterScoped(entry) && other.namespaces !== undefined && !isClusterScoped(other)) return false;
-  if (isClusterScoped(other) && other.namespaces === undefined && entry.namespaces?.includes('*') === false)
-    return false;
+  if (isOutsideNamespaces(entry) && other.namespaces?.some((name) => matchesGlob(name, '')) === false) return false;
   return FIELDS.every((field) => {
     const [own, others] = [valuesOf(entry, field), valuesOf(other, field)];
     return own === undefined || others === undefined || own.some((a) => others.some((b) => meet(a, b)));

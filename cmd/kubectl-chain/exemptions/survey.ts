@@ -14,12 +14,14 @@ import { readRbac, type Rbac } from '../cluster/rbac.ts';
 import { CONTROL_PLANE_USERS } from '../cluster/stand-ins.ts';
 import { ReviewContext } from '../config/review-context.ts';
 
+export type SeenWrite = ChangeAttributes & { readonly isRefused?: boolean };
+
 export interface Survey {
   readonly inventory: Inventory;
   /** Undefined if it cannot be read. */
   readonly rbac: Rbac | undefined;
   /** Recent requests of programs, whether admitted, warned or refused. */
-  readonly logged: readonly ChangeAttributes[];
+  readonly logged: readonly SeenWrite[];
 }
 
 /** Without a session there is no log yet. `users`: read only their records, which reach further back. */
@@ -40,14 +42,14 @@ async function loggedWrites(
   session: Session,
   namespace: string,
   users: readonly string[] | undefined,
-): Promise<readonly ChangeAttributes[]> {
+): Promise<readonly SeenWrite[]> {
   const cluster = await clusterNameOf(session);
   const log = new ReviewContext(session, () => Promise.resolve(undefined), undefined);
-  const writes: ChangeAttributes[] = [];
+  const writes: SeenWrite[] = [];
   for (const query of users?.map((actor) => ({ actor })) ?? [{ namespace: auditKey.namespace(cluster, namespace) }])
     for await (const { leaf, transaction } of log.earlierRecords(query))
       if (transaction.payload.kind === 'mutation' && ['ADMITTED', 'REFUSED'].includes(leaf.result.decision))
-        writes.push(transaction.payload.attestation.attributes);
+        writes.push({ ...transaction.payload.attestation.attributes, isRefused: leaf.result.decision === 'REFUSED' });
   return writes.filter(
     (write) =>
       write.cluster === cluster && write.namespace === namespace && (users !== undefined || isProgram(write.user)),

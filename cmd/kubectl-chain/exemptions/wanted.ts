@@ -3,7 +3,7 @@ import { textAt } from '../../../src/change/json.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { accountOf, isDeployer, shortUser } from '../../../src/governance/accounts.ts';
-import { isClusterScoped } from '../../../src/governance/match.ts';
+import { partsOf } from '../../../src/governance/match.ts';
 import { matchesGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
@@ -19,7 +19,7 @@ import { printable } from '../terminal/printable.ts';
 import { deployerError, usage, type Flags } from './arguments.ts';
 import { boundTo, covering, isLiteral, profileEntries, profileOf } from './narrowest.ts';
 import { neededBy, unknownProgramError } from './programs.ts';
-import { distinct, merged } from './selectors.ts';
+import { distinct, isOutsideNamespaces, merged } from './selectors.ts';
 import { surveyOf, type Survey } from './survey.ts';
 
 export interface Request extends Flags {
@@ -72,13 +72,15 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   await Promise.all([checkServed(request), warnOfNamespaces(request)]);
   const wanted: Selector[] = [];
   for (const { user, namespace, writes } of targets)
-    for (const entry of entries.length > 0 ? entries : await derived(request, user, namespace, writes)) {
-      // The API server reviews a Namespace as an object in itself.
-      const isOutside =
-        isClusterScoped(entry) && !entry.resources?.some(({ resource }) => resource.startsWith('namespaces'));
-      wanted.push(...boundTo([entry], user, isOutside ? '' : namespace));
-    }
+    if (entries.length === 0) wanted.push(...boundTo(await derived(request, user, namespace, writes), user, namespace));
+    else for (const entry of entries) wanted.push(...boundTo([entry], user, (await isNamespaced(request.kube, entry)) ? namespace : ''));
   return merged(wanted);
+}
+
+async function isNamespaced(kube: KubeApi, entry: Selector): Promise<boolean> {
+  const { group = '', resource = '' } = entry.resources?.[0] ?? {};
+  const served = group.includes('.') ? await kube.servedResource(group, partsOf(resource)[0]).catch(orUndefined) : undefined;
+  return served?.isNamespaced ?? !isOutsideNamespaces(entry);
 }
 
 async function derived(
@@ -98,13 +100,15 @@ async function derived(
     if (needed.length === 0) throw unknownProgramError([survey], user);
     return supported(needed);
   }
-  const profile = request.profile ?? profileOf(survey, user, writes);
+  // Its other requests tell what the program is. They get no entries of their own: somebody else may have sent them under its name.
+  const seen = [...writes, ...survey.logged];
+  const profile = request.profile ?? profileOf(survey, user, seen);
   const note =
     profile === undefined
       ? `${shortUser(user)} is no known program, so this covers only writes like the refused ones; if it needs more, give --profile or --resource`
       : `this covers all that ${shortUser(user)} needs by the profile ${profile.name}; for less, give --resource`;
   request.session.terminal.stderr(`note: ${printable(note)}\n`);
-  return covering(profile === undefined ? [] : supported(profileEntries(survey, user, profile, writes)), writes);
+  return covering(profile === undefined ? [] : supported(profileEntries(survey, user, profile, seen)), writes);
 }
 
 /** These rules know neither owners nor types of Secrets. Of an operator's objects, only Pods and claims are worth an entry for all of their kind. */
@@ -114,7 +118,7 @@ function forOldRules({ owners, secretTypes: _secretTypes, ...entry }: Selector):
   return resources.length === 0 ? [] : [{ ...entry, resources }];
 }
 
-async function surveyFor({ session, kube, refused }: Request, user: string, namespace: string): Promise<Survey> {
+async function surveyFor({ session, kube }: Request, user: string, namespace: string): Promise<Survey> {
   const empty = { namespace, objects: [], forbidden: [], errors: [] };
   const inventory = namespace.includes('*')
     ? empty
@@ -123,7 +127,7 @@ async function surveyFor({ session, kube, refused }: Request, user: string, name
         session.terminal.stderr(`note: cannot list the objects of ${namespace}: ${printable(error.message)}\n`);
         return empty;
       });
-  return surveyOf(kube, inventory, refused.length === 0 ? session : undefined, [user]);
+  return surveyOf(kube, inventory, session, [user]);
 }
 
 async function checkServed({ session, entries }: Request): Promise<void> {
@@ -137,13 +141,15 @@ async function checkServed({ session, entries }: Request): Promise<void> {
 
 async function warnOfNamespaces({ session, kube, namespaces }: Request): Promise<void> {
   if (namespaces.length === 0) return;
-  const list = await kube.get('/api/v1/namespaces').catch((error: unknown) => {
-    if (!isChainError(error)) throw error;
-    return undefined;
-  });
+  const list = await kube.get('/api/v1/namespaces').catch(orUndefined);
   if (list === undefined) return;
   const known = (list['items'] as readonly JsonObject[]).map((item) => textAt(item, 'metadata', 'name'));
   for (const namespace of namespaces)
     if (!known.some((name) => matchesGlob(namespace, name)))
       session.terminal.stderr(`warning: the namespace ${namespace} does not exist${didYouMean(namespace, known)}\n`);
+}
+
+function orUndefined(error: unknown): undefined {
+  if (!isChainError(error)) throw error;
+  return undefined;
 }

@@ -4,6 +4,7 @@ import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
+import { allows, type Permission } from '../cluster/rbac.ts';
 import { CREDENTIAL_ROUTES, routesWithoutVotes, type CredentialRoute } from './credential-routes.ts';
 import type { Layer, List } from './layer.ts';
 
@@ -21,14 +22,6 @@ const CONTROL_PLANE: ReadonlySet<string> = new Set(
     });
   }),
 );
-
-interface Permission {
-  readonly verbs: readonly string[];
-  readonly group: string;
-  readonly resources: readonly string[];
-  /** Absent: for any object. */
-  readonly name?: string;
-}
 
 const IMPERSONATE: Permission = {
   verbs: ['impersonate'],
@@ -208,7 +201,7 @@ function holders(
 ): readonly string[] {
   const able = (kind: string, of: readonly JsonObject[]): readonly string[] =>
     of
-      .filter((role) => permissions.some((permission) => gives(role, permission)))
+      .filter((role) => permissions.some((permission) => allows((role['rules'] ?? []) as JsonObject[], permission)))
       .map((role) => `${kind} ${textAt(role, 'metadata', 'name')}`);
   const giving = new Set([...able('ClusterRole', roles), ...able('Role', localRoles)]);
   const subjects = bindings
@@ -221,15 +214,5 @@ function subjectsOf(binding: JsonObject): readonly string[] {
   return ((binding['subjects'] ?? []) as JsonObject[]).map((subject) => {
     const namespace = textAt(subject, 'namespace');
     return `${textAt(subject, 'kind')} ${namespace === '' ? '' : `${namespace}/`}${textAt(subject, 'name')}`;
-  });
-}
-
-function gives(role: JsonObject, { verbs, group, resources, name }: Permission): boolean {
-  return ((role['rules'] ?? []) as JsonObject[]).some((rule) => {
-    const has = (field: string, values: readonly string[]): boolean =>
-      ((rule[field] ?? []) as readonly string[]).some((value) => value === '*' || values.includes(value));
-    const names = (rule['resourceNames'] ?? []) as readonly string[];
-    const isNamed = name === undefined || names.length === 0 || names.includes(name);
-    return isNamed && has('verbs', verbs) && has('resources', resources) && has('apiGroups', [group]);
   });
 }

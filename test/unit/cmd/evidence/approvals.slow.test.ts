@@ -133,6 +133,17 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     },
   );
 
+  test('an approval is proven under the exemptions of its time, also if it is used after later ones', async () => {
+    const { chain, opened, request, proven } = scene(8);
+    const exempt = (user: string) => decide(chain, [{ type: 'exemption-put', policy: 'production', added: [{ users: [user] }], removed: [] }]);
+    exempt('first');
+    const id = opened('v1', 'v2');
+    chain.vote('beta', id, { member: 'bob' });
+    expect(exempt('second')).toBe('EXECUTED');
+    chain.vote('gamma', id);
+    expect((await proven(request('v1', 'v2').leaf)).reason).toContain(APPROVED);
+  });
+
   test('a key and a policy that neither the genesis nor the state has are found in the log', async () => {
     const { chain, opened, request, proven } = scene(7);
     const replace = (approvals: number) =>

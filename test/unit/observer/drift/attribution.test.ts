@@ -790,9 +790,20 @@ describe('a write that is exempted for operators', () => {
     expect(await plant()).toEqual([]);
   });
 
+  test.each([[2, 'one', 0], [2, 'two', 1]])('`scale` explains %i replicas, and with the image %s leaves %i findings', async (replicas, image, found) => {
+    operators = [{ ...volumes, group: 'apps', resources: ['deployments/scale'] }];
+    const version = (resourceVersion: string, spec: JsonObject): JsonObject => ({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'worker', namespace: 'prod', uid: 'w', resourceVersion }, spec });
+    attribution.listed(deployments, [version('5', { replicas: 0, template: { image: 'one' } })], 10n);
+    await check();
+    attribution.changed(deployments, version('12', { replicas, template: { image } }), false, null);
+    await check(20_000);
+    expect(await check()).toHaveLength(found);
+  });
+
   test.each<[string, Partial<OperatorWrites>]>([
     ['nothing was', {}],
     ['it was in another namespace', { namespaces: ['storage'] }],
+    ['it was for owned objects, and the owner does not exist', { ownerKinds: ['Volume'] }],
     ['it was not to change it', { operations: ['CREATE'] }],
   ])('is found if %s', async (what, change) => {
     operators = what.startsWith('nothing') ? [] : [{ ...volumes, ...change }];

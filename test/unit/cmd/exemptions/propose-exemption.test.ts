@@ -1,0 +1,158 @@
+import { beforeEach, expect, test } from 'vitest';
+import { clusterKey } from '../../../../src/machine/state-keys.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { exemptionHint } from '../../../../webhook/exemption-hint.ts';
+import { attributesOf, changeOf, CLUSTER, type TestChain } from '../../app/test-chain.ts';
+import { FakeTransport } from '../../client/fake-node.ts';
+import { decide } from '../../modules/committee/set-changes.ts';
+import { keys, newChain } from '../chain-fixtures.ts';
+import { stored } from '../config/config-samples.ts';
+import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
+
+cleanUp();
+const account = (name: string): string => `system:serviceaccount:ops:${name}`;
+const BOT = account('bot');
+const SCALE = { subresource: 'scale', paths: ['/spec/replicas'] };
+const SECRET = { group: '', resource: 'secrets', name: 'db', secretType: 'Opaque', paths: ['/data/password'] };
+const CREATE = { operation: 'CREATE', paths: [''], pathsTruncated: true } as const;
+const policy = (name: string, selector: object) => ({ name, spec: { clusters: ['*'], match: [selector], require: { approvals: 2 } } });
+
+let world: World;
+let chain: TestChain;
+let requests = 0;
+
+function begin(appVersion: number): void {
+  const policies = [
+    policy('production', { namespaces: ['prod-*'] }),
+    policy('secrets', { resources: [{ group: '', resource: 'secrets' }] }),
+    policy('staging', { namespaces: ['stage-*'] }),
+  ];
+  const made = newChain({ appVersion, policies: policies as never });
+  ({ chain } = made);
+  world = newWorld();
+  world.transport = new FakeTransport().add('https://a.example', made.node);
+  world.nowMs = () => chain.nowMs;
+  pin(world, chain, ['https://a.example']);
+}
+beforeEach(() => begin(8));
+
+const write = (attributes: Partial<ChangeAttributes>, content = String(++requests)) =>
+  chain.review({ ...changeOf(content, { user: BOT, ...attributes }), keyId: keys.keyId });
+const decision = (attributes: Partial<ChangeAttributes>): string => write(attributes).result.decision;
+const run = (line: string) => world.run('propose', ...line.split(' '), '--yes', '--key', keyFile(world, 'bob of alpha'));
+
+async function exempt(line: string): Promise<string> {
+  const { code, out, err } = await run(`exemption ${line} -o=jsonpath={.proposal}`);
+  expect(code, err).toBe(0);
+  for (const org of ['alpha', 'beta', 'gamma']) chain.vote(org, Number(out));
+  expect(chain.state(Number(out))).toBe('EXECUTED');
+  return err;
+}
+
+test.each<[string, Partial<ChangeAttributes>, Partial<ChangeAttributes>, Partial<ChangeAttributes>]>([
+  ['a scale', SCALE, { name: 'other' }, { subresource: '' }],
+  ['a Secret under two policies', SECRET, { paths: ['/data/user'] }, { name: 'other' }],
+  ['a new Secret', { ...SECRET, ...CREATE }, { ...SECRET, operation: 'UPDATE', pathsTruncated: false }, { secretType: 'kubernetes.io/service-account-token' }],
+  ['an annotation', { paths: ['/metadata/annotations/at'] }, {}, { paths: ['/metadata/annotations/at', '/spec/paused'] }],
+  ['a status with metadata', { subresource: 'status', paths: ['/metadata/labels/a', '/status/b'] }, {}, { subresource: '', paths: ['/spec/paused'] }],
+  ['a generated name', { ...CREATE, name: 'backup-x7k2p', generatedName: true }, { name: 'backup-b4x9z' }, { name: 'web' }],
+  ['an owned Pod', { ...CREATE, group: '', resource: 'pods', owner: 'Db.a.example' }, { operation: 'DELETE' }, { owner: 'Db.b.example' }],
+])('the exemption for %s covers its repetition, and nothing beside it', async (_what, first, again, beyond) => {
+  write({ name: 'unrelated' });
+  await exempt(`record/${write(first).leaf}`);
+  for (const same of [{}, again]) expect(decision({ ...first, ...same })).toBe('ADMITTED');
+  for (const other of [beyond, attributesOf({ user: BOT, name: 'unrelated' }), { user: account('other') }, { namespace: 'prod-db' }]) expect(decision({ ...first, ...other })).toBe('REFUSED');
+  expect(chain.policies().find(({ name }) => name === 'staging')?.spec.exclude).toEqual([]);
+}); // prettier-ignore
+
+test("it closes the account's refusals and keeps other approvals, unlike another edit of the policy", async () => {
+  const release = (name: string) => write({ user: 'ann@alpha', name }, name).result;
+  for (const name of ['one', 'two']) {
+    const id = release(name).proposal ?? 0;
+    chain.held(id);
+    for (const org of ['beta', 'gamma']) chain.vote(org, id);
+  }
+  const ids = [SCALE, { ...SCALE, user: account('other') }, { ...SCALE, namespace: 'stage-web' }].map((one) => write(one).result.proposal ?? 0);
+  await exempt(`proposal/${ids[0]}`);
+  expect(ids.map((id) => chain.proposal(id).state)).toEqual(['SUPERSEDED', 'OPEN', 'OPEN']);
+  expect(release('one').decision).toBe('ADMITTED');
+  const { name, spec, digest } = chain.policies()[0]!;
+  decide(chain, [{ type: 'policy-put', name, spec: { ...spec, require: { approvals: 3 } }, replaces: digest }]);
+  expect(release('two').decision).toBe('REFUSED');
+});
+
+test('nothing is proposed twice, and the printed policy can be proposed again', async () => {
+  const flags = '--serviceaccount=ops:keda -n=prod-web';
+  await exempt(flags);
+  expect((await run(`exemption ${flags}`)).err).toContain('exempt already');
+  await run(`exemption ${flags} --remove`);
+  expect((await run(`exemption ${flags} --remove`)).err).toContain('proposal/2 asks for this already');
+  world.stdin = (await world.run('policies', 'production', '-o=yaml')).out;
+  expect((await run('policy -f=-')).err).toContain('already has this configuration');
+});
+
+test('--remove takes only what it names, from policies and from the record of the cluster', async () => {
+  const operators = () => stored<ClusterRecord>(chain, clusterKey(CLUSTER)).operators;
+  await exempt('--serviceaccount=ops:bot -n=prod-web,prod-db --resource=deploy/scale,sts/scale --without-quorum');
+  await exempt('--serviceaccount=ops:bot -n=prod-web --resource=deployments.apps/scale --remove');
+  const writes = [SCALE, { ...SCALE, namespace: 'prod-db' }, { ...SCALE, resource: 'statefulsets' }];
+  expect(writes.map(decision)).toEqual(['REFUSED', 'ADMITTED', 'ADMITTED']);
+  expect(operators()).toMatchObject([{ namespaces: ['prod-db'] }, { resources: ['statefulsets/scale'] }]);
+  await exempt('--serviceaccount=ops:bot --remove');
+  expect(writes.map(decision)).toEqual(['REFUSED', 'REFUSED', 'REFUSED']);
+  expect(operators()).toBeUndefined();
+});
+
+test('P9 under rules 7 it edits the policy, and the chain refuses what is new', async () => {
+  begin(7);
+  expect(await exempt('--serviceaccount=ops:bot -n=prod-web --profile=operator')).toContain('propose upgrade');
+  expect(decision({ ...CREATE, group: '', resource: 'pods' })).toBe('ADMITTED');
+  expect(decision({})).toBe('REFUSED');
+  expect((await run('exemption --serviceaccount=ops:bot -n=prod-web --resource=deploy/scale --without-quorum')).err).toContain('cannot cover');
+});
+
+test('the chain takes only entries that name users, and removes only what is there', () => {
+  const put = (change: object) => chain.configure('alpha', [{ type: 'exemption-put', policy: 'production', added: [], removed: [], ...change }]);
+  expect(put({ added: [{ names: ['web'] }] })).toContain('GOVERNANCE_POLICY_FIELD_MISSING');
+  expect(put({ removed: [{ users: [BOT] }] })).toContain('GOVERNANCE_CONFIG_INVALID');
+  expect(put({ policy: 'gone' })).toContain('GOVERNANCE_CONFIG_INVALID');
+});
+
+test.each([
+  ['-n=prod-web', 'name a refusal'],
+  ['keda', 'is not a refusal'],
+  ['--serviceaccount=keda', 'write NAMESPACE:NAME'],
+  ['--actor=bot* --resource=pods', 'would be read as a pattern'],
+  ['--serviceaccount=ops:bot -n=prod-web', 'found no write of ops:bot'],
+  ['--serviceaccount=ops:keda -n=dev', 'no policy asks for votes'],
+  ['--serviceaccount=ops:keda --policy=producton', 'did you mean production?'],
+  ['--serviceaccount=ops:bot --profile=kedda', 'must be one of keda'],
+  ['--serviceaccount=ops:bot --resource=deploymnts', 'deploymnts'],
+  ['--serviceaccount=ops:bot --resource=deploy/scale --operation=delete', 'no DELETE of deployments/scale'],
+  ['--serviceaccount=ops:bot --resource=mutatingwebhookconfigurations', 'nobody sees who writes it'],
+  ['--serviceaccount=ops:bot --name=web', 'need --resource'],
+  ['--serviceaccount=ops:bot --remove', 'has no such exemption'],
+  ['--serviceaccount=ops:reloader -n=prod-web --without-quorum', 'cannot cover'],
+])('%s is refused', async (line, words) => {
+  expect((await run(`exemption ${line}`)).err).toContain(words);
+  expect(chain.app.liveProposals()).toEqual([]);
+});
+
+test.each([
+  [{ user: 'ann@alpha' }, 'is no ServiceAccount'],
+  [{ user: account('argocd-application-controller') }, 'looks like a deployer'],
+  [{ name: '*' }, 'would be read as a pattern'],
+])('a refusal with %j gives no exemption', async (attributes, words) => {
+  const { out, err } = await run(`exemption record/${write(attributes).leaf}`);
+  expect([out, err]).toEqual(['', expect.stringContaining(words)]);
+});
+
+test('a refusal offers the command only to a controller, and for its own account', () => {
+  const proposal = chain.proposal(write(SCALE).result.proposal ?? 0);
+  const hint = (user: string): string => exemptionHint(attributesOf({ user }), proposal, null).join();
+  expect(hint(BOT)).toMatch(/propose exemption proposal\/1$/);
+  expect(hint(account('keda'))).toMatch(/propose exemption proposal\/1 --serviceaccount ops:keda$/);
+  expect(hint(account('kustomize-controller'))).toMatch(/^do not use/);
+  expect(hint('ann@alpha')).toBe('');
+});
