@@ -1,6 +1,5 @@
 /** Whether a Pod would come back after its eviction. The review of an eviction shows only a name, so the webhook asks this node's observer. */
-import { at, isList, textAt } from '../change/index.ts';
-import { customOwnerOf } from '../change/owners.ts';
+import { at, customOwnerOf, isList, textAt } from '../change/index.ts';
 import { dependsOnReplacement, EVICTION } from '../governance/free-evictions.ts';
 import { matchedPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';

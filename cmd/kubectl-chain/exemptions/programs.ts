@@ -47,7 +47,8 @@ export function programsIn(survey: Survey): readonly Program[] {
       const writes = sightings.flatMap((one) => one.writes).filter(isLiteral);
       const sources = distinct(sightings.map(({ source }) => source));
       const profile = profileOf(survey, who, writes);
-      const deploys = isDeployer(who) || (profileNamed(who) === undefined && beyondProfile(profile, writes).some(isRelease));
+      const deploys =
+        isDeployer(who) || (profileNamed(who) === undefined && beyondProfile(profile, writes).some(isRelease));
       const entries = deploys ? [] : entriesOf(survey, who, profile, writes);
       const program = { name: shortUser(who), sources, writes, profile, exemption: entries };
       const isUser = isProgram(who) || sources.includes(LOG);
@@ -59,7 +60,9 @@ export function programsIn(survey: Survey): readonly Program[] {
 /** The writes that count besides a profile. What else was tried under the name of a known program must not become exempt. */
 function beyondProfile(profile: Profile | undefined, writes: readonly SeenWrite[]): readonly SeenWrite[] {
   if (profile === undefined) return writes;
-  return writes.filter(({ isRefused, subresource }) => isRefused !== true && (profile === OPERATOR || subresource === 'scale'));
+  return writes.filter(
+    ({ isRefused, subresource }) => isRefused !== true && (profile === OPERATOR || subresource === 'scale'),
+  );
 }
 
 function entriesOf(
@@ -68,7 +71,10 @@ function entriesOf(
   profile: Profile | undefined,
   writes: readonly SeenWrite[],
 ): readonly Selector[] {
-  return covering(profile === undefined ? [] : profileEntries(survey, user, profile, writes), beyondProfile(profile, writes));
+  return covering(
+    profile === undefined ? [] : profileEntries(survey, user, profile, writes),
+    beyondProfile(profile, writes),
+  );
 }
 
 const isRelease = ({ operation, group, resource, subresource, paths, owner }: ChangeAttributes): boolean =>

@@ -1,11 +1,12 @@
 import { canonicalText } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { shortUser } from '../../../src/governance/accounts.ts';
-import { usersIn, withExemptions, type ExemptionChange } from '../../../src/governance/exemptions.ts';
+import { usersIn, type ExemptionChange } from '../../../src/governance/exemptions.ts';
 import { isAbout } from '../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, Selector } from '../../../src/governance/policy.ts';
+import { withExemptions } from '../../../src/modules/committee/exemptions.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -71,7 +72,8 @@ export function proposeExemption(
 async function refuseDuplicate({ reader }: Session, changes: readonly ConfigChange[]): Promise<void> {
   const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
   const same = live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(changes))?.proposal;
-  if (same !== undefined) throw usage(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
+  if (same !== undefined)
+    throw usage(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
 }
 
 async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {

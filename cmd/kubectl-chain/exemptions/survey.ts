@@ -1,7 +1,6 @@
 /** Who writes in a namespace. Writers state managers, owners and names themselves, so all of it is only a hint for people. */
-import { tokenOf } from '../../../src/change/diff/paths.ts';
+import { customOwnerOf, tokenOf } from '../../../src/change/index.ts';
 import { at, isList, isObject, textAt } from '../../../src/change/json.ts';
-import { customOwnerOf } from '../../../src/change/owners.ts';
 import { accountOf } from '../../../src/governance/accounts.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';

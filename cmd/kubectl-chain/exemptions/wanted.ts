@@ -32,12 +32,7 @@ export interface Request extends Flags {
 }
 
 /** Each user with each namespace: those of the flags, else those of the refusals, else that of the kube context. */
-export function targetsOf({
-  session,
-  users,
-  namespaces,
-  refused,
-}: Request): readonly {
+export function targetsOf({ session, users, namespaces, refused }: Request): readonly {
   readonly user: string;
   readonly namespace: string;
   readonly writes: readonly ChangeAttributes[];
@@ -73,13 +68,17 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   const wanted: Selector[] = [];
   for (const { user, namespace, writes } of targets)
     if (entries.length === 0) wanted.push(...boundTo(await derived(request, user, namespace, writes), user, namespace));
-    else for (const entry of entries) wanted.push(...boundTo([entry], user, (await isNamespaced(request.kube, entry)) ? namespace : ''));
+    else
+      for (const entry of entries)
+        wanted.push(...boundTo([entry], user, (await isNamespaced(request.kube, entry)) ? namespace : ''));
   return merged(wanted);
 }
 
 async function isNamespaced(kube: KubeApi, entry: Selector): Promise<boolean> {
   const { group = '', resource = '' } = entry.resources?.[0] ?? {};
-  const served = group.includes('.') ? await kube.servedResource(group, partsOf(resource)[0]).catch(orUndefined) : undefined;
+  const served = group.includes('.')
+    ? await kube.servedResource(group, partsOf(resource)[0]).catch(orUndefined)
+    : undefined;
   return served?.isNamespaced ?? !isOutsideNamespaces(entry);
 }
 

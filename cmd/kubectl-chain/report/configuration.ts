@@ -1,11 +1,11 @@
 import { configTitle } from '../../../src/client/config-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { withExemptions } from '../../../src/governance/exemptions.ts';
 import { parseExemptions } from '../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import { votedCluster } from '../../../src/modules/committee/clusters.ts';
+import { withExemptions } from '../../../src/modules/committee/exemptions.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { ChainParams, ClusterRecord, ConfigPolicy, Genesis } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';

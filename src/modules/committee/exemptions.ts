@@ -1,7 +1,7 @@
 import { canonicalText } from '../../codec/index.ts';
-import { withExemptions } from '../../governance/exemptions.ts';
+import type { ExemptionChange } from '../../governance/exemptions.ts';
 import { parseExemptions, parsePolicySpec } from '../../governance/policy-parse.ts';
-import type { Policy } from '../../governance/policy.ts';
+import type { Policy, PolicySpec } from '../../governance/policy.ts';
 import { digestsOfPolicy } from '../../governance/requirement.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
 import type { PolicyDocument } from '../../machine/active-config.ts';
@@ -28,4 +28,11 @@ export function putExemptions(x: Execution, change: ConfigChanges['exemption-put
   const formerDigests = digestsOfPolicy(before).slice(0, FORMER_DIGESTS_MAX);
   x.docs.put(policyKey(name), { ...before, spec, digest, formerDigests } satisfies PolicyDocument);
   x.docs.put(policyVersionKey(digest), { name, spec, digest } satisfies Policy);
+}
+
+/** Adding an entry that is there, or removing one that is not, has no effect. */
+export function withExemptions(spec: PolicySpec, { added, removed }: ExemptionChange): PolicySpec {
+  const entries = new Map([...spec.exclude, ...added].map((entry) => [canonicalText(entry), entry]));
+  for (const entry of removed) entries.delete(canonicalText(entry));
+  return { ...spec, exclude: [...entries.values()] };
 }

@@ -25,8 +25,13 @@ export function pathTo(target: string): string {
   return `${group === undefined ? '/api' : `/apis/${group}`}/v1/namespaces/${NAMESPACE}/${target}`;
 }
 
-export const create = (resource: string, metadata: object, content: object = {}): Write => ({ method: 'POST', path: pathTo(resource), body: { metadata, ...content } });
-export const createCustom = (kind: string, name: string): Write => create(pluralOf(kind), { name }, { apiVersion: `${GROUPS[pluralOf(kind)]}/v1`, kind, spec: {} });
+export const create = (resource: string, metadata: object, content: object = {}): Write => ({
+  method: 'POST',
+  path: pathTo(resource),
+  body: { metadata, ...content },
+});
+export const createCustom = (kind: string, name: string): Write =>
+  create(pluralOf(kind), { name }, { apiVersion: `${GROUPS[pluralOf(kind)]}/v1`, kind, spec: {} });
 export const patch = (target: string, body: object): Write => ({
   method: 'PATCH',
   path: pathTo(target),
@@ -37,15 +42,26 @@ const remove = (target: string): Write => ({ method: 'DELETE', path: pathTo(targ
 
 export const POD = { spec: { containers: [{ name: 'main', image: 'app:1' }] } };
 export const deployment = (name: string): Write =>
-  create('deployments', { name }, { spec: { replicas: 0, selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, ...POD } } });
-export const container = (fields: object): Write => patch('deployments/web', { spec: { template: { spec: { containers: [{ name: 'main', ...fields }] } } } });
+  create(
+    'deployments',
+    { name },
+    {
+      spec: { replicas: 0, selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, ...POD } },
+    },
+  );
+export const container = (fields: object): Write =>
+  patch('deployments/web', { spec: { template: { spec: { containers: [{ name: 'main', ...fields }] } } } });
 export const scale = (replicas: number): Write => patch('deployments/web/scale', { spec: { replicas } });
 
 const report = (target: string): Write => patch(`${target}/status`, { status: { message: 'reconciled' } });
 const tls = (value: string) => ({ type: 'kubernetes.io/tls', stringData: { 'tls.crt': value, 'tls.key': value } });
 const CLAIM = { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } };
 const SERVICE = { spec: { ports: [{ port: 80 }] } };
-const TOKEN_SECRET = create('secrets', { name: 'token', annotations: { 'kubernetes.io/service-account.name': 'default' } }, { type: 'kubernetes.io/service-account-token' });
+const TOKEN_SECRET = create(
+  'secrets',
+  { name: 'token', annotations: { 'kubernetes.io/service-account.name': 'default' } },
+  { type: 'kubernetes.io/service-account-token' },
+);
 const OTHER_SECRET = patch('secrets/password', { stringData: { value: 'other' } });
 
 /** The metadata that makes the one object of this kind the controller. */
@@ -56,7 +72,11 @@ export const CONTROLLERS = {
   'keda-operator': () => ({
     needs: [
       patch('scaledobjects/main', { metadata: { finalizers: ['finalizer.keda.sh'] } }),
-      create('horizontalpodautoscalers', { name: 'keda-hpa-idle' }, { spec: { maxReplicas: 3, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'idle' } } }),
+      create(
+        'horizontalpodautoscalers',
+        { name: 'keda-hpa-idle' },
+        { spec: { maxReplicas: 3, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'idle' } } },
+      ),
       report('scaledobjects/main'),
       scale(1),
       scale(0),
@@ -77,7 +97,11 @@ export const CONTROLLERS = {
       remove('pods/db-2'),
       remove('persistentvolumeclaims/db-2'),
     ],
-    beyond: [OTHER_SECRET, patch('secrets/password', { metadata: ownedBy('Database') }), create('pods', { name: 'unowned' }, POD)],
+    beyond: [
+      OTHER_SECRET,
+      patch('secrets/password', { metadata: ownedBy('Database') }),
+      create('pods', { name: 'unowned' }, POD),
+    ],
   }),
   'cert-manager': (ownedBy) => ({
     needs: [
@@ -108,7 +132,9 @@ export const CONTROLLERS = {
       container({ env: [{ name: 'STAKATER_API_SECRET', value: 'first' }] }),
       container({ env: [{ name: 'STAKATER_TLS_SECRET', value: 'first' }] }),
       container({ env: [{ name: 'STAKATER_API_SECRET', value: 'rotated' }] }),
-      patch('deployments/web', { spec: { template: { metadata: { annotations: { 'reloader.stakater.com/last-reloaded-from': 'api' } } } } }),
+      patch('deployments/web', {
+        spec: { template: { metadata: { annotations: { 'reloader.stakater.com/last-reloaded-from': 'api' } } } },
+      }),
     ],
     beyond: [container({ env: [{ name: 'LOG_LEVEL', value: 'debug' }] })],
   }),

@@ -3,7 +3,22 @@ import { createHttpsClient, type HttpsClient } from '../../../tools/control-plan
 import { proposalIn } from '../harness/committee.ts';
 import { allFindings } from '../harness/findings.ts';
 import { asAdmin, call, createNamespace, proposalOf } from '../harness/objects.ts';
-import { container, CONTROLLERS, create, createCustom, CUSTOM_KINDS, deployment, NAMESPACE, patch, pathTo, pluralOf, POD, scale, type OwnedBy, type Write } from './controller-writes.ts';
+import {
+  container,
+  CONTROLLERS,
+  create,
+  createCustom,
+  CUSTOM_KINDS,
+  deployment,
+  NAMESPACE,
+  patch,
+  pathTo,
+  pluralOf,
+  POD,
+  scale,
+  type OwnedBy,
+  type Write,
+} from './controller-writes.ts';
 import { govern, world } from './shared-playground.ts';
 
 /** Where the controllers' accounts are. */
@@ -21,13 +36,18 @@ describe('exemptions', { timeout: 300_000 }, () => {
   let findingsBefore: number;
 
   const asAlice = (write: Write) => call(world.playground, 'alice', write.path, write);
-  const plugin = (member: string, ...args: readonly string[]) => world.playground.chain(member, [...args, `--context=${member}`]);
-  const install = async () => expect(await world.playground.chain(null, ['install', '--context=alice'])).toMatchObject({ code: 0 });
+  const plugin = (member: string, ...args: readonly string[]) =>
+    world.playground.chain(member, [...args, `--context=${member}`]);
+  const install = async () =>
+    expect(await world.playground.chain(null, ['install', '--context=alice'])).toMatchObject({ code: 0 });
   const accept = (id: number) => world.committee.approve(id, ['alice', 'bob', 'carol'], 'EXECUTED');
 
   /** The message of the refusal; empty if the write is stored. */
   async function send(account: Account, write: Write): Promise<string> {
-    const answer = await client.request(write.path, { ...write, headers: { authorization: `Bearer ${tokens.get(account)}` } });
+    const answer = await client.request(write.path, {
+      ...write,
+      headers: { authorization: `Bearer ${tokens.get(account)}` },
+    });
     return answer.status < 300 ? '' : answer.json<{ message: string }>().message;
   }
 
@@ -40,9 +60,14 @@ describe('exemptions', { timeout: 300_000 }, () => {
   beforeAll(async () => {
     const { playground, committee } = world;
     const post = (path: string, body: unknown) => asAdmin(playground, 'POST', path, body as object);
-    const exists = (path: string) => vi.waitUntil(async () => (await playground.cluster.request(path)).status === 200, eventually);
+    const exists = (path: string) =>
+      vi.waitUntil(async () => (await playground.cluster.request(path)).status === 200, eventually);
     const bind = (namespace: string, name: string, subjects: readonly object[]) =>
-      post(`/apis/rbac.authorization.k8s.io/v1/namespaces/${namespace}/rolebindings`, { metadata: { name }, roleRef: { kind: 'ClusterRole', name }, subjects });
+      post(`/apis/rbac.authorization.k8s.io/v1/namespaces/${namespace}/rolebindings`, {
+        metadata: { name },
+        roleRef: { kind: 'ClusterRole', name },
+        subjects,
+      });
     client = createHttpsClient(playground.cluster.apiServerUrl, playground.cluster.caFile);
     findingsBefore = (await allFindings(committee.reader)).length;
     await Promise.all([NAMESPACE, HOME].map((name) => createNamespace(playground, name)));
@@ -51,7 +76,10 @@ describe('exemptions', { timeout: 300_000 }, () => {
         const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
         const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }];
         const spec = { group, scope: 'Namespaced', names: { kind, plural: pluralOf(kind) }, versions };
-        await post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { metadata: { name: `${pluralOf(kind)}.${group}` }, spec });
+        await post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+          metadata: { name: `${pluralOf(kind)}.${group}` },
+          spec,
+        });
         const { path, body } = createCustom(kind, 'main');
         await exists(path);
         const uid = (await post(path, body)).metadata?.uid;
@@ -63,7 +91,11 @@ describe('exemptions', { timeout: 300_000 }, () => {
         tokens.set(name, (status as { token: string }).token);
       }),
       // RBAC allows them everything, so only the exemptions limit them.
-      bind(NAMESPACE, 'cluster-admin', ACCOUNTS.map((name) => ({ kind: 'ServiceAccount', namespace: HOME, name }))),
+      bind(
+        NAMESPACE,
+        'cluster-admin',
+        ACCOUNTS.map((name) => ({ kind: 'ServiceAccount', namespace: HOME, name })),
+      ),
       bind(HOME, 'edit', [{ kind: 'Group', name: 'platform-team' }]),
       bind(HOME, 'view', [{ kind: 'Group', name: 'spectators' }]),
       ...[deployment('web'), create('secrets', { name: 'password' })].map(({ path, body }) => post(path, body)),
@@ -77,7 +109,8 @@ describe('exemptions', { timeout: 300_000 }, () => {
 
   test('propose govern lists the programs that would stop', async () => {
     const { stderr } = await plugin('alice', 'propose', 'govern', NAMESPACE, '--dry-run');
-    for (const name of ['manager', 'keda-operator', 'cert-manager', 'external-secrets']) expect(stderr).toContain(`--exempt ${HOME}:${name}`);
+    for (const name of ['manager', 'keda-operator', 'cert-manager', 'external-secrets'])
+      expect(stderr).toContain(`--exempt ${HOME}:${name}`);
   });
 
   test('six controllers cost one vote each, by the command in their first refusal, and other votes survive', async () => {
@@ -104,7 +137,8 @@ describe('exemptions', { timeout: 300_000 }, () => {
     }
 
     await committee.until(open, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
-    for (const voter of ['bob', 'carol']) expect(await plugin(voter, 'approve', String(open), '--yes')).toMatchObject({ code: 0 });
+    for (const voter of ['bob', 'carol'])
+      expect(await plugin(voter, 'approve', String(open), '--yes')).toMatchObject({ code: 0 });
     await committee.decidedEverywhere();
     expect((await asAlice(later)).message).toBe('');
   });
@@ -112,7 +146,8 @@ describe('exemptions', { timeout: 300_000 }, () => {
   test.each(ACCOUNTS)('%s then does all of its work, and no more', async (account) => {
     const { needs, beyond } = CONTROLLERS[account](ownedBy);
     for (const write of needs) expect(await send(account, write), write.path).toBe('');
-    for (const write of [...beyond, container({ image: 'other:1' })]) expect(await send(account, write), write.path).toContain('GOVERNANCE_');
+    for (const write of [...beyond, container({ image: 'other:1' })])
+      expect(await send(account, write), write.path).toContain('GOVERNANCE_');
   });
 
   test('a release that was approved before all this is still applied, and rolled back after another reload', async () => {
@@ -137,7 +172,10 @@ describe('exemptions', { timeout: 300_000 }, () => {
     [`${HOME}:reloader -n program`, false, `did you mean ${NAMESPACE}?`],
     [`${HOME}:manager -n ${NAMESPACE} --resource deployments/scal`, false, 'has no resource deployments/scal'],
   ])('the misspelling in --serviceaccount %s is reported', async (flags, isAccepted, words) => {
-    const { code, stderr } = await plugin('alice', ...`propose exemption --dry-run --serviceaccount ${flags}`.split(' '));
+    const { code, stderr } = await plugin(
+      'alice',
+      ...`propose exemption --dry-run --serviceaccount ${flags}`.split(' '),
+    );
     expect(stderr).toContain(words);
     expect(code === 0).toBe(isAccepted);
   });

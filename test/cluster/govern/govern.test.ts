@@ -10,5 +10,6 @@ import './baseline.ts';
 import './command.ts';
 // Late: it stops the chain, which leaves a gap.
 import './evictions.ts';
+import './exemptions.ts';
 // Last: it leaves CRDs, and an account with all permissions.
 import './argo-cd.ts';

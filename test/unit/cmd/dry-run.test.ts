@@ -110,7 +110,7 @@ function kubectl(given: readonly string[], stdin = ''): ReturnType<typeof world.
   // Nobody stores the review of a user's own rights.
   if (stdin.includes('SelfSubjectAccessReview'))
     return answer(stdin.match(/"resource":"\w+/g)!.map((one) => `${one.slice(12)}=true `).join('')); // prettier-ignore
-  const isRead = ['get', 'auth', 'version'].includes(args[0] ?? '') || args.includes('--local');
+  const isRead = ['get', 'auth', 'version', 'api-resources'].includes(args[0] ?? '') || args.includes('--local');
   if (!isRead && !/--dry-run=(server|client)|[?]dryRun=All/.test(args.join(' '))) writes.push(args.join(' '));
   if (args.includes('configmap')) {
     const reply = ticketReply({ org: 'alpha' as OrgId, timeMs: 5, word: 'has', text: '7.1' });

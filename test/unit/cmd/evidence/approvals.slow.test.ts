@@ -135,7 +135,8 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
 
   test('an approval is proven under the exemptions of its time, also if it is used after later ones', async () => {
     const { chain, opened, request, proven } = scene(8);
-    const exempt = (user: string) => decide(chain, [{ type: 'exemption-put', policy: 'production', added: [{ users: [user] }], removed: [] }]);
+    const exempt = (user: string) =>
+      decide(chain, [{ type: 'exemption-put', policy: 'production', added: [{ users: [user] }], removed: [] }]);
     exempt('first');
     const id = opened('v1', 'v2');
     chain.vote('beta', id, { member: 'bob' });

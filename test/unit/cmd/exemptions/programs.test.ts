@@ -8,16 +8,29 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import { attributesOf } from '../../app/test-chain.ts';
 
 const account = (name: string): string => `system:serviceaccount:ops:${name}`;
-const rule = (group: string, resource: string, verb = '*') => ({ apiGroups: [group], resources: [resource], verbs: [verb] });
+const rule = (group: string, resource: string, verb = '*') => ({
+  apiGroups: [group],
+  resources: [resource],
+  verbs: [verb],
+});
 const granted = (name: string, namespace: string, ...rules: readonly JsonObject[]): readonly JsonObject[] => [
   { kind: 'Role', metadata: { name, namespace }, rules },
-  { kind: 'RoleBinding', metadata: { name, namespace }, roleRef: { kind: 'Role', name }, subjects: [{ kind: 'ServiceAccount', namespace: 'ops', name }] },
+  {
+    kind: 'RoleBinding',
+    metadata: { name, namespace },
+    roleRef: { kind: 'Role', name },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'ops', name }],
+  },
 ];
 const stored = (group: string, resource: string, metadata: JsonObject) => ({
   resource: { group, version: 'v1', resource, kind: 'Kind', isNamespaced: true },
   object: { metadata: { name: 'one', ...metadata } },
 });
-const managedBy = (manager: string, subresource = '') => ({ manager, subresource, fieldsV1: { 'f:spec': { 'f:replicas': {} } } });
+const managedBy = (manager: string, subresource = '') => ({
+  manager,
+  subresource,
+  fieldsV1: { 'f:spec': { 'f:replicas': {} } },
+});
 
 const survey: Survey = {
   inventory: {
@@ -25,8 +38,15 @@ const survey: Survey = {
     forbidden: [],
     errors: [],
     objects: [
-      stored('', 'pods', { ownerReferences: [{ apiVersion: 'db.example/v1', kind: 'Db', name: 'db', uid: '1', controller: true }] }),
-      stored('apps', 'deployments', { managedFields: [managedBy('keda', 'scale'), ...['argocd-controller', 'kubectl-edit', 'kube-controller-manager'].map((name) => managedBy(name))] }),
+      stored('', 'pods', {
+        ownerReferences: [{ apiVersion: 'db.example/v1', kind: 'Db', name: 'db', uid: '1', controller: true }],
+      }),
+      stored('apps', 'deployments', {
+        managedFields: [
+          managedBy('keda', 'scale'),
+          ...['argocd-controller', 'kubectl-edit', 'kube-controller-manager'].map((name) => managedBy(name)),
+        ],
+      }),
       stored('networking.k8s.io', 'ingresses', { managedFields: [managedBy('nginx', 'status')] }),
       stored('cert-manager.io', 'certificates', {}),
     ],
@@ -53,7 +73,9 @@ test('owners, field managers, custom resources and the log show the programs; a 
     ['ops:manager', 'CREATE, UPDATE, DELETE pods, *.db.example owned by *.db.example in prod-web'],
     ['ops:shipper', undefined],
   ]);
-  expect(programLines(survey).join('\n')).toMatch(/ops:manager \(seen: the log, controller of Db.db.example\)\n +would stop: replacing/);
+  expect(programLines(survey).join('\n')).toMatch(
+    /ops:manager \(seen: the log, controller of Db.db.example\)\n +would stop: replacing/,
+  );
 });
 
 test('--exempt gives a known program only its profile, and refuses deployers and misspellings', () => {

@@ -16,7 +16,10 @@ const BOT = account('bot');
 const SCALE = { subresource: 'scale', paths: ['/spec/replicas'] };
 const SECRET = { group: '', resource: 'secrets', name: 'db', secretType: 'Opaque', paths: ['/data/password'] };
 const CREATE = { operation: 'CREATE', paths: [''], pathsTruncated: true } as const;
-const policy = (name: string, selector: object) => ({ name, spec: { clusters: ['*'], match: [selector], require: { approvals: 2 } } });
+const policy = (name: string, selector: object) => ({
+  name,
+  spec: { clusters: ['*'], match: [selector], require: { approvals: 2 } },
+});
 
 let world: World;
 let chain: TestChain;
@@ -40,7 +43,8 @@ beforeEach(() => begin(8));
 const write = (attributes: Partial<ChangeAttributes>, content = String(++requests)) =>
   chain.review({ ...changeOf(content, { user: BOT, ...attributes }), keyId: keys.keyId });
 const decision = (attributes: Partial<ChangeAttributes>): string => write(attributes).result.decision;
-const run = (line: string) => world.run('propose', ...line.split(' '), '--yes', '--key', keyFile(world, 'bob of alpha'));
+const run = (line: string) =>
+  world.run('propose', ...line.split(' '), '--yes', '--key', keyFile(world, 'bob of alpha'));
 
 async function exempt(line: string): Promise<string> {
   const { code, out, err } = await run(`exemption ${line} -o=jsonpath={.proposal}`);
@@ -62,7 +66,8 @@ test.each<[string, Partial<ChangeAttributes>, Partial<ChangeAttributes>, Partial
   write({ name: 'unrelated' });
   await exempt(`record/${write(first).leaf}`);
   for (const same of [{}, again]) expect(decision({ ...first, ...same })).toBe('ADMITTED');
-  for (const other of [beyond, attributesOf({ user: BOT, name: 'unrelated' }), { user: account('other') }, { namespace: 'prod-db' }]) expect(decision({ ...first, ...other })).toBe('REFUSED');
+  for (const other of [beyond, { user: account('other') }, { namespace: 'prod-db' }]) expect(decision({ ...first, ...other })).toBe('REFUSED');
+  expect(decision({ name: 'unrelated' })).toBe('REFUSED');
   expect(chain.policies().find(({ name }) => name === 'staging')?.spec.exclude).toEqual([]);
 }); // prettier-ignore
 
@@ -73,7 +78,9 @@ test("it closes the account's refusals and keeps other approvals, unlike another
     chain.held(id);
     for (const org of ['beta', 'gamma']) chain.vote(org, id);
   }
-  const ids = [SCALE, { ...SCALE, user: account('other') }, { ...SCALE, namespace: 'stage-web' }].map((one) => write(one).result.proposal ?? 0);
+  const ids = [SCALE, { ...SCALE, user: account('other') }, { ...SCALE, namespace: 'stage-web' }].map(
+    (one) => write(one).result.proposal ?? 0,
+  );
   await exempt(`proposal/${ids[0]}`);
   expect(ids.map((id) => chain.proposal(id).state)).toEqual(['SUPERSEDED', 'OPEN', 'OPEN']);
   expect(release('one').decision).toBe('ADMITTED');
@@ -109,11 +116,14 @@ test('P9 under rules 7 it edits the policy, and the chain refuses what is new', 
   expect(await exempt('--serviceaccount=ops:bot -n=prod-web --profile=operator')).toContain('propose upgrade');
   expect(decision({ ...CREATE, group: '', resource: 'pods' })).toBe('ADMITTED');
   expect(decision({})).toBe('REFUSED');
-  expect((await run('exemption --serviceaccount=ops:bot -n=prod-web --resource=deploy/scale --without-quorum')).err).toContain('cannot cover');
+  expect(
+    (await run('exemption --serviceaccount=ops:bot -n=prod-web --resource=deploy/scale --without-quorum')).err,
+  ).toContain('cannot cover');
 });
 
 test('the chain takes only entries that name users, and removes only what is there', () => {
-  const put = (change: object) => chain.configure('alpha', [{ type: 'exemption-put', policy: 'production', added: [], removed: [], ...change }]);
+  const put = (change: object) =>
+    chain.configure('alpha', [{ type: 'exemption-put', policy: 'production', added: [], removed: [], ...change }]);
   expect(put({ added: [{ names: ['web'] }] })).toContain('GOVERNANCE_POLICY_FIELD_MISSING');
   expect(put({ removed: [{ users: [BOT] }] })).toContain('GOVERNANCE_CONFIG_INVALID');
   expect(put({ policy: 'gone' })).toContain('GOVERNANCE_CONFIG_INVALID');
