@@ -4,7 +4,7 @@ import { matchesAnyGlob, matchesGlob } from '../../../src/governance/pattern.ts'
 import type { PolicySpec, ResourcePattern, Selector } from '../../../src/governance/policy.ts';
 import type { UnreachablePart } from '../../../src/modules/committee/policy-reach.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
-import { clusterNameOf, type Session } from '../chain/session.ts';
+import { clusterNameOf, withClusterContext, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { objectsAt } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
@@ -31,20 +31,28 @@ export async function checkNames(session: Session, policies: readonly PolicySpec
   });
   const isHere = ({ clusters }: PolicySpec): boolean =>
     cluster === undefined ? clusters.includes('*') : matchesAnyGlob(clusters, cluster);
-  const kube = new KubeApi(session.terminal, { requestTimeout: '5s', ...session.options });
+  const { terminal, options, context } = withClusterContext(session);
+  // Without a server, kubectl would call its default address.
+  if ((options.server ?? context.server) === '' && terminal.env['KUBERNETES_SERVICE_HOST'] === undefined)
+    return notChecked('no kube context names an API server');
+  const kube = new KubeApi(terminal, { requestTimeout: '5s', ...options });
   const checks = await Promise.all(
-    [unknownResources, unknownNames].map((check) => check(kube, policies.filter(isHere))),
+    [unknownResources, unknownNames].map((check) =>
+      check(kube, policies.filter(isHere)).catch((error: unknown) => {
+        if (!isChainError(error)) throw error;
+        return notChecked(error.message);
+      }),
+    ),
   );
   return {
     problemsOf: (policy) => (isHere(policy) ? checks.flatMap(({ problemsOf }) => problemsOf(policy)) : []),
-    unchecked: checks.flatMap(({ unchecked }) => unchecked),
+    unchecked: [...new Set(checks.flatMap(({ unchecked }) => unchecked))],
   };
 }
 
 async function unknownResources(kube: KubeApi, policies: readonly PolicySpec[]): Promise<NameCheck> {
   const named = policies.flatMap(resourcesOf);
   const groups = [...new Set(named.map(({ group }) => group))].filter((group) => !group.includes('*'));
-  try {
     const served = new Map(
       await Promise.all(groups.map(async (group) => [group, await servedIn(kube, group)] as const)),
     );
@@ -53,14 +61,12 @@ async function unknownResources(kube: KubeApi, policies: readonly PolicySpec[]):
       textAt(group, 'name'),
     );
     return { problemsOf: (policy) => unserved(policy, served, others), unchecked: [] };
-  } catch (error) {
-    if (!isChainError(error)) throw error;
-    return {
-      problemsOf: () => [],
-      unchecked: [`cannot check whether the API server has these resources: ${error.message}`],
-    };
-  }
 }
+
+const notChecked = (reason: string): NameCheck => ({
+  problemsOf: () => [],
+  unchecked: [`cannot check whether the API server has these resources: ${reason}`],
+});
 
 /** Only newer versions of Kubernetes serve these, and a policy does well to name them before the upgrade. */
 const UPCOMING = [

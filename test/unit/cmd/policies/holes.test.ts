@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { accountCover, backendCover, RBAC_COVER, volumeCover } from '../../../../cmd/kubectl-chain/coverage/covers.ts';
 import { holeLines } from '../../../../cmd/kubectl-chain/coverage/hole-lines.ts';
 import { coveredNamespaces, isCircumvented } from '../../../../cmd/kubectl-chain/coverage/holes.ts';
@@ -35,6 +37,12 @@ describe('what one person can still do', () => {
       expect.stringContaining('can evict pods'),
       expect.stringContaining('image tags can move'),
     ]);
+  });
+
+  test('is nothing under the sample policy of the manual', () => {
+    const page = readFileSync(new URL('../../../../docs/policies.md', import.meta.url), 'utf8');
+    const { spec } = parse(/```yaml\n([^`]*)/.exec(page)![1]!) as { spec: object };
+    expect([coveredNamespaces(rulesOf(spec)), warned(spec)]).toEqual([['prod-*'], '']);
   });
 
   test('under the policy of --protect', () => {

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import type { TestChain } from '../../app/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
@@ -54,7 +55,7 @@ const write = (name: string, text: string): string => {
   return path;
 };
 const propose = (...args: string[]): Promise<Ran> =>
-  world.run('propose', 'policy', ...args, '--yes', '--key', keyFile(world, 'bob of alpha'));
+  world.run('propose', 'policy', ...args, '--server=https://kube.example', '--yes', '--key', keyFile(world, 'bob of alpha'));
 const resources = (group: string, name: string, more = ''): string =>
   `{resources: [{group: "${group}", resource: ${name}}]${more}}`;
 
@@ -109,6 +110,19 @@ describe('a warning for parts that match nothing in this cluster today', () => {
     world.kubectl = () => ({ code: 1, stdout: Buffer.alloc(0), stderr: 'connection refused' });
     expect((await propose('-f', file)).err).toContain('cannot check whether the API server has these resources: ');
   });
+});
+
+test('a misspelt pattern of namespaces gets its place and the near miss', async () => {
+  const { err } = await propose('-f', write('p.yaml', policy('{namespaces: [prd-*, prod-*]}')));
+  expect(err.match(/p\.yaml:.*\)/g)).toEqual(['p.yaml:7:21: the cluster has no namespace prd-* (did you mean prod-*?)']);
+});
+
+test('a member without kubectl can propose a policy', async () => {
+  world.kubectl = () => {
+    throw new ChainError('CLI_KUBECTL_MISSING', { command: 'kubectl' });
+  };
+  const ran = await propose('-f', write('p.yaml', policy('{namespaces: [dev]}')));
+  expect(ran).toMatchObject({ code: 0, err: expect.stringContaining('note: cannot check') as string });
 });
 
 test('so is a condition that cannot be evaluated, or that the rules in force do not have', async () => {
