@@ -1,3 +1,4 @@
+import { accountOf, isDeployer } from '../../../src/governance/accounts.ts';
 import { when } from '../config/change-review.ts';
 import { EFFECTS } from './acts.ts';
 import { coveredNamespaces, HELM_RELEASE, holesIn, type Hole } from './holes.ts';
@@ -14,7 +15,6 @@ export const BEYOND_POLICIES =
   'image tags can move; whoever controls Nodes can stop Pods or enter them; Leases and Events are free; whoever can act as an exempt program has its exemption';
 
 const EVICTION: Probe = { operation: 'CREATE', group: '', resource: 'pods/eviction', trait: 'replaced-pod' };
-const PROGRAM = /^system:serviceaccount:[^*]+$/;
 /** A line about one exclusion names its effects only, if it has more acts than this. */
 const TITLES_MAX = 6;
 
@@ -49,6 +49,9 @@ export function holeLines(rules: Rules, namespaces = coveredNamespaces(rules)): 
 export const isEvictionFree = (rules: Rules, namespace: string): boolean =>
   enforcer(rules, requestOf(rules, namespace, EVICTION)) === undefined;
 
+/** A deployer writes what one person gives it. */
+const isProgram = (actor: string): boolean => accountOf(actor) !== undefined && !isDeployer(actor);
+
 const placeOf = (namespaces: readonly string[]): string =>
   `in ${namespaces.includes(ANY) ? 'any namespace' : namespaces.join(', ')}`;
 
@@ -57,7 +60,7 @@ function linesOf(namespaces: readonly string[], holes: readonly Hole[]): HoleLin
   const isOpen = ({ actor, limit }: Hole): boolean => actor + limit === '';
   const open = byEffect(holes.filter(isOpen));
   const limited = holes.filter((hole) => !isOpen(hole));
-  const ofPeople = limitedLines(limited.filter(({ actor }) => !PROGRAM.test(actor)));
+  const ofPeople = limitedLines(limited.filter(({ actor }) => !isProgram(actor)));
   const named = namespaces.some((name) => name.includes(ANY)) ? 'NAMESPACE...' : namespaces.join(' ');
   const isConditional = (line: string): boolean => line.includes('`when`');
   const remedies = [
@@ -75,7 +78,7 @@ function linesOf(namespaces: readonly string[], holes: readonly Hole[]): HoleLin
       ...ofPeople.map((line) => `${place}, ${line}`),
       ...when(remedies.length > 0, `to require votes for these, ${remedies.join('; ')}`),
     ],
-    notes: limitedLines(limited.filter(({ actor }) => PROGRAM.test(actor))).map((line) => `${place}, ${line}`),
+    notes: limitedLines(limited.filter(({ actor }) => isProgram(actor))).map((line) => `${place}, ${line}`),
   };
 }
 

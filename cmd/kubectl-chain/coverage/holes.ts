@@ -137,6 +137,7 @@ function limitOf(rules: Rules, whole: ChangeAttributes, part: ChangeAttributes):
     part.namespace !== whole.namespace && `in ${part.namespace}`,
     part.name !== whole.name && `under the name ${part.name}`,
     part.secretType !== whole.secretType && `with the type ${part.secretType}`,
+    part.owner !== undefined && `with an owner of the kind ${part.owner}`,
     part.paths[0] !== whole.paths[0] && `at ${part.paths[0]}`,
     conditional.length > 0 && `if \`when\` is false in policy ${conditional.join(' and ')}`,
   ]

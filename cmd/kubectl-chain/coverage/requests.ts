@@ -64,6 +64,7 @@ export function narrowed(request: ChangeAttributes, entry: Selector): readonly C
     overlaps(request.name, entry.names).map((name) => ({ name })),
     overlaps(request.user, entry.users).map((user) => ({ user })),
     secretType === undefined ? [{}] : overlaps(secretType, entry.secretTypes).map((type) => ({ secretType: type })),
+    entry.owners === undefined ? [{}] : overlaps(request.owner ?? ANY, entry.owners).map((owner) => ({ owner })),
     entry.groups?.map((group) => ({ groups: [...new Set([...groups, group])] })) ?? [{}],
     [{}, ...paths.flatMap((area) => pathOverlaps(area, entry.paths)).map((path) => ({ paths: [path] }))],
   ];
@@ -102,8 +103,10 @@ export function governedParts(rules: Rules, request: ChangeAttributes): readonly
 
 /** The record's operators, as entries of `exclude` that hold for every policy. */
 export function operatorEntries({ cluster }: Rules): readonly Selector[] {
-  return (cluster.operators ?? []).map(({ user, group, resources, reason: _reason, ...limits }) => ({
-    ...limits,
+  return (cluster.operators ?? []).map(({ user, group, resources, operations, names, namespaces }) => ({
+    operations,
+    ...(names && { names }),
+    ...(namespaces && { namespaces }),
     users: [user],
     resources: resources.map((resource) => ({ group, resource })),
   }));

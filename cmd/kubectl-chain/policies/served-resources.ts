@@ -53,14 +53,12 @@ export async function checkNames(session: Session, policies: readonly PolicySpec
 async function unknownResources(kube: KubeApi, policies: readonly PolicySpec[]): Promise<NameCheck> {
   const named = policies.flatMap(resourcesOf);
   const groups = [...new Set(named.map(({ group }) => group))].filter((group) => !group.includes('*'));
-    const served = new Map(
-      await Promise.all(groups.map(async (group) => [group, await servedIn(kube, group)] as const)),
-    );
-    const isGroupUnknown = [...served.values()].some((resources) => resources.length === 0);
-    const others = objectsAt(isGroupUnknown ? await kube.get('/apis') : undefined, 'groups').map((group) =>
-      textAt(group, 'name'),
-    );
-    return { problemsOf: (policy) => unserved(policy, served, others), unchecked: [] };
+  const served = new Map(await Promise.all(groups.map(async (group) => [group, await servedIn(kube, group)] as const)));
+  const isGroupUnknown = [...served.values()].some((resources) => resources.length === 0);
+  const others = objectsAt(isGroupUnknown ? await kube.get('/apis') : undefined, 'groups').map((group) =>
+    textAt(group, 'name'),
+  );
+  return { problemsOf: (policy) => unserved(policy, served, others), unchecked: [] };
 }
 
 const notChecked = (reason: string): NameCheck => ({

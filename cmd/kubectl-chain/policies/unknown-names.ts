@@ -1,4 +1,5 @@
 import { CONTROLLER_ACCOUNTS } from '../../../src/change/index.ts';
+import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
 import { matchesGlob } from '../../../src/governance/pattern.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
 import type { UnreachablePart } from '../../../src/modules/committee/policy-reach.ts';
@@ -7,7 +8,6 @@ import { listOf } from '../cluster/list-of.ts';
 import { nameOf, namespaceOf } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 
-const ACCOUNT = 'system:serviceaccount:';
 const ACCOUNTS_OF = 'system:serviceaccounts:';
 
 export interface NameCheck {
@@ -60,13 +60,14 @@ const prefixPatterns = (name: string): readonly string[] =>
 
 function userProblem(pattern: string, accounts: readonly string[]): string | undefined {
   if (CONTROLLER_ACCOUNTS.has(pattern)) return undefined;
-  if (pattern.startsWith(ACCOUNT)) return absence('ServiceAccount', pattern.slice(ACCOUNT.length), accounts);
+  if (pattern.startsWith(ACCOUNT_PREFIX))
+    return absence('ServiceAccount', pattern.slice(ACCOUNT_PREFIX.length), accounts);
   // The prefix is missing or misspelt.
   const meant = accounts.find(
     (account) => `:${pattern.replace('/', ':')}:`.endsWith(`:${account}:`) || account.endsWith(`:${pattern}`),
   );
-  if (meant === undefined || matchesGlob(pattern, ACCOUNT + meant)) return undefined;
-  return `the user ${pattern} is no ServiceAccount (did you mean ${ACCOUNT}${meant}?)`;
+  if (meant === undefined || matchesGlob(pattern, ACCOUNT_PREFIX + meant)) return undefined;
+  return `the user ${pattern} is no ServiceAccount (did you mean ${ACCOUNT_PREFIX}${meant}?)`;
 }
 
 function groupProblem(pattern: string, namespaces: readonly string[]): string | undefined {

@@ -67,6 +67,8 @@ describe('what one person can still do', () => {
     ["Helm's names without the type", [excluding({ ...of('secrets'), names: ['sh.helm.release.v1.*'] })], '(token secrets), delete data (secrets), under the name sh.helm.release.v1.*'],
     ['an excluded field', [excluding({ paths: ['/spec/template/**/image'], ...of('deployments', 'apps') })], '(templates of deployments), at /spec/template/spec/**/image'],
     ['an excluded person', [excluding({ users: ['eve'] })], 'whoever can act as eve can still change what runs, start'],
+    ['an excluded owner', [excluding({ ...of('services'), users: ['eve'], owners: ['Db.x.io'] })], '(services), with an owner of the kind Db.x.io'],
+    ['an excluded deployer', [excluding({ users: ['system:serviceaccount:argocd:controller'] })], 'argocd:controller can still change what runs'],
     ['an excluded group', [excluding({ groups: ['sre'], ...of('pods/exec') })], 'a member of sre can still enter pods or act as them (pods/exec)'],
     ['overlapping patterns', [{ match: [{ namespaces: ['prod-*'] }], exclude: [{ ...of('ingresses', '*'), namespaces: ['*-eu'] }] }], '(ingresses), in prod-*-eu'],
     ['exclusions that add up', [excluding({ users: ['eve'] }), excluding({ ...of('services'), names: ['web'] })], 'eve can still redirect traffic (services), under the name web'],

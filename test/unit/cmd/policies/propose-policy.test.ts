@@ -55,7 +55,15 @@ const write = (name: string, text: string): string => {
   return path;
 };
 const propose = (...args: string[]): Promise<Ran> =>
-  world.run('propose', 'policy', ...args, '--server=https://kube.example', '--yes', '--key', keyFile(world, 'bob of alpha'));
+  world.run(
+    'propose',
+    'policy',
+    ...args,
+    '--server=https://kube.example',
+    '--yes',
+    '--key',
+    keyFile(world, 'bob of alpha'),
+  );
 const resources = (group: string, name: string, more = ''): string =>
   `{resources: [{group: "${group}", resource: ${name}}]${more}}`;
 
@@ -114,12 +122,14 @@ describe('a warning for parts that match nothing in this cluster today', () => {
 
 test('a misspelt pattern of namespaces gets its place and the near miss', async () => {
   const { err } = await propose('-f', write('p.yaml', policy('{namespaces: [prd-*, prod-*]}')));
-  expect(err.match(/p\.yaml:.*\)/g)).toEqual(['p.yaml:7:21: the cluster has no namespace prd-* (did you mean prod-*?)']);
+  expect(err.match(/p\.yaml:.*\)/g)).toEqual([
+    'p.yaml:7:21: the cluster has no namespace prd-* (did you mean prod-*?)',
+  ]);
 });
 
 test('a member without kubectl can propose a policy', async () => {
   world.kubectl = () => {
-    throw new ChainError('CLI_KUBECTL_MISSING', { command: 'kubectl' });
+    throw new ChainError('CLI_KUBECTL_MISSING', {});
   };
   const ran = await propose('-f', write('p.yaml', policy('{namespaces: [dev]}')));
   expect(ran).toMatchObject({ code: 0, err: expect.stringContaining('note: cannot check') as string });
