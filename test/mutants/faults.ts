@@ -2,6 +2,7 @@ import type { Fault } from './fault.ts';
 import { approvalFaults } from './faults/approvals.ts';
 import { consensusFaults } from './faults/consensus.ts';
 import { logFaults } from './faults/log.ts';
+import { namespaceFaults } from './faults/namespaces.ts';
 import { receiptFaults } from './faults/receipts.ts';
 import { zoneFaults } from './faults/zones.ts';
 
@@ -12,4 +13,5 @@ export const faults: readonly Fault[] = [
   ...receiptFaults,
   ...zoneFaults,
   ...approvalFaults,
+  ...namespaceFaults,
 ];

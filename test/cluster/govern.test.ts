@@ -1,15 +1,15 @@
 /** Governed namespaces. These scenarios share one playground, and run in this order. */
 
-import './shared-playground.ts';
+import './govern/shared-playground.ts';
 // First: it needs a time in which no policy governs mutators.
-import './mutators.ts';
+import './govern/mutators.ts';
 // Before other scenarios add resources for which it has no sample.
-import './every-verb.ts';
-import './proposals.ts';
-import './baseline.ts';
-import './command.ts';
+import './govern/every-verb.ts';
+import './govern/proposals.ts';
+import './govern/baseline.ts';
+import './govern/command.ts';
 // Late: it stops the chain, which leaves a gap.
-import './evictions.ts';
-import './exemptions.ts';
+import './govern/evictions.ts';
+import './govern/exemptions.ts';
 // Last: it leaves CRDs, and an account with all permissions.
-import './argo-cd.ts';
+import './govern/argo-cd.ts';
