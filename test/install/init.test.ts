@@ -92,6 +92,20 @@ test('P1: before init asks, it shows the roles that colleagues gave themselves, 
   expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
 });
 
+test('on a terminal, init asks about each program, and shows the chosen exemption before its last question', async () => {
+  for (const name of ['rates', 'stock']) {
+    await kubectl(`create configmap ${name} -n shop --from-literal=a=1 --field-manager=${name}`);
+    await kubectl(`create rolebinding ${name} -n shop --clusterrole=edit --serviceaccount=tools:${name}`);
+  }
+  world.replies = ['y', '', 'n'];
+  const { err } = await world.run('init', '--request', ...requests, '--govern=shop');
+  world.replies = undefined;
+  expect(err).toMatch(
+    /exempt \S+:rates in shop.*exempt \S+:stock in shop[^]*who can act as tools:rates[^]*CLI_DECLINED/,
+  );
+  expect(err.match(/^! policy shop: .*tools:.*/gm)?.join()).toMatch(/^(?!.*stock).*tools:rates/);
+});
+
 test('P6: check names the drivers that are neither exempt nor outside the closed zone', async () => {
   const named = async (fields: Partial<ClusterRecord>, namespaces = ['*']) => {
     const spec = parsePolicySpec(

@@ -9,6 +9,7 @@ import { governsAll, standardSpec } from '../govern/standard-spec.ts';
 import { votesText } from '../govern/required-votes.ts';
 import { FREE_WRITES } from '../policies/namespace-policy.ts';
 import { policyWeakenings, selectorText } from '../policies/policy-weakenings.ts';
+import { zoneNotes } from '../policies/zone-notes.ts';
 import type { Terms } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
 
@@ -20,8 +21,9 @@ export function policyText(terms: Terms, { name, spec }: Named): string {
   const votes = votesText(parsed.require, terms.orgs);
   if (isFirstPolicy(terms, parsed)) return `in ${parsed.match[0]?.namespaces?.join(', ')}, requires ${votes}`;
   if (!governsAll(parsed, name)) return `not the one that init writes: ${JSON.stringify(spec)}`;
-  const others = parsed.match.filter((selector) => !isDeepStrictEqual(selector, { namespaces: [name] }));
-  return [`everything in ${name} requires ${votes}`, ...others.map(selectorText)].join('; so do ');
+  const { match } = standardSpec(name, terms.orgs);
+  const added = parsed.match.filter((selector) => !match.some((one) => isDeepStrictEqual(one, selector)));
+  return [`everything in ${name} requires ${votes}`, ...added.map(selectorText)].join('; so do ');
 }
 
 /** What passes without votes, or with fewer than `--govern` asks for. */
@@ -42,6 +44,7 @@ export function policyGaps(terms: Terms, { name, spec }: Named): readonly string
       parsed.baseline !== undefined,
       'what exists when it is first enforced is adopted as the baseline, without a review: a first release may roll back to it',
     ),
+    ...zoneNotes(terms.clusters, parsed).warnings,
     ...policyWeakenings(reference, parsed),
     ...when(
       !terms.clusters.some((one) => matchesAnyGlob(parsed.clusters, one.name)),

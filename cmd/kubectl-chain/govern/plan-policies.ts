@@ -67,6 +67,10 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   }
   say(terminal, [
     ...policies.map(({ name, spec }) => `Everything in ${name} needs ${votesText(spec.require, plan.orgs)}.`),
+    ...when(
+      plan.cluster.namespaces === undefined,
+      "So do the cluster's mutating webhooks and admission policies: a change of one without votes is a finding.",
+    ),
     ...FREE_LINES,
   ]);
   if (inventories !== undefined) {
