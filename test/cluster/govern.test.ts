@@ -11,5 +11,3 @@ import './govern/command.ts';
 // Late: it stops the chain, which leaves a gap.
 import './govern/evictions.ts';
 import './govern/exemptions.ts';
-// Last: it leaves CRDs, and an account with all permissions.
-import './govern/argo-cd.ts';
