@@ -8,6 +8,7 @@ import './govern/every-verb.ts';
 import './govern/proposals.ts';
 import './govern/baseline.ts';
 import './govern/command.ts';
+import './govern/argo-cd.ts';
 // Late: it stops the chain, which leaves a gap.
 import './govern/evictions.ts';
 import './govern/exemptions.ts';
