@@ -34,7 +34,7 @@ export interface Mutator<T extends MutatorObject> {
 }
 
 /** The request with which a controller made an object. */
-export interface Creation {
+interface Creation {
   readonly group: string;
   readonly resource: string;
   readonly namespace: string;
