@@ -1,4 +1,5 @@
 import { EXCLUSIONS, type Exclusion } from '../change/index.ts';
+import { deletesDependents } from '../governance/contents.ts';
 import { governs } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { ApiResource } from '../kube/discovery.ts';
@@ -39,7 +40,8 @@ function comparedNamespaces(policies: readonly Policy[], cluster: ClusterId, ser
       .flatMap(({ resources, namespaces = ['*'] }) => (resources === undefined ? namespaces : ['*'])),
   );
   if (globs.includes('*')) return ['*'];
-  return namespaced || (group === '' && resource === 'namespaces') ? globs : [];
+  // A change of a CRD or an APIService needs votes too, and only a watch that began before it sees its outcome.
+  return namespaced || deletesDependents(group, resource) ? globs : [];
 }
 
 /** Anybody may write these without a record: there is nothing to compare. */

@@ -79,6 +79,7 @@ test('P1 evictions leave the closed zone only if every policy frees them for any
 test.each([
   ['', 'secrets', true, ['shop']],
   ['', 'namespaces', false, ['shop']],
+  ['apiextensions.k8s.io', 'customresourcedefinitions', false, ['shop']],
   ['', 'nodes', false, []],
   ['', 'events', true, []],
   ['admissionregistration.k8s.io', 'mutatingadmissionpolicies', false, ['*']],
