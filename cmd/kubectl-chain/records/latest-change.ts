@@ -1,3 +1,4 @@
+import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
@@ -36,10 +37,12 @@ export function latestChange(records: readonly VerifiedRecord[], object: ObjectN
   return undefined;
 }
 
-/** Without the writes that a node admitted without a quorum: these explain nothing about an object. */
+/** Without the writes that a node admitted without a quorum, and those of kubectl's annotation, which anybody may make: these explain nothing about an object. */
 export function controlPlaneWrites(payload: Payload): readonly ChangeAttributes[] {
   if (payload.kind !== 'spooled-record') return [];
-  return payload.entries.flatMap((entry) => ('gap' in entry || 'undecided' in entry ? [] : [entry.attributes]));
+  return payload.entries
+    .flatMap((entry) => ('gap' in entry || 'undecided' in entry ? [] : [entry.attributes]))
+    .filter(({ paths }) => !paths.includes(LAST_APPLIED_PATH));
 }
 
 /** A clause about the newest write without a quorum after the record `after`; empty if there is none. `records`: newest first. */

@@ -7,6 +7,7 @@ import {
   latestChange,
   undecidedSince,
 } from '../../../../cmd/kubectl-chain/records/latest-change.ts';
+import { LAST_APPLIED_PATH } from '../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { Decision } from '../../../../src/types/transaction.ts';
 import type { SpoolEntry } from '../../../../src/modules/admission/types.ts';
@@ -99,4 +100,12 @@ test('P4 a write without a quorum is named, but explains nothing about an object
   expect(writesAfter(records, 2, pod().attributes)).toEqual([]);
   expect(undecidedSince(records, object, 2)).toContain('without a quorum: kubectl chain show 5.2');
   expect(undecidedSince(records, object, 6)).toBe('');
+});
+
+test('P4 a new last-applied-configuration explains no drift', () => {
+  const { attributes } = changeOf('pod', { ...is, ...object });
+  const explaining = (path: string) =>
+    writesAfter([record(5, written({ ...is, operation: 'UPDATE', paths: [path] }))], 2, attributes);
+  expect(explaining('/metadata/annotations/other')).toHaveLength(1);
+  expect(explaining(LAST_APPLIED_PATH)).toEqual([]);
 });
