@@ -12,7 +12,7 @@ import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { newestVersionFirst } from '../../../src/machine/resource-version.ts';
 import { objectStateOf, type ObjectState } from '../../../src/modules/admission/results/reviewed-base.ts';
-import { newestRequest, seenAt } from '../../../src/modules/admission/results/witnessed.ts';
+import { isIncomparable, newestRequest } from '../../../src/modules/admission/results/witnessed.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
@@ -135,11 +135,12 @@ async function checkAgainstState(
     isApproved || witnessed.reviews.some((one) => one.proposal === id && one.base === commitment.base && one.seen >= 0);
   const unvoted = witnessed.unvoted.filter((path) => path !== '');
   const since = unvoted.length === 0 ? '' : ` (${named(unvoted)})`;
-  const isIncomparable = witnessed.reviews.some(
-    (one) => one.proposal === id && seenAt(one, attributes.version) > one.seen,
-  );
+  const isUnconfirmed =
+    lasting !== undefined &&
+    attributes.operation === 'UPDATE' &&
+    witnessed.reviews.some((one) => one.proposal === id && isIncomparable(one, attributes.version));
   const warning =
-    isIncomparable && !isSeen
+    isUnconfirmed && !isSeen
       ? `has changed without votes in another API version${since}, so the hooks cannot confirm the old object; the approval also allows to undo that`
       : newest === undefined || newest.result === commitment.base
         ? ''

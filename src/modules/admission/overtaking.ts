@@ -134,12 +134,19 @@ function isDead(x: Execution, proposal: Proposal): boolean {
   // The parts of an open release end together. An approved part stays, so that `releases` shows what its cluster lacks.
   if (proposal.release !== undefined) {
     const parts = [proposal, ...othersOfRelease(x.docs, proposal)];
-    return proposal.state === 'OPEN' && parts.every(({ overtaken, changeCount }) => overtaken?.length === changeCount);
+    return proposal.state === 'OPEN' && parts.every((part) => obsoleteChanges(x, part).size === part.changeCount);
   }
-  const overtaken = new Set(proposal.overtaken);
+  const obsolete = obsoleteChanges(x, proposal);
   return digestsOfProposal(x.docs, proposal.id).every(
-    (_, change) => overtaken.has(change) || heldChange(x, proposal, change) === undefined,
+    (_, change) => obsolete.has(change) || heldChange(x, proposal, change) === undefined,
   );
+}
+
+/** Nothing overtakes a generated object, because each commit gives it another name. An approved one stays: a later commit may share it. */
+function obsoleteChanges(x: Execution, { id, state, overtaken = [] }: Proposal): ReadonlySet<number> {
+  const generated = targetsOfProposal(x.docs, id).flatMap((target) => (target.generated ? [target.change] : []));
+  const isLeftOver = state === 'OPEN' && overtaken.some((change) => !generated.includes(change));
+  return new Set(isLeftOver ? [...overtaken, ...generated] : overtaken);
 }
 
 /** Undefined if its approval is spent, or another proposal has taken the change. */

@@ -44,6 +44,7 @@ const target = z.strictObject({
   object: hash,
   namespace: text(NAME_MAX),
   needs: z.union([z.enum(['base', 'absence', 'existence', 'state']), hash]),
+  generated: z.exactOptional(z.literal(true)),
 });
 const targets = z.exactOptional(z.array(target).min(1).max(CHANGES_MAX));
 

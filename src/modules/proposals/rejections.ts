@@ -8,7 +8,7 @@ import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { reviewedChanges } from '../admission/results/reviewed-base.ts';
 import { digestsOfProposal, dueId, othersOfRelease, proposalById, readProposal, saveProposal } from './proposals.ts';
-import { rejectedKey } from './state-keys.ts';
+import { rejectedKey, rejectedObjectKey } from './state-keys.ts';
 import { targetsOfProposal } from './targets.ts';
 import type { Proposal } from './types.ts';
 
@@ -17,20 +17,19 @@ const STANDS_MS = 7 * 86_400_000;
 /** A review shows this many earlier rejections. */
 const LINKED_MAX = 8;
 
-/** Stored under `rejected/<digest or object>`, until an approval or the retirement of the proposal. From app version 8 on. */
+/** Stored under `rejected/<digest>` and `rejected/object/<object>`, until an approval or the retirement of the proposal. From app version 8 on. */
 interface RejectedDocument {
   readonly proposal: number;
 }
 
-const rejectedIn = (docs: ReadDocuments, subject: Hash): number | undefined =>
-  docs.get<RejectedDocument>(rejectedKey(subject))?.proposal;
+const rejectedIn = (docs: ReadDocuments, key: string): number | undefined => docs.get<RejectedDocument>(key)?.proposal;
 
 export const hasObjection = ({ votes }: Proposal): boolean =>
   votes.some(({ choice, frozen }) => choice === 'reject' && frozen !== true);
 
 /** The rejected proposal because of which no refusal may open another one for this scoped digest. */
 export function standingRejection(docs: ReadDocuments, digest: Hash, timeMs: number): Proposal | undefined {
-  const id = rejectedIn(docs, digest);
+  const id = rejectedIn(docs, rejectedKey(digest));
   const proposal = id === undefined ? undefined : readProposal(docs, id);
   return timeMs < (proposal?.rejectedUntilMs ?? 0) ? proposal : undefined;
 }
@@ -45,15 +44,14 @@ export function recordRejection(x: Execution, rejected: Proposal): void {
   addDue(x, { dueMs: rejectedUntilMs, id: dueId(rejected.id, 'rejection') });
   // The other parts of a release point to this one, which has the ballots and their reasons.
   for (const part of [rejected, ...othersOfRelease(x.docs, rejected)])
-    for (const subject of subjectsOf(x, part))
-      x.docs.put(rejectedKey(subject), { proposal: rejected.id } satisfies RejectedDocument);
+    for (const key of keysOf(x, part)) x.docs.put(key, { proposal: rejected.id } satisfies RejectedDocument);
 }
 
 /** Lists on a new proposal the rejections of its changes from index `from` on, and of other changes of their objects. */
 export function linkRejections(x: Execution, id: number, from = 0): void {
   if (x.appVersion < SINCE_VERSION.deadProposals) return;
   const proposal = proposalById(x, id);
-  const found = subjectsOf(x, proposal, from).flatMap((subject) => rejectedIn(x.docs, subject) ?? []);
+  const found = keysOf(x, proposal, from).flatMap((key) => rejectedIn(x.docs, key) ?? []);
   if (found.length === 0) return;
   const rejections = [...new Set([...(proposal.rejections ?? []), ...found])].slice(0, LINKED_MAX);
   saveProposal(x, proposal, { ...proposal, rejections });
@@ -71,16 +69,17 @@ export function dropRejection(x: Execution, proposal: Proposal): void {
 }
 
 function drop(x: Execution, proposal: Proposal, isDropped: (rejected: number) => boolean): void {
-  for (const subject of subjectsOf(x, proposal)) {
-    const id = rejectedIn(x.docs, subject);
-    if (id !== undefined && isDropped(id)) x.docs.delete(rejectedKey(subject));
+  for (const key of keysOf(x, proposal)) {
+    const id = rejectedIn(x.docs, key);
+    if (id !== undefined && isDropped(id)) x.docs.delete(key);
   }
 }
 
-/** Its digests, then its objects. Reviews count too, because nodes check those, and a proposer could misstate a target. */
-function subjectsOf(x: Execution, { id, caller }: Proposal, from = 0): readonly Hash[] {
+/** For its digests, then its objects. Reviews count too, because nodes check those, and a proposer could misstate a target. */
+function keysOf(x: Execution, { id, caller }: Proposal, from = 0): readonly string[] {
   const digests = digestsOfProposal(x.docs, id).slice(from);
   const named = [...reviewedChanges(x.docs, id), ...targetsOfProposal(x.docs, id)];
   const objects = new Set(named.filter(({ change }) => change >= from).map(({ object }) => object));
-  return [...digests, ...objects].map((subject) => scopedDigest(x.chain.sha256, subject, caller));
+  const scoped = (hash: Hash): Hash => scopedDigest(x.chain.sha256, hash, caller);
+  return [...digests.map(scoped).map(rejectedKey), ...[...objects].map(scoped).map(rejectedObjectKey)];
 }

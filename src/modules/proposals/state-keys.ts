@@ -20,7 +20,8 @@ export const proposalDigestsKey = (id: number): string => `proposal/${id}/digest
 export const reviewedKey = (id: number): string => `proposal/${id}/reviewed`;
 export const targetsKey = (id: number): string => `proposal/${id}/targets`;
 /** The last rejection of a digest, or of any change of an object; see `rejections.ts`. */
-export const rejectedKey = (subject: Hash): string => `rejected/${subject}`;
+export const rejectedKey = (digest: Hash): string => `rejected/${digest}`;
+export const rejectedObjectKey = (object: Hash): string => `rejected/object/${object}`;
 export const reviewPageKey = (hash: Hash): string => `reviews/${hash}`;
 export const changeUseKey = (id: number, index: number): string => `proposal/${id}/use/${index}`;
 export const digestKey = (cluster: string, digest: Hash): string => `digest/${cluster}/${digest}`;

@@ -11,12 +11,19 @@ import { objectHash } from './review-hashes.ts';
 import { targetsKey } from './state-keys.ts';
 import type { DetailedChange, ProposalDetails, Target } from './types.ts';
 
+/** The hash that kustomize appends to a name. */
+const CONTENT_SUFFIX = /-[2456789bcdfghkmt]{10}$/;
+
+const isGenerated = ({ operation, group, resource, name }: DetailedChange): boolean =>
+  operation === 'CREATE' && group === '' && ['configmaps', 'secrets'].includes(resource) && CONTENT_SUFFIX.test(name);
+
 export function targetsOf({ cluster, changes }: ProposalDetails, sha256: Sha256): readonly Target[] {
   return changes.map((one, change) => ({
     change,
     object: objectHash(sha256, { cluster, ...one }),
     namespace: one.namespace,
     needs: preconditionOf(one, sha256),
+    ...(isGenerated(one) && { generated: true as const }),
   }));
 }
 

@@ -29,6 +29,8 @@ export interface Target extends Pick<Review, 'change' | 'object'> {
   readonly namespace: string;
   /** What the change needs of the object: the reviewed base of a result, its absence, its existence, its exact state, or the old values at these paths (`pathsHash`). */
   readonly needs: 'base' | 'absence' | 'existence' | 'state' | Hash;
+  /** It creates a ConfigMap or Secret that is named after its content, and so serves only the other changes. */
+  readonly generated?: true;
 }
 
 /** Reviews for which the transaction of their proposal has no room. Natural key (org, member, nonce). From app version 7 on. */

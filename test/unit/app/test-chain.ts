@@ -354,6 +354,7 @@ export class TestChain {
       policies?: readonly Hash[];
       digests?: readonly Hash[];
       caller?: string;
+      targets?: ReturnType<typeof targetsOf>;
     } = {},
   ): string {
     this.#reviews += 1;
@@ -373,7 +374,7 @@ export class TestChain {
       digests: more.digests ?? digestsOf(details, sha256),
       policies: more.policies ?? policiesOf(details, this.policies(), sha256),
       ...(reviews.length > 0 && { reviews }),
-      ...(appVersion >= SINCE_VERSION.deadProposals && { targets: targetsOf(details, sha256) }),
+      ...(appVersion >= SINCE_VERSION.deadProposals && { targets: more.targets ?? targetsOf(details, sha256) }),
       ...(more.caller !== undefined && { caller: more.caller }),
       config: [],
     });

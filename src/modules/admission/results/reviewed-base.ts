@@ -2,9 +2,16 @@ import type { Sha256 } from '../../../ports/crypto.ts';
 import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import type { Proposal, Review } from '../../proposals/types.ts';
 import type { ReadDocuments } from '../../../machine/documents.ts';
-import { historyOf, validResultsOf, isOutdated, type ValidResults } from './history.ts';
+import { historyOf, validResultsOf, isFormOf, isOutdated, type ValidResults } from './history.ts';
 import { reviewedKey } from '../../proposals/state-keys.ts';
-import { absentAt, newestRequest, seenAt, witnessedOf, type WaitingReview, type Witnessed } from './witnessed.ts';
+import {
+  absentAt,
+  isIncomparable,
+  newestRequest,
+  witnessedOf,
+  type WaitingReview,
+  type Witnessed,
+} from './witnessed.ts';
 
 /** What the state has about one object. */
 export interface ObjectState {
@@ -57,10 +64,18 @@ export function hasReviewedBase(
   }
   if (by === 'delta' && review.delta !== delta) return false;
   if (review.base === base) return true;
-  const isApproved = (): boolean => review.base === results.approved[0]?.object && mayRestore();
+  const [lasting] = results.approved;
+  const isApproved = (): boolean => {
+    if (lasting === undefined || !isIncomparable(review, attributes.version))
+      return review.base === lasting?.object && mayRestore();
+    if (lasting.adopted !== undefined) return isFormOf(lasting, review.base);
+    // The base may be false, but the review of an update also shows how its result differs from the approved object.
+    const isCompared = attributes.operation === 'UPDATE' && lasting.removed !== true;
+    return (isCompared || review.base === lasting.object) && mayRestore();
+  };
   const { voted } = results;
   const { rolledBack, resumed } = witnessed;
-  const seen = seenAt(review, attributes.version);
+  const { seen } = review;
   // After a rollback, the same difference would make an object that nobody has seen.
   if (by === 'delta') return seen > Math.max(voted, rolledBack, resumed) || (rolledBack <= voted && isApproved());
   // If it was gone before the vote, the review should have shown a CREATE.

@@ -23,7 +23,7 @@ export interface WaitingReview extends Omit<Review, 'object'> {
   /** Leaf of the last request that had its base as the old object; -1 if there was none. */
   readonly seen: number;
   /** The first write of the object since the proposal, while `seen` is -1. `version`: the served version, if it was an UPDATE without votes. From app version 8 on. */
-  readonly firstWrite?: { readonly leaf: number; readonly version: string | null };
+  readonly firstWrite?: { readonly version: string | null };
 }
 
 /** An admitted request for a whole object. It has no commitments if only the change itself could be approved. */
@@ -147,23 +147,18 @@ function withRequest(
   };
 }
 
-function withFirstWrite(witnessed: Witnessed, { attributes }: AttestedChange, { leaf, as }: Admission): Witnessed {
+function withFirstWrite(witnessed: Witnessed, { attributes }: AttestedChange, { as }: Admission): Witnessed {
   if (attributes.subresource !== '') return witnessed;
-  const firstWrite = { leaf, version: as === 'free' && attributes.operation === 'UPDATE' ? attributes.version : null };
+  const firstWrite = { version: as === 'free' && attributes.operation === 'UPDATE' ? attributes.version : null };
   return {
     ...witnessed,
     reviews: witnessed.reviews.map((review) => (review.seen < 0 ? { firstWrite, ...review } : review)),
   };
 }
 
-/**
- * Leaf of the last request that had the base of a review; -1 if there was none. Commitments to two served versions of a kind cannot be compared, so
- * the write that should have had the base counts if it was in another version.
- */
-export function seenAt({ seen, firstWrite }: WaitingReview, version: string): number {
-  const isIncomparable = typeof firstWrite?.version === 'string' && firstWrite.version !== version;
-  return seen < 0 && isIncomparable ? firstWrite.leaf : seen;
-}
+/** Whether the write that should have had the base of a review was in another served version, whose commitments cannot be compared. */
+export const isIncomparable = ({ seen, firstWrite }: WaitingReview, version: string): boolean =>
+  seen < 0 && typeof firstWrite?.version === 'string' && firstWrite.version !== version;
 
 function creationsAfter(
   { creations }: Witnessed,

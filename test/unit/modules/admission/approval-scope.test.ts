@@ -108,6 +108,20 @@ describe('writes of an excluded operator during the vote', () => {
     expect(approved(7, 'true', ['v2']).patch(V2)).toBe(false);
   });
 
+  test.each([
+    ['an update of an object that nobody approved', false, V2],
+    ['a deletion', true, null],
+  ])('do not excuse a false old object in %s', (_, isApproved, wanted) => {
+    const web = new GovernedObject({ chain: chainOf() });
+    if (isApproved) web.voted(V1);
+    else web.put(V1);
+    web.approve(web.propose({ ...V2, team: 'false' }, wanted));
+    web.servedVersion = 'v2';
+    web.control({ hash: 'a' });
+    web.servedVersion = 'v1';
+    expect(web.admits(wanted)).toBe(false);
+  });
+
   test('do not excuse an old object that the hooks have seen to be false', () => {
     expect(approved(8, 'false', ['v1', 'v2']).patch(V2)).toBe(false);
   });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Hash } from '../../../../src/types/brand.ts';
 import { alone, changeOf, persisted, type ChainOptions } from '../../app/test-chain.ts';
 import { GovernedObject } from '../admission/results/governed-object.ts';
 import { SPEC } from '../admission/results/results.ts';
@@ -83,6 +84,17 @@ describe('an overtaken proposal', () => {
     expect(chain.proposal(1).state).toBe('SUPERSEDED');
   });
 
+  test.each([
+    ['web-7h2g9tk5bm', 'SUPERSEDED'],
+    ['web-production', 'OPEN'],
+  ])('that also creates the ConfigMap %s is %s', (name, state) => {
+    const web = governed().put(V1);
+    const config = changeOf('config', { operation: 'CREATE', group: '', resource: 'configmaps', name });
+    web.chain.propose('alpha', [config, web.change(V1, V2)]);
+    web.voted(V3);
+    expect(web.chain.proposal(1).state).toBe(state);
+  });
+
   test('loses an approval that can no longer count', () => {
     const web = governed().put(V1);
     web.approve(web.request(V2).proposal);
@@ -134,6 +146,14 @@ describe('a rejection', () => {
     expect(retry(web)).toBe('OK');
     web.request(V1);
     expect([2, 3, 4, 5].map((id) => web.chain.proposal(id).rejections)).toEqual([[1], [1], [1], undefined]);
+  });
+
+  test('outlasts the approval of another change whose proposer states its digest as a target', () => {
+    const web = rejected();
+    const object = web.change(V1, V2).digest.result as Hash;
+    web.chain.propose('alpha', [changeOf('other')], { targets: [{ change: 0, object, namespace: '', needs: 'base' }] });
+    web.approve(2);
+    expect(retry(web)).toBe('GOVERNANCE_REJECTED');
   });
 
   test('is neither a missed deadline nor abstention', () => {
