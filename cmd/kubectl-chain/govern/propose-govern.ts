@@ -60,7 +60,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       orgs,
       cluster: withNamespaces(cluster, drafts),
       others,
-      session,
+      session: { ...session, options: { ...session.options, clusterName: cluster.name } },
     });
     return [
       ...clusters.flatMap((record) => gateExtension(terminal, record, planned)),

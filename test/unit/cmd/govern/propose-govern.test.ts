@@ -106,6 +106,18 @@ test('with several clusters it names them, and --cluster-name chooses and adds',
   expect(chain.policies()[0]?.spec.clusters.toSorted()).toEqual(['prod', 'test']);
 });
 
+test('with several clusters it also inspects a kube context that is tied to none of them', async () => {
+  const { world, decide } = begin({}, ({ clusters }) => ({
+    clusters: [...clusters, { ...clusters[0], name: 'test' }],
+  }));
+  world.kubectl = (args) => ({
+    code: 0,
+    stdout: Buffer.from(args.includes('api-resources') ? 'pods po v1 true Pod\n' : '{"kind": "List", "items": []}'),
+    stderr: '',
+  });
+  expect(await decide('shop --server=https://api.example')).toContain('namespace shop: found 0 objects');
+});
+
 test.each([
   ['shop,bank', 'separated by spaces'],
   ['prod-*', 'For a pattern, write a policy'],
