@@ -19,12 +19,12 @@ const CHOICES: readonly (keyof InstallOptions)[] = [
   'hook', 'webhookCa', 'recordHook', 'nodeAgent', 'failurePolicy', 'profile', 'platform', 'mirrors', 'guard', 'staticGuard',
 ]; // prettier-ignore
 const nextSteps = `
-Next, wait until the chain is healthy, then propose a policy (see docs/policies.md):
+Next, wait until the chain is healthy, then govern a namespace (for other policies, see docs/policies.md):
   kubectl chain status --wait-for healthy
-  kubectl chain propose policy -f policy.yaml
+  kubectl chain propose govern NAMESPACE
 `;
 const nextStepsOfFounder = `
-The cluster is guarded. Next, see which changes need votes; \`kubectl chain propose policy\` adds more:
+The cluster is guarded. Next, see which changes need votes; \`kubectl chain propose govern\` adds namespaces:
   kubectl chain policies
 `;
 

@@ -65,7 +65,7 @@ describe('install', () => {
     there.set(path('clusterroles'), { ...role, metadata: { uid: 'u' } });
     there.set(path('clusterrolebindings'), { ...binding, subjects: [] });
     const { err } = await world.run('install', ...hooks, '--webhook-ca', ca, '--yes');
-    expect(err).toMatch(/kubectl chain status --wait-for healthy\n {2}kubectl chain propose policy -f policy.yaml\n$/);
+    expect(err).toMatch(/kubectl chain status --wait-for healthy\n {2}kubectl chain propose govern NAMESPACE\n$/);
     const kinds = [
       ...applied
         .map(({ stdin }) => stdin)
