@@ -7,7 +7,6 @@ import { makeGenesis, writeGenesis } from '../../../src/operate/genesis-command.
 import { keygen } from '../../../src/operate/keygen.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { writeMemberKey } from '../keys/key-files.ts';
-import { namespacePolicy } from '../policies/namespace-policy.ts';
 import { keysFolder, writePrivately } from '../terminal/home.ts';
 import {
   apiUrl,
@@ -51,7 +50,7 @@ export async function createKeysAndGenesis(
   const folders = new Map(organisations.map((org) => [org, join(trial.folder, org)] as const));
   await Promise.all([...folders].map(([org, dir]) => makeKeys(trial, org, dir, addresses.get(org) ?? '')));
   const planFile = join(trial.folder, 'plan.yaml');
-  writePrivately(planFile, stringify(planOf(trial, user, guarded), { aliasDuplicateObjects: false }));
+  writePrivately(planFile, stringify(planOf(trial, user, guarded)));
   const descriptors = [...folders.values()].map((dir) => join(dir, 'descriptor.json'));
   const genesis = await makeGenesis(planFile, descriptors);
   const genesisFile = join(trial.folder, 'genesis.json');
@@ -114,7 +113,27 @@ function planOf({ namespace }: Trial, user: string, guarded: readonly string[]):
     created: new Date().toISOString(),
     clusters: [{ name: clusterName, hooks, observers: organisations, namespaces: guarded }],
     bindings: [{ cluster: clusterName, user, org: ownOrganisation, member: ownOrganisation }],
-    policies: guarded.map((name) => namespacePolicy(name, { approvals: 2, excludeAuthor: 'org' })),
+    policies: [
+      {
+        name: 'two-approvals',
+        spec: {
+          clusters: [clusterName],
+          match: [
+            {
+              operations: ['CREATE', 'UPDATE', 'DELETE'],
+              resources: [
+                { group: 'apps', resource: 'deployments' },
+                { group: 'apps', resource: 'deployments/scale' },
+              ],
+              namespaces: guarded,
+            },
+          ],
+          require: { approvals: 2, excludeAuthor: 'org' },
+          binding: 'result',
+          deadlines: { voting: '24h', execution: '1h' },
+        },
+      },
+    ],
     configPolicy: { rule: 'majority', delay: '0s', voting: '24h' },
   };
 }

@@ -7,8 +7,6 @@ import { version } from '../../../src/version.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { install } from '../gate/install.ts';
-import { checkGovernable } from '../govern/namespaces.ts';
-import { FREE_LINES } from '../govern/summary.ts';
 import { addTrust } from '../keys/trust.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { confirm } from '../terminal/confirm.ts';
@@ -45,19 +43,17 @@ export async function trial(terminal: Terminal, options: TrialOptions): Promise<
 async function startTrial(terminal: Terminal, chosen: Trial, options: TrialOptions): Promise<void> {
   const { name: context } = kubeContext(terminal.env, options);
   const { guard = [], storageClass, image = `kubectl-chain:${version}` } = options;
-  const guarded = guard.length === 0 ? [madeNamespace] : [...new Set(guard)];
+  const guarded = guard.length === 0 ? [madeNamespace] : guard;
   const kube = new KubeApi(terminal, options);
   const user = await currentUser(terminal, options, context);
   await checkCluster(kube, chosen, { guard, made: madeNamespace, storageClass, context });
-  checkGovernable(guarded);
   terminal.stderr(
     [
       `This creates a committee of four organisations (${organisations.join(', ')}) in the cluster of kube context ${context || '(none)'}:`,
       `  namespace ${chosen.namespace}: four nodes, each a pod with a volume of 1 GiB and the image ${image}`,
-      `  ${guard.length === 0 ? 'a new namespace' : 'namespace'} ${guarded.join(', ')}: changes need two votes, also those of your operators until you exempt them; other namespaces are not affected`,
+      `  ${guard.length === 0 ? 'a new namespace' : 'namespace'} ${guarded.join(', ')}: changes of Deployments need two votes; other namespaces are not affected`,
       `  a webhook configuration for this namespace, a role that lets the nodes read the cluster, and the custom resources proposals and findings`,
       `  ${chosen.home}: keys of the four members; you, ${user}, are ${organisations[0]}`,
-      ...FREE_LINES,
       `\`${deleteCommand(chosen)}\` removes everything again.\n`,
     ].join('\n'),
   );
