@@ -25,13 +25,13 @@ export async function inspectEviction(
   { policies, evictionObstacle }: Pick<StepContext, 'policies' | 'evictionObstacle'>,
   logger: Pick<WebhookLogger, 'warn'>,
 ): Promise<Inspected | undefined> {
-  const { change, isForced = false } = review;
+  const { change, setsGracePeriod = false } = review;
   if (change === undefined || !isEviction(review.subject) || evictionObstacle === undefined) return { review };
   const { attestation } = change;
   if (!dependsOnReplacement(policies?.() ?? [], attestation.attributes)) return { review };
   const attributes = { ...attestation.attributes, trait: 'replaced-pod' as const };
   const replaced = { ...review, change: { ...change, attestation: { ...attestation, attributes } } };
-  const inspecting = evictionObstacle(attestation.attributes, isForced).then(
+  const inspecting = evictionObstacle(attestation.attributes, setsGracePeriod).then(
     (obstacle) => (obstacle === undefined ? { review: replaced } : { review, obstacle }),
     (error: unknown) => {
       logger.warn({ reason: isChainError(error) ? error.message : 'invalid answer' }, 'cannot read an evicted Pod');

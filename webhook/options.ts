@@ -97,7 +97,7 @@ export interface WebhookOptions {
   /** Whether the cluster proves that a write with a controller's name is not the work of that controller. False if this is unknown. May reject. */
   readonly isForged?: (precondition: ControllerPrecondition, of: ReviewSubject) => Promise<boolean>;
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. Absent: no eviction is free. */
-  readonly evictionObstacle?: (eviction: ChangeAttributes, isForced: boolean) => Promise<string | undefined>;
+  readonly evictionObstacle?: (eviction: ChangeAttributes, setsGracePeriod: boolean) => Promise<string | undefined>;
   /** Parses large reviews outside of the event loop; without it, all are parsed in the event loop. */
   readonly reader?: ReviewReader;
   /** For /readyz, which shows the reasons. */

@@ -164,7 +164,7 @@ export class ChainNode {
       chain,
       tls: identity.webhook,
       readiness: this.#readiness,
-      evictionObstacle: (eviction, isForced) => this.#observers[0].evictionObstacle(eviction, isForced),
+      evictionObstacle: (eviction, setsGracePeriod) => this.#observers[0].evictionObstacle(eviction, setsGracePeriod),
       isForged: (precondition, of) => this.#observers[0].isForged(precondition, of),
     });
     this.#backend = new NodeApiBackend({

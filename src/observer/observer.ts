@@ -107,7 +107,7 @@ export interface RunningObserver {
     of: { readonly group: string; readonly resource: string },
   ): Promise<boolean>;
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. */
-  readonly evictionObstacle: (eviction: ChangeAttributes, isForced: boolean) => Promise<string | undefined>;
+  readonly evictionObstacle: (eviction: ChangeAttributes, setsGracePeriod: boolean) => Promise<string | undefined>;
   status(): ObserverStatus;
   /** Pods and claims that count now; undefined without a tariff. */
   meteredObjects(): number | undefined;
@@ -242,7 +242,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     isForged: async (precondition, { group, resource }) =>
       policies().some(({ spec }) => governsDeletion(spec, cluster, group, resource)) &&
       writeCheck.isForged(precondition),
-    evictionObstacle: (eviction, isForced) => evictionObstacle(replacement, eviction, isForced),
+    evictionObstacle: (eviction, setsGracePeriod) => evictionObstacle(replacement, eviction, setsGracePeriod),
     status: () => {
       const { watched, synced, sinceMs } = persistence.watches.coverage;
       const { compared, uncompared } = bypass.attribution.counts;

@@ -33,15 +33,16 @@ export interface ReplacementDeps extends Pick<TraceDeps, 'records' | 'live'> {
 
 type LogDeps = Pick<ReplacementDeps, 'records' | 'policies' | 'operators'>;
 
-/** Why the eviction would cost more than a restart; undefined if it would not. `isForced`: it has no grace period. Throws read errors. */
+/** Why the eviction would cost more than a restart; undefined if it would not. Throws read errors. */
 export async function evictionObstacle(
   deps: ReplacementDeps,
   eviction: ChangeAttributes,
-  isForced: boolean,
+  setsGracePeriod: boolean,
 ): Promise<string | undefined> {
   const pod = await deps.live(PODS, eviction);
   if (pod === undefined || hasFinished(pod)) return undefined;
-  if (isForced && !(await isOnDrainedNode(deps, pod))) return 'it has no grace period, and the Node is not cordoned';
+  if (setsGracePeriod && !(await isOnDrainedNode(deps, pod)))
+    return 'it overrides the grace period, and the Node is not cordoned';
   if (isTerminating(pod)) return undefined;
   const owner = controllerOf(PODS, eviction.name, pod);
   if (owner === undefined) return 'the Pod has no controller that would replace it';

@@ -44,8 +44,8 @@ export interface ReadReview {
   readonly precondition: ControllerPrecondition | undefined;
   /** A starting API server makes such writes. */
   readonly isBootstrap?: true;
-  /** An eviction without a grace period. */
-  readonly isForced?: true;
+  /** An eviction that overrides its Pod's grace period: a short one kills the Pod, and a long one can hold up its replacement. */
+  readonly setsGracePeriod?: true;
   /** Paths of fields that this version does not know, if there are any. */
   readonly unknown?: readonly string[];
 }
@@ -104,7 +104,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
     const subject = { admissionUid, operation, group, resource, subresource, namespace, name, user, dryRun };
     const unknown = review.unknown === undefined ? {} : { unknown: Object.keys(review.unknown) };
     const bootstrap = classOf(review, BOOTSTRAP_WRITES) === 'record' ? { isBootstrap: true as const } : {};
-    const isForced = at(review.object ?? undefined, 'deleteOptions', 'gracePeriodSeconds') === 0;
+    const setsGracePeriod = (at(review.object ?? undefined, 'deleteOptions', 'gracePeriodSeconds') ?? null) !== null;
     return {
       ok: true,
       review: {
@@ -115,7 +115,7 @@ export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome
         precondition,
         ...bootstrap,
         ...unknown,
-        ...(isForced && { isForced }),
+        ...(setsGracePeriod && { setsGracePeriod }),
       },
     };
   } catch (error) {

@@ -106,9 +106,9 @@ describe('an eviction in a governed namespace', { timeout: 300_000 }, () => {
     expect([await tryEviction('of-bob'), await tryEviction('of-carol')]).toEqual(['free', 'votes']);
   });
 
-  test('P1 may interrupt a Job, or skip the grace period, only on a cordoned Node', async () => {
+  test('P1 may interrupt a Job, or override the grace period, only on a cordoned Node', async () => {
     const job = await podOf('migration');
-    const outcomes = () => Promise.all([tryEviction(job), tryEviction('of-bob', { gracePeriodSeconds: 0 })]);
+    const outcomes = () => Promise.all([tryEviction(job), tryEviction('of-bob', { gracePeriodSeconds: 1 })]);
     expect(await outcomes()).toEqual(['votes', 'votes']);
     await cordon(true);
     expect(await outcomes()).toEqual(['free', 'free']);

@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { decodeReview, webhookConfiguration, zoneEntries, type DecodedReview } from '../../src/change/index.ts';
-import { isClosed } from '../../src/governance/zone.ts';
-import { startCluster } from '../../tools/control-plane/cluster.ts';
-import { createAuthority, issue } from '../../tools/control-plane/pki.ts';
-import { randomSelectors, zoneFor } from '../unit/governance/random-policies.ts';
+import { decodeReview, webhookConfiguration, zoneEntries, type DecodedReview } from '../../../src/change/index.ts';
+import { isClosed } from '../../../src/governance/zone.ts';
+import { startCluster } from '../../../tools/control-plane/cluster.ts';
+import { createAuthority, issue } from '../../../tools/control-plane/pki.ts';
+import { randomSelectors, zoneFor } from '../../unit/governance/random-policies.ts';
 
 type Request = readonly [method: string, path: string, body?: object];
 
