@@ -9,6 +9,7 @@ import { isBootstrapVersion } from './bootstrap-versions.ts';
 import { FoundObjects } from './found-objects.ts';
 import { findingAfter, judge, type JudgeDeps, type Judgement } from './judge.ts';
 import { judgeObserved, type ObservedDeps } from './observed-only.ts';
+import type { OlderObjects } from './older-objects.ts';
 import { possibleWrites } from './open-writes.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
@@ -45,6 +46,7 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
    */
   readonly acceptedThrough: () => bigint | undefined;
   readonly contents?: AcceptedContents;
+  readonly older?: OlderObjects;
   readonly scopes?: Pick<ClusterScopes, 'predatesScope' | 'isReported'>;
   /**
    * True once this node has executed everything that was decided before the call; false if the log is unavailable now.
@@ -171,7 +173,13 @@ export class Attribution implements ObjectSink {
     this.#found.reported(objects);
   }
 
-  listed(resource: ApiResource, objects: readonly JsonObject[], listVersion: bigint): void {
+  listed(
+    resource: ApiResource,
+    objects: readonly JsonObject[],
+    listVersion: bigint,
+    namespaces: readonly string[] = ['*'],
+  ): void {
+    this.#deps.older?.listed(resource, objects, namespaces);
     this.#progress.readTo(resource, listVersion);
     this.#listedMs = this.#deps.now();
     const isNew = isObservedOnly(resource.group) && this.#deps.observed.baseline.load(resource) === undefined;
@@ -342,7 +350,9 @@ export class Attribution implements ObjectSink {
       this.#deps.observed.attest(judgement.approved);
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
-    const { scopes, observed, needsNoRecord } = this.#deps;
+    const { scopes, observed, older, needsNoRecord } = this.#deps;
+    const isUnrecorded = judgement === 'no-record' || judgement === 'unjustified' || judgement === 'absent';
+    if (isFirstSight && isUnrecorded && older?.has(version)) return this.#withoutRecord(tracked, version);
     const writes = possibleWrites(tracked, version);
     if (writes.every((write) => needsNoRecord?.(write))) return this.#withoutRecord(tracked, version);
     if (writes.some((write) => scopes?.predatesScope(write, version.resourceVersion)) && !observed.isFound(tracked.uid))

@@ -19,6 +19,7 @@ import { Attribution } from './attribution.ts';
 import type { ControllerWriteCheck } from './controller-write-check.ts';
 import { LateTickets } from './late-tickets.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
+import { OlderObjects } from './older-objects.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
 import { StoredBaselines } from './stored-baselines.ts';
 
@@ -135,6 +136,8 @@ function attributionOf(
   const { settings, http, watches, local, findings, policies, exclusions, now } = context;
   const { log, caughtUp, attestContext, approvals, writeCheck, stored, isPartOfGate, onFound } = deps;
   const records = new RecordReader(log);
+  const isFound = (uid: string): boolean =>
+    findings.open().some(({ objects }) => objects.some((object) => object.uid === uid));
   return new Attribution({
     records: (name) => records.of(name),
     body: (record) => records.body(record),
@@ -146,7 +149,7 @@ function attributionOf(
       attest: (change) => approvals.attest(change),
       needsVotes: (change) => holdsForAnybody(policies(), change),
       isPartOfGate: ({ object }) => isPartOfGate(object),
-      isFound: (uid) => findings.open().some(({ objects }) => objects.some((object) => object.uid === uid)),
+      isFound,
     },
     exclusions: exclusions.list,
     operators: () => exclusions.operators().known,
@@ -156,6 +159,7 @@ function attributionOf(
       return gate === undefined || gate.hooks.length === 0 ? undefined : BigInt(gate.throughVersion);
     },
     contents: new AcceptedContents(local, { context: attestContext }),
+    older: new OlderObjects(local, { gateSinceMs: () => findings.expectedGate()?.sinceMs, isFound }),
     scopes: findings.scopes,
     resourceOf: (apiVersion, kind) => watches().resourceOf(apiVersion, kind),
     writeCheck,

@@ -24,8 +24,13 @@ export interface ObjectSink {
   stopped(resource: ApiResource): void;
   /** Everything seen so far has been reported, and need not be read again. */
   isReported(resource: ApiResource): boolean;
-  /** All objects of a list at this version: any other object is deleted. */
-  listed(resource: ApiResource, objects: readonly JsonObject[], listVersion: bigint): void;
+  /** All objects of a list at this version, in the namespaces that match these globs: any other object is deleted. */
+  listed(
+    resource: ApiResource,
+    objects: readonly JsonObject[],
+    listVersion: bigint,
+    namespaces: readonly string[],
+  ): void;
   /** `content` is equal for two versions that differ only in bookkeeping or status; null if that cannot be told. */
   changed(resource: ApiResource, object: JsonObject, isDeleted: boolean, content: string | null): void;
 }
@@ -159,7 +164,7 @@ export class ResourceWatch {
     if (!isResumed) this.#beginHistory(items, version, undefined);
     else if (this.#sinceMs === Infinity) this.#beginHistory(items, version, this.#deps.position);
     const objects = items.map(({ object }) => object).filter((object) => object !== undefined);
-    this.#deps.sink?.listed(this.resource, objects, BigInt(version));
+    this.#deps.sink?.listed(this.resource, objects, BigInt(version), this.#compared);
   }
 
   #beginHistory(items: readonly ListedObject[], version: string, from: WatchPosition | undefined): void {

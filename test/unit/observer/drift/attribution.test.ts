@@ -5,6 +5,7 @@ import type { StartVerdict } from '../../../../src/observer/drift/api-server-sta
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
+import { OlderObjects } from '../../../../src/observer/drift/older-objects.ts';
 import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
@@ -134,7 +135,11 @@ beforeEach(() => {
   attribution = withCaughtUp(async () => isCaughtUp);
 });
 
-function withCaughtUp(caughtUp: () => Promise<boolean>, contents?: AcceptedContents): Attribution {
+function withCaughtUp(
+  caughtUp: () => Promise<boolean>,
+  contents?: AcceptedContents,
+  older?: OlderObjects,
+): Attribution {
   const read = {
     resourceOf: (apiVersion: string, kind: string) =>
       served.find((one) => one.kind === kind && apiVersion.endsWith(one.version)),
@@ -145,6 +150,7 @@ function withCaughtUp(caughtUp: () => Promise<boolean>, contents?: AcceptedConte
   return new Attribution({
     ...read,
     ...(contents && { contents }),
+    ...(older && { older }),
     writeCheck: new ControllerWriteCheck(read),
     records: ({ name }) =>
       records
@@ -183,6 +189,30 @@ test('P4 an object that was accepted without a record stays accepted after a res
   expect(await afterRestart(configMap(12))).toEqual([]);
   expect(await afterRestart(configMap(13, { data: { key: 'b' } }))).toEqual(['x no-record 13']);
   expect(await afterRestart(configMap(14))).toEqual(['x no-record 14']);
+});
+
+test('P4 an object that is older than the gate needs no record, but only when its namespace is first compared', async () => {
+  const { local } = await opened(temporaryFolder());
+  const [before, gate, time] = ['2020-01-01T00:00:00Z', '2021-01-01T00:00:00Z', '2022-01-01T00:00:00Z'];
+  const old = (name: string, metadata: JsonObject = {}): JsonObject =>
+    configMap(20, { name, metadata: { creationTimestamp: before, ...metadata } });
+  const afterRestart = async (globs: readonly string[], ...objects: readonly JsonObject[]): Promise<string[]> => {
+    const older = new OlderObjects(local, {
+      gateSinceMs: () => Date.parse(gate),
+      isFound: (uid) => uid === 'uid of found',
+    });
+    attribution = withCaughtUp(async () => true, new AcceptedContents(local, { context: () => context }), older);
+    attribution.listed(configMaps, objects, 1_000n, globs);
+    return (await check()).toSorted();
+  };
+  const running = old('running', { managedFields: [{ manager: 'operator', subresource: 'status', time }] });
+  const edited = old('edited', { managedFields: [{ manager: 'kubectl', time }] });
+  expect(
+    await afterRestart(['prod'], running, edited, old('found'), old('newer', { creationTimestamp: time })),
+  ).toEqual(['edited no-record 20', 'found no-record 20', 'newer no-record 20']);
+  expect(await afterRestart(['prod', 'shop'], running, old('backdated'), old('web', { namespace: 'shop' }))).toEqual([
+    'backdated no-record 20',
+  ]);
 });
 
 describe('an object is equal to its admitted record (P4)', () => {
