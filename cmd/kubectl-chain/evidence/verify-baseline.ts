@@ -4,7 +4,10 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { baselineOf } from '../../../src/modules/admission/results/baseline.ts';
 import { isFormOf, type ApprovedResult } from '../../../src/modules/admission/results/history.ts';
+import { adoptionKey } from '../../../src/modules/baselines/state-keys.ts';
+import type { Adoption } from '../../../src/modules/baselines/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
+import type { ChangeAttestation } from '../../../src/types/change.ts';
 import { identityIfAny } from '../chain/identity.ts';
 import { attestRulesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
@@ -18,6 +21,22 @@ import type { Verification } from './verification.ts';
 
 export const adoptedText = ({ adopted, proposal }: ApprovedResult): string =>
   `as adopted when policy ${adopted?.policy} began (${proposal === 0 ? 'genesis' : `proposal/${proposal}`})`;
+
+/** Whether observers adopted the object after this record, and not as the record left it: it may have changed in a gap. */
+export function isAdoptedSince(
+  session: Session,
+  record: number,
+  { attributes, commitment }: ChangeAttestation,
+): Promise<boolean> {
+  return evaluateOnState(session.reader, (docs) => {
+    const baseline = baselineOf(docs, nativeBackend.sha256, attributes);
+    if (baseline?.adopted === undefined) return false;
+    const isAsRecorded =
+      attributes.operation !== 'DELETE' &&
+      [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
+    return !isAsRecorded && record < (docs.get<Adoption>(adoptionKey(baseline.adopted.policy))?.leaf ?? -1);
+  });
+}
 
 /** Compares an object whose content is not in the log with its baseline; undefined if it has none. `records`: its history. */
 export async function verifyBaseline(

@@ -23,7 +23,7 @@ import { approvalOf } from './approval.ts';
 import { reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, type Verification } from './verification.ts';
-import { verifyBaseline } from './verify-baseline.ts';
+import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
 import { withPods } from './verify-pods.ts';
 import { jsonText } from '../output/json.ts';
@@ -191,7 +191,11 @@ async function verifyObject(
       reason: `the newest ${historyMax} records about this object do not contain it, and older ones were not read`,
     };
   const undecided = undecidedSince(records, object, latest?.record.index);
-  const isInLog = latest?.attestation !== undefined && latest.attributes.subresource === '' && undecided === '';
+  const isInLog =
+    latest?.attestation !== undefined &&
+    latest.attributes.subresource === '' &&
+    undecided === '' &&
+    !(await isAdoptedSince(session, latest.record.index, latest.attestation));
   const adopted = isInLog ? undefined : await verifyBaseline(session, object, records, options);
   if (latest === undefined)
     return {

@@ -1,9 +1,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { explainDifference } from '../../../../cmd/kubectl-chain/evidence/controller-writes.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import { spooled, written } from '../../modules/admission/spools.ts';
-import { notPersisted, type TestChain } from '../../app/test-chain.ts';
+import { baselineReport, baseOf } from '../../modules/baselines/reports.ts';
+import { notPersisted, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { attested, deployment, keys, newChain, updateRequest } from '../chain-fixtures.ts';
@@ -14,15 +16,17 @@ cleanUp();
 let world: World;
 let made: { chain: TestChain; node: FakeNode };
 
-beforeEach(() => {
+function begin(options: ChainOptions = {}): void {
   world = newWorld();
-  made = newChain();
+  made = newChain(options);
   world.transport = new FakeTransport().add(endpoint, made.node);
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [endpoint]);
   canonicalisesForMembers(made);
   world.kubectl = clusterOf(new Map([['/apis/apps/v1/namespaces/dev/deployments/web', deployment('v2', '7', 'dev')]]));
-});
+}
+
+beforeEach(() => begin());
 
 /** Admits an update of dev/web; returns its record. */
 function admit(from: string, to: string, request: object = {}): number {
@@ -55,6 +59,25 @@ test('a change that was admitted and never stored does not count, if enough obse
   expect(await verified()).toMatchObject({ code: 1, outcome: 'DRIFT', record: lost });
   made.chain.observe('gamma', [notPersisted(lost)]);
   expect(await verified()).toMatchObject({ code: 0, outcome: 'MATCH', record });
+});
+
+test.each([
+  ['v2', { outcome: 'MATCH', adopted: true }],
+  ['v3', { outcome: 'DRIFT' }],
+])('v2 of an object that was recorded as v1, and adopted as %s after a gap, gives %j', async (image, expected) => {
+  begin({ appVersion: 8, policies: [] });
+  const { chain, node } = made;
+  const { change, body } = attested(updateRequest('v0', 'v1', 'ci', 'dev'), 8);
+  node.bodies.set(change.bodyHash, body);
+  const { leaf: record } = chain.review(change);
+  chain.configure('alpha', [{ type: 'policy-put', ...namespacePolicy('dev', { approvals: 2 }), replaces: null }]);
+  const orgs = ['alpha', 'beta', 'gamma'];
+  for (const org of orgs) chain.vote(org, 1);
+  chain.advance(1_000).block();
+  const adopted = baseOf(attested(updateRequest(image, image, 'ci', 'dev'), 8).change);
+  for (const org of orgs)
+    chain.block(chain.sign(baselineReport(chain, org, [adopted], { policy: 'dev', proposal: 1 })));
+  expect(await verified()).toMatchObject({ ...expected, record });
 });
 
 describe('an object that a controller of Kubernetes has written since', () => {
