@@ -18,7 +18,7 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from './required-votes.ts';
-import { FREE_LINES, inventoryLines, warnModeLines } from './summary.ts';
+import { freeLines, inventoryLines, warnModeLines } from './summary.ts';
 
 export interface GovernOptions extends SigningOptions {
   readonly mode?: 'enforce' | 'warn';
@@ -71,7 +71,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
       plan.cluster.namespaces === undefined,
       "So do the cluster's mutating webhooks and admission policies: a change of one without votes is a finding.",
     ),
-    ...FREE_LINES,
+    ...freeLines(policies),
   ]);
   if (inventories !== undefined) {
     const surveys: Survey[] = [];

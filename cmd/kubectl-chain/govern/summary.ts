@@ -1,7 +1,10 @@
 /** What the commands say about a namespace before they ask. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Policy, Selector } from '../../../src/governance/policy.ts';
 import type { Inventory } from '../cluster/inventory.ts';
 import { counted, when } from '../config/change-review.ts';
 import { FREE_WRITES, NEVER_ASKED } from '../policies/namespace-policy.ts';
+import { selectorText } from '../policies/policy-weakenings.ts';
 
 const NAMED_MAX = 8;
 
@@ -20,14 +23,32 @@ export function inventoryLines({ namespace, objects, forbidden, errors }: Invent
   ];
 }
 
-export const FREE_LINES: readonly string[] = [
-  'Free, without votes:',
+const freeList = (heading: string, excluded: readonly string[]): readonly string[] => [
+  heading,
   ...[
-    ...FREE_WRITES.map(({ title }) => title),
+    ...excluded,
     'what the controllers of Kubernetes and exempt programs write',
     ...NEVER_ASKED.map(({ title }) => `${title} (not recorded)`),
   ].map((title) => `  - ${title}`),
 ];
+
+const STANDARD_TITLES = FREE_WRITES.map(({ title }) => title);
+
+export const FREE_LINES = freeList('Free, without votes:', STANDARD_TITLES);
+
+/** One list if all policies have the standard exclusions, otherwise one for each. */
+export function freeLines(policies: readonly Pick<Policy, 'name' | 'spec'>[]): readonly string[] {
+  const lists = policies.map(({ name, spec }) => ({ name, titles: spec.exclude.map((one) => titleOf(one, name)) }));
+  if (lists.every(({ titles }) => isDeepStrictEqual(new Set(titles), new Set(STANDARD_TITLES)))) return FREE_LINES;
+  return lists.flatMap(({ name, titles }) => freeList(`Free in ${name}, without votes:`, titles));
+}
+
+function titleOf(exclusion: Selector, namespace: string): string {
+  const text = selectorText(exclusion);
+  return (
+    FREE_WRITES.find(({ selector }) => selectorText({ ...selector, namespaces: [namespace] }) === text)?.title ?? text
+  );
+}
 
 export function warnModeLines(namespaces: readonly string[]): readonly string[] {
   return [

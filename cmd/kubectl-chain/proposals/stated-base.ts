@@ -135,10 +135,13 @@ async function checkAgainstState(
     isApproved || witnessed.reviews.some((one) => one.proposal === id && one.base === commitment.base && one.seen >= 0);
   const unvoted = witnessed.unvoted.filter((path) => path !== '');
   const since = unvoted.length === 0 ? '' : ` (${named(unvoted)})`;
+  const updatesApproved = lasting !== undefined && attributes.operation === 'UPDATE';
+  const exception =
+    updatesApproved || results.approved[0]?.adopted !== undefined
+      ? ', unless a write in another API version keeps them from comparing it'
+      : '';
   const isUnconfirmed =
-    lasting !== undefined &&
-    attributes.operation === 'UPDATE' &&
-    witnessed.reviews.some((one) => one.proposal === id && isIncomparable(one, attributes.version));
+    updatesApproved && witnessed.reviews.some((one) => one.proposal === id && isIncomparable(one, attributes.version));
   const warning =
     isUnconfirmed && !isSeen
       ? `has changed without votes in another API version${since}, so the hooks cannot confirm the old object; the approval also allows to undo that`
@@ -146,7 +149,7 @@ async function checkAgainstState(
         ? ''
         : isSeen
           ? `has changed without votes since the old object${since}; the approval also allows to undo that`
-          : `has another old object than record ${newest.leaf} left; the approval counts only if the hooks see the stated one`;
+          : `has another old object than record ${newest.leaf} left; the approval counts only if the hooks see the stated one${exception}`;
   if (isApproved || shown.body.whole.new === null) return { ...CONFIRMED, warning };
   const before = lasting && (await approved(lasting));
   if (lasting === undefined || before === undefined)

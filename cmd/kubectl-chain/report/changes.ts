@@ -1,3 +1,4 @@
+import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import { recordOf } from '../../../src/client/answer.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
@@ -69,7 +70,10 @@ export class Changes {
       if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes)) continue;
       this.controlPlaneWrites += 1;
       if (!this.#scope.withControlPlane) continue;
-      const notes = ['a write of the control plane: recorded without a decision and without its content'];
+      const what = write.attributes.paths.includes(LAST_APPLIED_PATH)
+        ? "only kubectl's last-applied-configuration"
+        : 'the control plane';
+      const notes = [`a write of ${what}: recorded without a decision and without its content`];
       this.#waiting.push(newRow('change', timeMs, { ...fieldsOf(write.attributes), record: index, entry, notes }));
     }
   }
