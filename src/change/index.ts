@@ -4,7 +4,7 @@ export { openBody, verifyBody, type Attested, type VerifiedBody } from './body.t
 export { checkCondition } from './cel/evaluator.ts';
 export { CLUSTER_KEY_BYTES, clusterKeyId, deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 export type { WholeChange } from './canonical/canonical-change.ts';
-export { LAST_APPLIED_PATH, normalise } from './canonical/normalise.ts';
+export { LAST_APPLIED_PATH, normalise, withoutLastApplied } from './canonical/normalise.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';

@@ -51,12 +51,20 @@ function normaliseMetadata(metadata: JsonObject, review: Review): JsonObject {
   const dropped = [...BOOKKEEPING];
   if (review.operation === 'CREATE') dropped.push('uid');
   if (review.operation === 'DELETE') dropped.push(...DELETION_MARKS);
-  const result = without(metadata, dropped);
+  return dropLastApplied(without(metadata, dropped));
+}
+
+export function withoutLastApplied(object: JsonObject): JsonObject {
+  const metadata = member(object, 'metadata');
+  return isObject(metadata) ? withMember(object, 'metadata', dropLastApplied(metadata)) : object;
+}
+
+function dropLastApplied(metadata: JsonObject): JsonObject {
   const annotations = member(metadata, 'annotations');
-  if (!isObject(annotations) || !Object.hasOwn(annotations, LAST_APPLIED)) return result;
+  if (!isObject(annotations) || !Object.hasOwn(annotations, LAST_APPLIED)) return metadata;
   const kept = without(annotations, [LAST_APPLIED]);
   // If the map contained only this annotation, remove the map too. An empty map that was sent stays.
-  return withMember(result, 'annotations', Object.keys(kept).length === 0 ? undefined : kept);
+  return withMember(metadata, 'annotations', Object.keys(kept).length === 0 ? undefined : kept);
 }
 
 /** Empty lists in the form in which they are read back: `rules: []` of a Role becomes null in the store. */

@@ -1,5 +1,5 @@
 import { canonicalText } from '../../codec/index.ts';
-import { textAt, type Exclusion } from '../../change/index.ts';
+import { textAt, withoutLastApplied, type Exclusion } from '../../change/index.ts';
 import type { FoundReason } from '../../modules/findings/types.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
@@ -212,7 +212,9 @@ async function canFollow(
   object: JsonObject,
   oldObject: JsonObject,
 ): Promise<boolean> {
-  const [after, before] = [withoutNullTimestamps(object), withoutNullTimestamps(oldObject)];
+  // A version that changed only last-applied-configuration is not judged, so the old object may be from before it.
+  const after = withoutLastApplied(withoutNullTimestamps(object));
+  const before = withoutLastApplied(withoutNullTimestamps(oldObject));
   if (isExcludedWrite(operators, 'UPDATE', resource, after, before)) return true;
   if (!keepsWorkload(resource, after, before)) return false;
   if (isExcludedWrite(exclusions, 'UPDATE', resource, after, before)) return true;

@@ -914,3 +914,18 @@ test('an upgrade to Kubernetes 1.34, which drops the null timestamps of template
   attribution.changed(deployments, web('13', { creationTimestamp: '2026-01-01T00:00:00Z' }, '2'), false, null);
   expect(await check()).toEqual(['web no-record 13']);
 });
+
+test("a controller's write after a move to server-side apply is no finding", async () => {
+  const revision = 'deployment.kubernetes.io/revision';
+  const web = (resourceVersion: string, annotations: JsonObject): JsonObject => ({
+    metadata: { name: 'web', namespace: 'prod', uid: 'web', resourceVersion, annotations },
+  });
+  const lastApplied = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
+  attribution.listed(deployments, [web('9', { [revision]: '1', ...lastApplied })], 10n);
+  attribution.changed(deployments, web('11', { [revision]: '2', ...lastApplied }), false, 'second');
+  attribution.changed(deployments, web('12', { [revision]: '2' }), false, 'second');
+  attribution.changed(deployments, web('13', { [revision]: '3' }), false, 'third');
+  expect(await check()).toEqual([]);
+  attribution.changed(deployments, web('14', { [revision]: '4', other: 'x' }), false, 'fourth');
+  expect(await check()).toEqual(['web no-record 14']);
+});
