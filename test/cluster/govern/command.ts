@@ -1,13 +1,25 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { createHttpsClient } from '../../../tools/control-plane/request.ts';
 import { world } from './shared-playground.ts';
 
 const NAMESPACE = 'market';
-const SYNCER = `system:serviceaccount:${NAMESPACE}:syncer`;
 
 const kubectl = (line: string) => world.playground.kubectl('admin', [...line.split(' '), `--namespace=${NAMESPACE}`]);
 const propose = (line: string) => world.playground.chain('alice', ['propose', 'govern', ...line.split(' ')]);
-const patch = (name: string, value: string, user: string) =>
-  kubectl(`patch configmap ${name} -p {"data":{"a":"${value}"}} --as=${user} --field-manager=syncer`);
+let token: string;
+
+/** The HTTP status. It uses a token, because impersonating an exempt account is a finding. */
+async function patchAsSyncer(value: string): Promise<number> {
+  const { apiServerUrl, caFile } = world.playground.cluster;
+  const client = createHttpsClient(apiServerUrl, caFile);
+  const answer = client.request(`/api/v1/namespaces/${NAMESPACE}/configmaps/rates?fieldManager=syncer`, {
+    method: 'PATCH',
+    contentType: 'application/merge-patch+json',
+    headers: { authorization: `Bearer ${token}` },
+    body: { data: { a: value } },
+  });
+  return (await answer.finally(() => client.close())).status;
+}
 
 async function decide(flags: string): Promise<string> {
   const { stdout, stderr } = await propose(`${NAMESPACE} ${flags} --yes -o=jsonpath={.proposal}`);
@@ -28,10 +40,11 @@ describe('propose govern', () => {
       'create rolebinding reader --clusterrole=view --user=reader',
     ])
       await kubectl(line);
+    token = (await kubectl('create token syncer')).stdout.trim();
   });
 
   test('names a misspelt namespace, counts objects, and offers exemptions and covers', async () => {
-    await expect.poll(async () => (await patch('rates', '1', SYNCER)).code, { timeout: 60_000 }).toBe(0);
+    await expect.poll(() => patchAsSyncer('1'), { timeout: 60_000 }).toBe(200);
     await world.committee.decidedEverywhere();
     const { stderr } = await propose(`${NAMESPACE} makret --cover=rbac --dry-run`);
     expect(stderr).toContain('the namespace makret does not exist (did you mean market?)');
@@ -55,7 +68,7 @@ describe('propose govern', () => {
       stderr: expect.stringContaining('Warning'),
     });
     await decide('--mode=enforce');
-    expect(await patch('rates', '2', SYNCER)).toMatchObject({ code: 0 });
+    expect(await patchAsSyncer('2')).toBe(200);
     expect((await kubectl('label configmap rates b=1')).stderr).toContain('GOVERNANCE_VOTES_REQUIRED');
   });
 });
