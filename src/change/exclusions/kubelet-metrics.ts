@@ -26,7 +26,10 @@ export const KUBELET_METRICS: Exclusion = {
   resources: ['nodes/proxy'],
   where: {
     alternatives: [
-      [fieldTest('is', 'path', 'after in args', PATHS), celTest('kubelet', `has(request.name) && request.name.matches('${KUBELET}')`)],
+      [
+        fieldTest('is', 'path', 'after in args', PATHS),
+        celTest('kubelet', `has(request.name) && request.name.matches('${KUBELET}')`),
+      ],
     ],
     holds: ({ name, object }) => isKubeletMetrics(name, textAt(object ?? undefined, 'path')),
   },

@@ -116,6 +116,7 @@ function otherValues(value: unknown): unknown[] {
     '2027-07',
     'embedded',
     'all',
+    'none',
   ];
   return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
 }
