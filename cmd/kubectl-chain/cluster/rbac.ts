@@ -15,6 +15,7 @@ interface PolicyRule {
 interface Grant {
   /** Empty for the whole cluster. */
   readonly namespace: string;
+  readonly role: string;
   readonly users: readonly string[];
   readonly groups: readonly string[];
   readonly rules: readonly PolicyRule[];
@@ -63,6 +64,7 @@ export function rbacOf(objects: readonly JsonObject[]): Rbac {
       );
       return {
         namespace,
+        role: textAt(binding, 'roleRef', 'name'),
         users: [...subjects('User').map((one) => textAt(one, 'name')), ...accounts],
         groups: subjects('Group').map((one) => textAt(one, 'name')),
         rules:

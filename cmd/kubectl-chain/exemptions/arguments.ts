@@ -69,7 +69,14 @@ export function readFlags(words: readonly string[], options: ExemptionOptions): 
     throw usage('--operation, --name and --path need --resource');
   if (options.remove === true && (profile ?? options.path) !== undefined)
     throw usage('--remove takes neither --profile nor --path');
-  return { users, namespaces, profile, entries: listed(options.resource).map((type) => entryOf(type, options)) };
+  const entries = listed(options.resource).flatMap((type) => withEffects(entryOf(type, options)));
+  return { users, namespaces, profile, entries };
+}
+
+/** An eviction also counts as the deletion of its Pod, so its entry alone would exempt nothing. */
+function withEffects(entry: Selector): readonly Selector[] {
+  if (entry.resources?.[0]?.resource !== 'pods/eviction') return [entry];
+  return [entry, { ...entry, operations: ['DELETE'], resources: [{ group: '', resource: 'pods' }] }];
 }
 
 const OPERATIONS: readonly Operation[] = [...WRITE, 'CONNECT'];

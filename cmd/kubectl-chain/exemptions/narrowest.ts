@@ -58,7 +58,9 @@ function groupsOf(
 
 /** The groups for which a role gives the user the status of custom resources by name, as the roles of operators do. */
 export function groupsByRole({ rbac = [], inventory }: Survey, user: string): readonly string[] {
-  return rulesOf(rbac, user, inventory.namespace)
+  // Charts aggregate such rules into the roles of people, too.
+  const own = rbac.filter(({ role }) => role !== 'edit' && role !== 'admin');
+  return rulesOf(own, user, inventory.namespace)
     .filter(({ verbs = [] }) => verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)))
     .filter(({ resources = [] }) => resources.some((resource) => resource.endsWith('/status')))
     .flatMap(({ apiGroups = [] }) => apiGroups.filter(isCustom));
@@ -157,8 +159,8 @@ function entryFor(write: ChangeAttributes): Selector {
 /** Pods come and go, and whoever scales or reports on one object does so for the next one. */
 function namesFor(write: ChangeAttributes): readonly string[] | undefined {
   const { operation, resource, subresource, name } = write;
-  if (name === '' || ['scale', 'status'].includes(subresource) || (resource === 'pods' && operation !== 'CONNECT'))
-    return undefined;
+  const isAnyPod = resource === 'pods' && operation !== 'CONNECT' && !write.generatedName;
+  if (name === '' || ['scale', 'status'].includes(subresource) || isAnyPod) return undefined;
   // A random suffix, after the hash of a template; or a time.
   return [
     isGenerated(write)

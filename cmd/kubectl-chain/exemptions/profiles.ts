@@ -115,10 +115,9 @@ export const PROFILES: readonly Profile[] = [
 /** Installed beside these controllers, under similar names. */
 const COMPANION = /cainjector|webhook|metrics|cert-controller|startupapicheck|:default$/;
 
-/** The name of an account counts before its namespace. */
+/** The namespace of an account does not count: other programs run there too. */
 export function profileNamed(name: string): Profile | undefined {
-  const fitting = (text: string): Profile | undefined => PROFILES.find(({ pattern }) => pattern.test(text));
-  return COMPANION.test(name) ? undefined : (fitting(name.replace(/^.*:/, '')) ?? fitting(name));
+  return COMPANION.test(name) ? undefined : PROFILES.find(({ pattern }) => pattern.test(name.replace(/^.*:/, '')));
 }
 
 /** What operators make for their custom resources. */

@@ -77,7 +77,7 @@ function entriesOf(
   );
 }
 
-const isRelease = ({ operation, group, resource, subresource, paths, owner }: ChangeAttributes): boolean =>
+export const isRelease = ({ operation, group, resource, subresource, paths, owner }: ChangeAttributes): boolean =>
   (group === 'apps' || resource === 'cronjobs') &&
   subresource === '' &&
   owner === undefined &&

@@ -22,7 +22,7 @@ import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { readFlags, usage, writesAt, type ExemptionOptions } from './arguments.ts';
-import { distinct, overlaps, without, writesText } from './selectors.ts';
+import { distinct, isOutsideNamespaces, overlaps, without, writesText } from './selectors.ts';
 import { targetsOf, wantedEntries, type Request } from './wanted.ts';
 import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
 
@@ -144,7 +144,7 @@ function removal(
     (entries.length > 0 ? entries : [{}]).map((entry): Selector => ({
       ...entry,
       users: [user],
-      ...(!isEverywhere && { namespaces: [namespace] }),
+      ...(!isEverywhere && !isOutsideNamespaces(entry) && { namespaces: [namespace] }),
     })),
   );
   const users = usersIn(taken);
@@ -165,6 +165,8 @@ function removal(
   });
   const operators = taken.reduce(withoutOperators, cluster.operators ?? []);
   if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }, appVersion));
+  else if (canonicalText(operators) !== canonicalText(cluster.operators ?? []))
+    session.terminal.stderr("warning: the cluster's record still exempts these writes: leave out --policy\n");
   if (changes.length > 0) return changes;
   const exempt = distinct([
     ...usersIn(policies.flatMap(({ spec }) => spec.exclude)),

@@ -37,7 +37,10 @@ export async function reviewExemption(
         `${names(running)} can then run any code there, with the Secrets and ServiceAccounts of the namespace`,
       ),
     ],
-    notes: when(removed.length > 0, `the removed writes of ${names(removed)} need votes again`),
+    notes: when(
+      removed.length > 0,
+      `the removed writes of ${names(removed)} need votes again, unless another exemption covers them`,
+    ),
     diff: yamlDiff(listed(removed), listed(added)),
   };
   return withStandIns(context, review, usersIn(granted), policy?.spec.clusters ?? ['*']);

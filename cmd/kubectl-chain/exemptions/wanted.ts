@@ -18,7 +18,7 @@ import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import { deployerError, usage, type Flags } from './arguments.ts';
 import { boundTo, covering, isLiteral, profileEntries, profileOf } from './narrowest.ts';
-import { neededBy, unknownProgramError } from './programs.ts';
+import { isRelease, neededBy, unknownProgramError } from './programs.ts';
 import { distinct, isOutsideNamespaces, merged } from './selectors.ts';
 import { surveyOf, type Survey } from './survey.ts';
 
@@ -64,6 +64,8 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
     throw usage(
       `the refused user ${person} is no ServiceAccount, and exemptions are for programs: if it is one, add --actor ${person}`,
     );
+  if (request.namespaces.length > 0 && entries.length === 0 && refused.some(({ namespace }) => namespace === ''))
+    throw usage('the refused object has no namespace: leave out -n');
   await Promise.all([checkServed(request), warnOfNamespaces(request)]);
   const wanted: Selector[] = [];
   for (const { user, namespace, writes } of targets)
@@ -102,6 +104,8 @@ async function derived(
   // Its other requests tell what the program is. They get no entries of their own: somebody else may have sent them under its name.
   const seen = [...writes, ...survey.logged];
   const profile = request.profile ?? profileOf(survey, user, seen);
+  if (profile === undefined && writes.some((write) => isRelease(write) && !write.generatedName))
+    throw deployerError(user);
   const note =
     profile === undefined
       ? `${shortUser(user)} is no known program, so this covers only writes like the refused ones; if it needs more, give --profile or --resource`

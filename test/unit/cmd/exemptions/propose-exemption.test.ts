@@ -61,6 +61,8 @@ test.each<[string, Partial<ChangeAttributes>, Partial<ChangeAttributes>, Partial
   ['an annotation', { paths: ['/metadata/annotations/at'] }, {}, { paths: ['/metadata/annotations/at', '/spec/paused'] }],
   ['a status with metadata', { subresource: 'status', paths: ['/metadata/labels/a', '/status/b'] }, {}, { subresource: '', paths: ['/spec/paused'] }],
   ['a generated name', { ...CREATE, name: 'backup-x7k2p', generatedName: true }, { name: 'backup-b4x9z' }, { name: 'web' }],
+  ['a generated Pod', { ...CREATE, group: '', resource: 'pods', name: 'run-x7k2p', generatedName: true }, { name: 'run-b4x9z' }, { name: 'web-0' }],
+  ['a neighbour of Velero', { ...SECRET, user: 'system:serviceaccount:velero:reporter' }, {}, { ...CREATE, name: 'other' }],
   ['an owned Pod', { ...CREATE, group: '', resource: 'pods', owner: 'Db.a.example' }, { operation: 'DELETE' }, { owner: 'Db.b.example' }],
 ])('the exemption for %s covers its repetition, and nothing beside it', async (_what, first, again, beyond) => {
   write({ name: 'unrelated' });
@@ -111,6 +113,12 @@ test('--remove takes only what it names, from policies and from the record of th
   expect(operators()).toBeUndefined();
 });
 
+test('an exemption for evictions covers the deletion that they amount to', async () => {
+  await exempt('--serviceaccount=ops:bot -n=prod-web --resource=pods/eviction');
+  const pod = { ...CREATE, group: '', resource: 'pods' };
+  expect([{ ...pod, subresource: 'eviction' }, pod].map(decision)).toEqual(['ADMITTED', 'REFUSED']);
+});
+
 test('P9 under rules 7 it edits the policy, and the chain refuses what is new', async () => {
   begin(7);
   expect(await exempt('--serviceaccount=ops:bot -n=prod-web --profile=operator')).toContain('propose upgrade');
@@ -152,6 +160,7 @@ test.each([
 test.each([
   [{ user: 'ann@alpha' }, 'is no ServiceAccount'],
   [{ user: account('argocd-application-controller') }, 'looks like a deployer'],
+  [{ paths: ['/spec/template/spec/containers/[name=web]/image'] }, 'looks like a deployer'],
   [{ name: '*' }, 'would be read as a pattern'],
 ])('a refusal with %j gives no exemption', async (attributes, words) => {
   const { out, err } = await run(`exemption record/${write(attributes).leaf}`);
