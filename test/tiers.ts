@@ -39,7 +39,7 @@ const isChart = (file: string): boolean => file === 'test/install/chart.test.ts'
  * signatures within four. Kubernetes' storage tests have limits of their own.
  */
 export const EXCLUSIVE_FILES = [
-  ...['attribution', 'bypass', 'mutations', 'store', 'store-signers', 'zones'].map(
+  ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'store-signers', 'zones'].map(
     (name) => `test/cluster/${name}.test.ts`,
   ),
   'test/fault/etcd/storage.test.ts',

@@ -68,7 +68,7 @@ describe('propose govern', () => {
       stderr: expect.stringContaining('Warning'),
     });
     await decide('--mode=enforce');
-    expect(await patchAsSyncer('2')).toBe(200);
     expect((await kubectl('label configmap rates b=1')).stderr).toContain('GOVERNANCE_VOTES_REQUIRED');
+    expect(await patchAsSyncer('2')).toBe(200);
   });
 });

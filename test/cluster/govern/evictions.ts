@@ -41,7 +41,10 @@ function podOf(app: string, gone?: string): Promise<string> {
       'GET',
       `${PODS}?labelSelector=app%3D${app}&fieldSelector=status.phase%3DRunning`,
     );
-    return (items as KubeObject[]).map(({ metadata }) => metadata?.name).find((name) => name !== gone);
+    return (items as KubeObject[])
+      .filter(({ metadata = {} }) => !('deletionTimestamp' in metadata))
+      .map(({ metadata }) => metadata?.name)
+      .find((name) => name !== gone);
   }, WAIT);
 }
 
@@ -139,6 +142,7 @@ describe('an eviction in a governed namespace', { timeout: 300_000 }, () => {
         objects.map(({ name, reason, by }) => [name, reason, by.length > 1]),
       );
     await expect.poll(found, WAIT).toEqual([['bare', 'deleted', true]]);
+    await committee.decidedEverywhere();
     const [finding] = await openFindings(committee.reader);
     const { stdout } = await playground.chain('alice', ['propose', 'ratify', `finding/${finding?.id}`, '--yes']);
     await committee.approve(proposalIn(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');

@@ -103,6 +103,7 @@ describe('exemptions', { timeout: 300_000 }, () => {
     ]);
     await vi.waitUntil(async () => (await send('manager', { path: pathTo('pods') })) === '', eventually);
     expect(await send('manager', create('pods', { name: 'db-1', ...ownedBy('Database') }, POD))).toBe('');
+    await committee.decidedEverywhere();
   }, 300_000);
 
   afterAll(() => client.close());
