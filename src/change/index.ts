@@ -5,6 +5,17 @@ export { checkCondition } from './cel/evaluator.ts';
 export { CLUSTER_KEY_BYTES, clusterKeyId, deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 export type { WholeChange } from './canonical/canonical-change.ts';
 export { LAST_APPLIED_PATH, normalise, withoutLastApplied } from './canonical/normalise.ts';
+export { comparable, withoutNullTimestamps } from './compare/comparable.ts';
+export {
+  requestedReplicas,
+  type PartialWrites,
+  withoutDeletionMarks,
+  withoutPartialWrites,
+} from './compare/partial-writes.ts';
+export { excludedWrites, isExcludedWrite } from './exclusions/excluded-writes.ts';
+export { isGuardPolicy } from './gate/guard-policy.ts';
+export { isTerminating } from './metadata.ts';
+export { keepsWorkload } from './workloads/keeps-workload.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';

@@ -1,15 +1,9 @@
 import { textAt } from '../change/index.ts';
 import type { JsonObject } from '../types/json.ts';
 import type { KubeHttp } from './kube-http.ts';
+import type { ApiResource } from '../types/api-resource.ts';
 
-/** A resource in one served version. */
-export interface ApiResource {
-  readonly group: string;
-  readonly version: string;
-  readonly resource: string;
-  readonly kind: string;
-  readonly namespaced: boolean;
-}
+export type { ApiResource };
 
 /** One answer with all groups. An API server without this format lists the groups instead. */
 const aggregated = ['v2', 'v2beta1']

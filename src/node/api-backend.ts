@@ -35,7 +35,7 @@ import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
-import { policiesOf } from '../observer/log/current-policies.ts';
+import { policiesOf } from '../views/current-policies.ts';
 import { ANYBODY, type Bodies } from '../replica/bodies.ts';
 import type { Checkpoints } from '../replica/signing/checkpoints.ts';
 import { type ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';

@@ -9,7 +9,7 @@ import { OutageDetector } from '../../webhook/ledger/outage-detector.ts';
 import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
 import type { TicketService } from '../../webhook/ledger/tickets.ts';
 import type { ErrorCode } from '../errors/registry.ts';
-import { ClusterScopes } from '../observer/log/cluster-scopes.ts';
+import { ClusterScopes } from '../views/cluster-scopes.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';

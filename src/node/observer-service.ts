@@ -14,7 +14,7 @@ import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservationPayload, ObservedResult } from '../modules/admission/types.ts';
 import type { Store } from '../store/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
-import { policiesOf } from '../observer/log/current-policies.ts';
+import { policiesOf } from '../views/current-policies.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';

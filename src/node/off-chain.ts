@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { nativeBackend } from '../crypto/index.ts';
 import { KEY } from '../machine/state-keys.ts';
-import { attestationAt } from '../observer/log/stored-leaf.ts';
+import { attestationAt } from '../views/stored-leaf.ts';
 import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';
 import { stateDocument } from '../replica/state-document.ts';

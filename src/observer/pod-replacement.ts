@@ -1,5 +1,5 @@
 /** Whether a Pod would come back after its eviction. The review of an eviction shows only a name, so the webhook asks this node's observer. */
-import { at, customOwnerOf, isList, textAt } from '../change/index.ts';
+import { at, customOwnerOf, isList, textAt, isTerminating } from '../change/index.ts';
 import { dependsOnReplacement, EVICTION } from '../governance/free-evictions.ts';
 import { matchedPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
@@ -9,7 +9,7 @@ import type { OperatorWrites } from '../types/chain.ts';
 import type { ChangeAttributes, ObjectPlace } from '../types/change.ts';
 import type { JsonObject } from '../types/json.ts';
 import { controllerOf, type ControllerRef, type TraceDeps } from './drift/owner-chain.ts';
-import { isTerminating, uidOf } from './drift/tracked-object.ts';
+import { uidOf } from './drift/tracked-object.ts';
 
 const PODS: ApiResource = { group: '', version: 'v1', resource: 'pods', kind: 'Pod', namespaced: true };
 const NODES: ApiResource = { group: '', version: 'v1', resource: 'nodes', kind: 'Node', namespaced: false };

@@ -11,11 +11,11 @@ import {
   isProbe,
   jsonEqual,
   textAt,
+  isGuardPolicy,
   type AttestContext,
 } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { holdsForAnybody } from '../../governance/match.ts';
-import { isGuardPolicy } from '../../observer/detectors/guard-policy-detector.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { Governance, MainState } from './governance.ts';
 import { normalSides, reviewOf, type ObjectWrite } from './object-write.ts';

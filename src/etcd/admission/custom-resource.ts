@@ -1,5 +1,4 @@
-import { at, isList, isObject, textAt } from '../../change/index.ts';
-import { isTerminating } from '../../observer/drift/tracked-object.ts';
+import { at, isList, isObject, textAt, isTerminating } from '../../change/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { StoredResource } from './keys.ts';
 

@@ -1,5 +1,13 @@
-import { at, isList, jsonEqual, normalise, textAt, withMember, type Review } from '../../change/index.ts';
-import { withoutNullTimestamps } from '../../observer/watch/comparable.ts';
+import {
+  at,
+  isList,
+  jsonEqual,
+  normalise,
+  textAt,
+  withMember,
+  withoutNullTimestamps,
+  type Review,
+} from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { ObjectPlace, Operation } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';

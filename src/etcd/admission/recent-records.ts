@@ -1,7 +1,7 @@
 import { nativeBackend } from '../../crypto/index.ts';
 import { previousLeaf } from '../../ledger/audit-index.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
-import { blockTimeMs, payloadOf, recordAt } from '../../observer/log/stored-leaf.ts';
+import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { auditKey } from '../../schema/audit-keys.ts';

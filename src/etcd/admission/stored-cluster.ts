@@ -1,6 +1,6 @@
 import { at, textAt, type ControllerPrecondition } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import { ControllerWriteCheck } from '../../observer/drift/controller-write-check.ts';
+import { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { KeyValue, StoreView } from '../ports.ts';
 import { CustomResource } from './custom-resource.ts';

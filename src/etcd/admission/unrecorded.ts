@@ -1,8 +1,14 @@
-import { at, jsonEqual, preconditionOf, type ControllerPrecondition, type Exclusion } from '../../change/index.ts';
-import { excludedWrites } from '../../observer/drift/excluded-writes.ts';
-import { keepsWorkload } from '../../observer/drift/judge.ts';
-import { withoutPartialWrites } from '../../observer/drift/partial-writes.ts';
-import { isTerminating } from '../../observer/drift/tracked-object.ts';
+import {
+  at,
+  jsonEqual,
+  preconditionOf,
+  excludedWrites,
+  keepsWorkload,
+  withoutPartialWrites,
+  isTerminating,
+  type ControllerPrecondition,
+  type Exclusion,
+} from '../../change/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { Governance } from './governance.ts';
 import {

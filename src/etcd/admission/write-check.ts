@@ -4,14 +4,14 @@ import {
   isObservedOnly,
   jsonEqual,
   textAt,
+  withoutDeletionMarks,
+  isTerminating,
   type AttestContext,
   type ControllerPrecondition,
 } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { holdsForAnybody, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../machine/state-keys.ts';
-import { withoutDeletionMarks } from '../../observer/drift/partial-writes.ts';
-import { isTerminating } from '../../observer/drift/tracked-object.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { UserBinding } from '../../types/chain.ts';
 import type { JsonObject } from '../../types/json.ts';

@@ -9,7 +9,7 @@ import type { Detector } from '../detectors/detector.ts';
 import type { Attribution } from '../drift/attribution.ts';
 import { progressOf, type WatchProgress } from '../health.ts';
 import type { RecordSources } from '../log/record-reader.ts';
-import { attestationAt } from '../log/stored-leaf.ts';
+import { attestationAt } from '../../views/stored-leaf.ts';
 import { leafOfTransaction } from '../log/transaction-leaf.ts';
 import { hasRead, type ResourceWatch } from '../watch/resource-watch.ts';
 import { AuditDetector } from './audit-detector.ts';

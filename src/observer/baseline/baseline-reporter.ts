@@ -11,7 +11,7 @@ import type { DetectorContext } from '../context.ts';
 import type { Attribution } from '../drift/attribution.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { RecordReader, type RecordSources } from '../log/record-reader.ts';
-import { recordAt } from '../log/stored-leaf.ts';
+import { recordAt } from '../../views/stored-leaf.ts';
 import { takeSnapshot, type ListedObject, type Snapshot } from './snapshot.ts';
 
 /** Base64 and the envelope bring this near the limit of a transaction. */

@@ -1,4 +1,4 @@
-import { attestRequest, textAt, type AttestContext } from '../../change/index.ts';
+import { attestRequest, textAt, isTerminating, type AttestContext } from '../../change/index.ts';
 import { pathOf } from '../../codec/object-path.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { governsObject } from '../../governance/governed-object.ts';
@@ -14,7 +14,7 @@ import { baselineObject } from '../../modules/baselines/formats.ts';
 import { FORMS_MAX, type BaselineObject } from '../../modules/baselines/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { controllerOf } from '../drift/owner-chain.ts';
-import { isTerminating, objectNameOf, uidOf } from '../drift/tracked-object.ts';
+import { objectNameOf, uidOf } from '../drift/tracked-object.ts';
 import { needsNoRecord } from '../governed-resources.ts';
 import { requestOf } from '../watch/normalised-object.ts';
 

@@ -1,8 +1,8 @@
-import { canaryNamespace, isProbe, RECORD_HOOK } from '../../change/index.ts';
+import { canaryNamespace, isProbe, RECORD_HOOK, isGuardPolicy } from '../../change/index.ts';
 import { CanaryDetector, type CanaryRound } from './canary-detector.ts';
 import { zonedHooks } from './zoned-hooks.ts';
 import type { Detector } from './detector.ts';
-import { GuardPolicyDetector, isGuardPolicy } from './guard-policy-detector.ts';
+import { GuardPolicyDetector } from './guard-policy-detector.ts';
 import { clusterVersion, NewHookReporter } from '../report/new-hook-reporter.ts';
 import { reportScope, type ScopeReport } from '../report/scope-reporter.ts';
 import { Informer } from '../../kube/informer.ts';

@@ -12,12 +12,6 @@ const SUBJECT = 'policy';
 /** `install` replaces the guard of an earlier release, which is no finding. */
 const EDITIONS = [GUARD_VALIDATIONS, FORMER_GUARD_VALIDATIONS];
 
-/** Whether this detector is responsible for the object. */
-export function isGuardPolicy(object: JsonObject): boolean {
-  const isOfKind = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'].includes(textAt(object, 'kind'));
-  return isOfKind && textAt(object, 'metadata', 'name') === GUARD_NAME;
-}
-
 interface Deps {
   readonly policies: Informer;
   readonly bindings: Informer;

@@ -14,7 +14,7 @@ import { possibleWrites } from './open-writes.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
-import type { ClusterScopes } from '../log/cluster-scopes.ts';
+import type { ClusterScopes } from '../../views/cluster-scopes.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import {

@@ -1,5 +1,4 @@
-import { BOOTSTRAP_WRITES } from '../../change/index.ts';
-import { isExcludedWrite } from './excluded-writes.ts';
+import { BOOTSTRAP_WRITES, isExcludedWrite } from '../../change/index.ts';
 import type { ObjectVersion, TrackedObject } from './tracked-object.ts';
 
 /** With their mark, the entries match no stored object. */

@@ -1,18 +1,11 @@
-import { referencesOf, textAt, type Exclusion } from '../../change/index.ts';
+import { referencesOf, textAt, isExcludedWrite, isTerminating, type Exclusion } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { isBefore, type AdmittedRecord } from './admitted-record.ts';
-import { isExcludedWrite } from './excluded-writes.ts';
-import { NAMESPACES, type ControllerWriteCheck } from './controller-write-check.ts';
+import { NAMESPACES, type ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { TraceDeps } from './owner-chain.ts';
-import {
-  isTerminating,
-  wasTerminating,
-  type ObjectName,
-  type WatchedObject,
-  type TrackedObject,
-} from './tracked-object.ts';
+import { wasTerminating, type ObjectName, type WatchedObject, type TrackedObject } from './tracked-object.ts';
 
 export interface DeletionDeps extends Pick<TraceDeps, 'records' | 'exclusions' | 'live' | 'needsNoRecord'> {
   readonly writeCheck: Pick<ControllerWriteCheck, 'isForged'>;

@@ -16,7 +16,7 @@ import { AcceptedContents } from './accepted-contents.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { ApiServerStarts } from './api-server-starts.ts';
 import { Attribution } from './attribution.ts';
-import type { ControllerWriteCheck } from './controller-write-check.ts';
+import type { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import { LateTickets } from './late-tickets.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
 import { OlderObjects } from './older-objects.ts';

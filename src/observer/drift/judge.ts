@@ -1,21 +1,28 @@
 import { canonicalText } from '../../codec/index.ts';
-import { textAt, withoutLastApplied, type Exclusion } from '../../change/index.ts';
+import {
+  keepsWorkload,
+  textAt,
+  withoutLastApplied,
+  excludedWrites,
+  isExcludedWrite,
+  withoutNullTimestamps,
+  withoutPartialWrites,
+  isTerminating,
+  type Exclusion,
+  type PartialWrites,
+} from '../../change/index.ts';
 import type { FoundReason } from '../../modules/findings/types.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { isBootstrapRole } from './bootstrap-versions.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
-import { excludedWrites, isExcludedWrite } from './excluded-writes.ts';
 import type { Verdicts } from '../mutators/verdicts.ts';
-import { withoutNullTimestamps } from '../watch/comparable.ts';
 import { contentText } from '../watch/normalised-object.ts';
 import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
-import { withoutPartialWrites, type PartialWrites } from './partial-writes.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { matchTemplate, type TemplateDeps, type TemplateMatch } from './template-match.ts';
 import { controllerOf, trace, type TraceDeps } from './owner-chain.ts';
 import {
-  isTerminating,
   wasTerminating,
   type ObjectName,
   type ObjectVersion,
@@ -226,21 +233,6 @@ async function canFollow(
     isExcludedWrite(exclusions, 'UPDATE', resource, scaled, before);
   if (isRest && isExcludedWrite(operators, 'UPDATE', resource, scaled, before, ['scale'])) return true;
   return isRest && (await isScaled(namespace, textAt(after, 'kind'), name));
-}
-
-/**
- * Controllers do not change what runs: neither that of their pods (apart from the node), nor the template of what they
- * made.
- */
-export function keepsWorkload({ group, resource }: ApiResource, after: JsonObject, before: JsonObject): boolean {
-  const isPod = group === '' && resource === 'pods';
-  const work = (object: JsonObject): Json => {
-    const { nodeName: _nodeName, ...pod } = (withoutNullTimestamps(object)['spec'] ?? {}) as Record<string, Json>;
-    return isPod ? pod : (pod['template'] ?? null);
-  };
-  return (
-    (!isPod && group !== 'apps' && group !== 'batch') || canonicalText(work(after)) === canonicalText(work(before))
-  );
 }
 
 /** The object with the number of replicas of another one; undefined if they are equal. */

@@ -1,4 +1,4 @@
-import { at } from '../../change/index.ts';
+import { at, requestedReplicas, withoutPartialWrites, type PartialWrites } from '../../change/index.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { isBefore, type AdmittedRecord, type BodyAnswer } from './admitted-record.ts';
@@ -9,7 +9,6 @@ import {
   storedText,
   type NormaliseDeps,
 } from '../watch/normalised-object.ts';
-import { requestedReplicas, withoutPartialWrites, type PartialWrites } from './partial-writes.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { TraceDeps } from './owner-chain.ts';
 import type { ObjectVersion, WatchedObject, TrackedObject } from './tracked-object.ts';

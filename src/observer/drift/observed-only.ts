@@ -5,6 +5,9 @@ import {
   attestRequest,
   isObserved,
   textAt,
+  comparable,
+  withoutDeletionMarks,
+  isTerminating,
   type AttestContext,
   type ObjectPair,
 } from '../../change/index.ts';
@@ -12,21 +15,13 @@ import { isChainError } from '../../errors/chain-error.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { ProposedChange } from '../../modules/proposals/types.ts';
-import { comparable } from '../watch/comparable.ts';
 import { deletionOf } from './deletion.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import type { JudgeDeps, Judgement } from './judge.ts';
 import { normalisedOrNull, requestOf, objectPairOf } from '../watch/normalised-object.ts';
-import { withoutDeletionMarks } from './partial-writes.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import {
-  isTerminating,
-  type ObjectName,
-  type ObjectVersion,
-  type WatchedObject,
-  type TrackedObject,
-} from './tracked-object.ts';
+import type { ObjectName, ObjectVersion, WatchedObject, TrackedObject } from './tracked-object.ts';
 
 /** An approved change that nothing has used yet, with the objects of its body. */
 export interface Approval {

@@ -1,6 +1,5 @@
-import { textAt, type Exclusion } from '../../change/index.ts';
+import { textAt, isExcludedWrite, type Exclusion } from '../../change/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import { isExcludedWrite } from './excluded-writes.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
 import type { ApiResource } from '../../kube/discovery.ts';

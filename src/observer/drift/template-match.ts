@@ -1,7 +1,6 @@
-import { followsTemplate, TEMPLATED, textAt, type AttestContext } from '../../change/index.ts';
+import { followsTemplate, TEMPLATED, textAt, withoutNullTimestamps, type AttestContext } from '../../change/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord, BodyAnswer } from './admitted-record.ts';
-import { withoutNullTimestamps } from '../watch/comparable.ts';
 import { normalisedOrNull, objectPairOf } from '../watch/normalised-object.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { controllerOf, type TraceDeps } from './owner-chain.ts';

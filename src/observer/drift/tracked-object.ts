@@ -1,4 +1,4 @@
-import { textAt } from '../../change/index.ts';
+import { isTerminating, textAt } from '../../change/index.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
@@ -144,11 +144,6 @@ export function objectNameOf({ group, resource, namespaced }: ApiResource, objec
   // For the API server, a Namespace is in itself.
   const own = !namespaced && group === '' && resource === 'namespaces' ? name : '';
   return { group, resource, namespace: textAt(object, 'metadata', 'namespace') || own, name };
-}
-
-/** Whether the object is being deleted. */
-export function isTerminating(object: JsonObject): boolean {
-  return textAt(object, 'metadata', 'deletionTimestamp') !== '';
 }
 
 /** Whether the object was already being deleted when it was last judged. */

@@ -9,7 +9,7 @@ import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingKind, ExpectedHooks } from '../../modules/findings/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
-import { ClusterScopes } from './cluster-scopes.ts';
+import { ClusterScopes } from '../../views/cluster-scopes.ts';
 
 /** How many closed findings are searched for something that an observer still sees after a restart. */
 const closedMax = 200;

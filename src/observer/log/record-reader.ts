@@ -10,7 +10,7 @@ import type { Store } from '../../store/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import { stateDocument } from '../../replica/state-document.ts';
-import { blockTimeMs, payloadOf, recordAt } from './stored-leaf.ts';
+import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
 const { sha256 } = nativeBackend;
 /** Maximum number of leaves that are searched for one object: if many people write it at once, there are hundreds of newer leaves. */

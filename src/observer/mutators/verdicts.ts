@@ -1,10 +1,9 @@
-import { textAt, workloadPair } from '../../change/index.ts';
+import { textAt, workloadPair, withoutNullTimestamps } from '../../change/index.ts';
 import { listAt } from '../../change/json.ts';
 import { canonicalJson, toHex } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { MutatedObject } from '../drift/template-match.ts';
-import { withoutNullTimestamps } from '../watch/comparable.ts';
 
 const PREFIX = 'mutators/verdict/';
 

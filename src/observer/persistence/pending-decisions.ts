@@ -6,7 +6,7 @@ import type { Store } from '../../store/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
 import type { ChangeUse } from '../../modules/proposals/types.ts';
-import { attestationAt } from '../log/stored-leaf.ts';
+import { attestationAt } from '../../views/stored-leaf.ts';
 import type { UnconfirmedDocument } from '../../modules/admission/overtaking.ts';
 import { unconfirmedKey } from '../../modules/admission/state-keys.ts';
 import { stateDocument } from '../../replica/state-document.ts';

@@ -2,7 +2,7 @@ import type { RecordedWrite } from './never-stored.ts';
 import { mutationLifeMs } from '../../replica/pool/mempool.ts';
 import type { Store } from '../../store/index.ts';
 import type { ClusterId, LeafIndex } from '../../types/brand.ts';
-import { blockTimeMs, payloadOf, recordAt } from '../log/stored-leaf.ts';
+import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
 /** A new watch does not show older writes, because etcd is compacted every five minutes. */
 const rememberedMs = 600_000;

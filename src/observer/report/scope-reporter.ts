@@ -3,7 +3,7 @@ import { scopeReportHash } from '../../modules/findings/scope-periods.ts';
 import type { ScopeSeenPayload } from '../../modules/findings/types.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { GateScope } from '../../types/zone.ts';
-import type { ClusterScopes } from '../log/cluster-scopes.ts';
+import type { ClusterScopes } from '../../views/cluster-scopes.ts';
 
 export type ScopeReport = Pick<ScopeSeenPayload, 'period' | 'scope' | 'isInstalled' | 'throughVersion'>;
 

@@ -1,8 +1,7 @@
 import { canonicalText, parseJson, toHex, utf8Encode } from '../../codec/index.ts';
-import { redactedObject, type AttestContext } from '../../change/index.ts';
+import { redactedObject, comparable, type AttestContext } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import { comparable } from './comparable.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { WatchedObject } from '../drift/tracked-object.ts';
 

@@ -1,5 +1,4 @@
-import type { AttestContext } from '../../../src/change/index.ts';
-import { attestRequest } from '../../../src/change/index.ts';
+import { attestRequest, type AttestContext } from '../../../src/change/index.ts';
 import { contentText, normalisedObject } from '../../../src/observer/watch/normalised-object.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';

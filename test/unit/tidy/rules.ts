@@ -52,11 +52,15 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...[...plain, 'app', 'change', 'vote-formats.ts', 'store', 'net', 'config'],
     ...['replica/pool', 'replica/blocks', 'replica/signing', 'replica/receipts', 'replica/snapshot'],
   ],
+  views: [...plain, 'change', 'governance', 'store', 'replica'],
   notify: [...plain, 'change', 'governance', 'client', 'kube', 'store', 'config', 'replica'],
   webhook: [...pure, 'change', 'crypto', 'files', 'governance'],
   'webhook/failover': [...pure, 'client', 'config'],
   'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'store', 'replica', 'replica/pool'],
-  observer: [...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store', 'replica', 'replica/pool'],
+  observer: [
+    ...[...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store'],
+    ...['replica', 'replica/pool', 'views'],
+  ],
   broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
   sentry: [...plain, 'client', 'files', 'store', 'config', 'replica/cometbft'],
   'etcd/ports.ts': [...pure, 'config', 'replica', 'replica/signing'],
@@ -110,7 +114,7 @@ const pluginFolders = [
 /** The one exception: this table names the `review-*.ts` of every subject. */
 const pluginViews = 'cmd/kubectl-chain/config/change-views.ts';
 /** Folders that the plugin never loads, because it holds keys and trusts no node. */
-const notForPlugin = ['app', 'store', 'net', 'replica', 'observer', 'operate', 'broker', 'sentry', 'node'];
+const notForPlugin = ['app', 'store', 'net', 'replica', 'views', 'observer', 'operate', 'broker', 'sentry', 'node'];
 /** Except for `founding` and `trial`, which create the keys of nodes and a genesis. */
 const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 
@@ -161,6 +165,8 @@ export function wrongImports(path: string, text: string): string[] {
     if (path === 'webhook/failover-main.ts' && file === 'cmd/chain-node.ts') return [];
     if (isPlugin && isUpwards(path, file)) return [`${path} imports ${file}, which is above it`];
     if (isPlugin) return notForPlugin.includes(other) ? [`${path} is the plugin and imports ${other}`] : [];
+    // Otherwise a more lenient detector would weaken what the store enforces.
+    if (path.startsWith('src/etcd/') && other === 'observer') return [`${path} imports ${other}`];
     if (allowed === undefined || other === folder || allowed.includes(other)) return [];
     return [`${path} imports ${other}`];
   });

@@ -1,5 +1,5 @@
 import { zoneRule } from '../../../../src/governance/zone-rules.ts';
-import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
+import { ClusterScopes } from '../../../../src/views/cluster-scopes.ts';
 import { hookClientHash } from '../../../../src/change/gate/hook-entry.ts';
 import { resultCommitmentOf } from '../../../../src/modules/tasks/task.ts';
 import type { ClusterId, Hash, OrgId } from '../../../../src/types/brand.ts';

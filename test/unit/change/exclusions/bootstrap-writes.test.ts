@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { classOf, decodeReview, EXCLUSIONS } from '../../../../src/change/index.ts';
-import { isExcludedWrite } from '../../../../src/observer/drift/excluded-writes.ts';
+import { isExcludedWrite } from '../../../../src/change/exclusions/excluded-writes.ts';
 import { bytesOf, review, type Loose, type Plain } from '../reviews.ts';
 
 const GROUPS: Readonly<Record<string, string>> = {

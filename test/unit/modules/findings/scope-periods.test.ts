@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
+import { ClusterScopes } from '../../../../src/views/cluster-scopes.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';

@@ -6,7 +6,7 @@ import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
 import { OlderObjects } from '../../../../src/observer/drift/older-objects.ts';
-import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
+import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { OwnerReference, ControllerPrecondition } from '../../../../src/change/index.ts';
-import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
+import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 

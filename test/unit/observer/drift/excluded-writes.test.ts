@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { exclusionsFor } from '../../../../src/change/index.ts';
-import { isExcludedWrite } from '../../../../src/observer/drift/excluded-writes.ts';
+import { isExcludedWrite } from '../../../../src/change/exclusions/excluded-writes.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const reason = 'r';

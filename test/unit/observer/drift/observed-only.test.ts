@@ -9,7 +9,7 @@ import {
 } from '../../../../src/change/index.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import { requestOf, objectPairOf } from '../../../../src/observer/watch/normalised-object.ts';
-import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
+import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { uidOf } from '../../../../src/observer/drift/tracked-object.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { possiblePolicy } from '../../../../src/governance/possible-policy.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';
 import { ungovernedOpenWrites } from '../../../../src/observer/drift/open-writes.ts';
-import { policiesOf } from '../../../../src/observer/log/current-policies.ts';
+import { policiesOf } from '../../../../src/views/current-policies.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { alone, attributesOf, CLUSTER } from '../../app/test-chain.ts';
 

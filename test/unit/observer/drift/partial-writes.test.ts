@@ -1,10 +1,16 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { attestRequest, deriveClusterKeys, exclusionsFor, textAt } from '../../../../src/change/index.ts';
-import type { AttestContext, AttestedChange } from '../../../../src/change/index.ts';
+import {
+  attestRequest,
+  deriveClusterKeys,
+  exclusionsFor,
+  textAt,
+  type AttestContext,
+  type AttestedChange,
+} from '../../../../src/change/index.ts';
 import { Attribution } from '../../../../src/observer/drift/attribution.ts';
 import { requestOf } from '../../../../src/observer/watch/normalised-object.ts';
 import type { ObservedDeps } from '../../../../src/observer/drift/observed-only.ts';
-import { ControllerWriteCheck } from '../../../../src/observer/drift/controller-write-check.ts';
+import { ControllerWriteCheck } from '../../../../src/kube/controller-write-check.ts';
 import type { ApiResource } from '../../../../src/kube/discovery.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';

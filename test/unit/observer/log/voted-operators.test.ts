@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { clusterKey } from '../../../../src/machine/state-keys.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
-import { operatorsOf } from '../../../../src/observer/log/voted-operators.ts';
+import { operatorsOf } from '../../../../src/views/voted-operators.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 
 test('a vote on operators applies immediately, and the removed ones are shown too', () => {

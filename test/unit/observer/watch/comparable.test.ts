@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { comparable } from '../../../../src/observer/watch/comparable.ts';
+import { comparable } from '../../../../src/change/compare/comparable.ts';
 import type { Json } from '../../../../src/types/json.ts';
 
 const same = (a: Json, b: Json): boolean => JSON.stringify(comparable(a)) === JSON.stringify(comparable(b));

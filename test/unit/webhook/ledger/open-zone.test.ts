@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ErrorCode } from '../../../../src/errors/registry.ts';
-import { ClusterScopes } from '../../../../src/observer/log/cluster-scopes.ts';
+import { ClusterScopes } from '../../../../src/views/cluster-scopes.ts';
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import { lacksWitness } from '../../../../src/replica/pool/witnesses.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';

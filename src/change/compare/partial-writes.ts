@@ -1,4 +1,4 @@
-import { at, isList, isObject, jsonEqual, mapAt, textAt, withMember } from '../../change/index.ts';
+import { at, isList, isObject, jsonEqual, mapAt, textAt, withMember } from '../json.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 
 /**

@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isGated } from '../../change/index.ts';
-import type { Policy } from '../../governance/policy.ts';
-import { matchesRules, type ZoneRequest } from '../../governance/zone-rules.ts';
-import { requiredScope } from '../../governance/zone.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { clusterKey } from '../../machine/state-keys.ts';
-import { knownScopes, scopeHistoryOf } from '../../modules/findings/scope-periods.ts';
-import { scopeHistoryKey, scopePeriodKey } from '../../modules/findings/state-keys.ts';
-import type { ScopeHistory, ScopePeriod } from '../../modules/findings/types.ts';
-import type { LedgerReader } from '../../ports/ledger-reader.ts';
-import { stateDocument, stateText } from '../../replica/state-document.ts';
-import type { ClusterId } from '../../types/brand.ts';
-import type { ClusterRecord } from '../../types/chain.ts';
-import type { GateScopes, Zone } from '../../types/zone.ts';
+import { isGated } from '../change/index.ts';
+import type { Policy } from '../governance/policy.ts';
+import { matchesRules, type ZoneRequest } from '../governance/zone-rules.ts';
+import { requiredScope } from '../governance/zone.ts';
+import type { ReadDocuments } from '../machine/documents.ts';
+import { clusterKey } from '../machine/state-keys.ts';
+import { knownScopes, scopeHistoryOf } from '../modules/findings/scope-periods.ts';
+import { scopeHistoryKey, scopePeriodKey } from '../modules/findings/state-keys.ts';
+import type { ScopeHistory, ScopePeriod } from '../modules/findings/types.ts';
+import type { LedgerReader } from '../ports/ledger-reader.ts';
+import { stateDocument, stateText } from '../replica/state-document.ts';
+import type { ClusterId } from '../types/brand.ts';
+import type { ClusterRecord } from '../types/chain.ts';
+import type { GateScopes, Zone } from '../types/zone.ts';
 import { policiesOf } from './current-policies.ts';
 
 /** What the gate of a cluster must cover, and has covered. */

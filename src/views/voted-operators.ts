@@ -1,11 +1,11 @@
-import { clusterOperators, type ClusterOperators } from '../../change/index.ts';
-import { clusterKey } from '../../machine/state-keys.ts';
-import { formerOperatorsKey } from '../../modules/committee/state-keys.ts';
-import type { FormerOperators } from '../../modules/committee/former-operators.ts';
-import type { LedgerReader } from '../../ports/ledger-reader.ts';
-import type { ClusterId } from '../../types/brand.ts';
-import type { ClusterRecord } from '../../types/chain.ts';
-import { stateText } from '../../replica/state-document.ts';
+import { clusterOperators, type ClusterOperators } from '../change/index.ts';
+import { clusterKey } from '../machine/state-keys.ts';
+import { formerOperatorsKey } from '../modules/committee/state-keys.ts';
+import type { FormerOperators } from '../modules/committee/former-operators.ts';
+import type { LedgerReader } from '../ports/ledger-reader.ts';
+import type { ClusterId } from '../types/brand.ts';
+import type { ClusterRecord } from '../types/chain.ts';
+import { stateText } from '../replica/state-document.ts';
 
 /** Asked for each review and each object; parsed only when a vote has changed it. */
 export function operatorsOf(reader: Pick<LedgerReader, 'stateGet'>, cluster: ClusterId): () => ClusterOperators {

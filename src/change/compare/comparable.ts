@@ -1,4 +1,4 @@
-import { isList, isObject } from '../../change/index.ts';
+import { isList, isObject } from '../json.ts';
 import { canonicalText } from '../../codec/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 

@@ -1,7 +1,6 @@
-import { textAt, type OwnerReference, type ControllerPrecondition } from '../../change/index.ts';
-import type { Json, JsonObject } from '../../types/json.ts';
-import type { ApiResource } from '../../kube/discovery.ts';
-import { isTerminating, type ObjectName } from './tracked-object.ts';
+import { textAt, isTerminating, type OwnerReference, type ControllerPrecondition } from '../change/index.ts';
+import type { Json, JsonObject } from '../types/json.ts';
+import type { ApiResource } from './discovery.ts';
 
 const namespaced = { version: 'v1', namespaced: true };
 export const NAMESPACES: ApiResource = {
@@ -31,7 +30,7 @@ interface Deps {
   /** A consistent read: the object as it is at some moment during the call; undefined if there is none. */
   readonly live: (
     resource: ApiResource,
-    name: Pick<ObjectName, 'namespace' | 'name'>,
+    name: { readonly namespace: string; readonly name: string },
   ) => Promise<JsonObject | undefined>;
   readonly now: () => number;
 }

@@ -1,13 +1,10 @@
-import {
-  sameContentExcept,
-  excludedBy,
-  textAt,
-  usersOf,
-  type DecodedReview,
-  type Exclusion,
-} from '../../change/index.ts';
+import { sameContentExcept } from './update-conditions.ts';
+import { excludedBy } from './exclusion-match.ts';
+import { textAt } from '../json.ts';
+import { usersOf, type Exclusion } from './exclusion.ts';
+import type { DecodedReview } from '../review.ts';
 import type { JsonObject } from '../../types/json.ts';
-import type { ApiResource } from '../../kube/discovery.ts';
+import type { ApiResource } from '../../types/api-resource.ts';
 
 const keepsContent = sameContentExcept();
 

@@ -1,9 +1,9 @@
-import { fromBase64, utf8Decode } from '../../codec/index.ts';
-import { STATEMENT_PAYLOAD_TYPE } from '../../ledger/statement.ts';
-import type { Store } from '../../store/index.ts';
-import type { ChangeAttestation } from '../../types/change.ts';
-import type { BlockLeaf, Leaf } from '../../types/leaf.ts';
-import type { Payload } from '../../types/transaction.ts';
+import { fromBase64, utf8Decode } from '../codec/index.ts';
+import { STATEMENT_PAYLOAD_TYPE } from '../ledger/statement.ts';
+import type { Store } from '../store/index.ts';
+import type { ChangeAttestation } from '../types/change.ts';
+import type { BlockLeaf, Leaf } from '../types/leaf.ts';
+import type { Payload } from '../types/transaction.ts';
 
 // This file reads without the checks of `decodeLeaf` and `decodeTransaction`: this node made them when it executed the block, and they cost several times as
 // much as the rest.
