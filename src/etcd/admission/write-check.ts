@@ -10,18 +10,15 @@ import {
   type ControllerPrecondition,
 } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
-import { holdsForAnybody, policyMatches } from '../../governance/match.ts';
-import { userBindingKey } from '../../machine/state-keys.ts';
-import { stateDocument } from '../../replica/state-document.ts';
-import type { UserBinding } from '../../types/chain.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { KeyValueStore, ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
 import { approvesCertificate, asRead, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
-import { recentRecords, type MainLeaves, type RecentRecord } from './recent-records.ts';
+import { recentRecords, type MainLeaves } from './recent-records.ts';
 import { admits } from './record-match.ts';
+import { foreignUserReason } from './sender-users.ts';
 import { StoredCluster, type StoreReads } from './stored-cluster.ts';
 import { groupOf, isInPlace, readObject, versionOf } from './stored-object.ts';
 import { exemptionOf } from './unrecorded.ts';
@@ -220,26 +217,11 @@ function findRecord(
   for (const record of recentRecords(main, leaves, place, deps.now())) {
     const { use, attestation } = record;
     if ((write.claimed && write.claimed.id !== use.id) || !admits(attestation, change, context)) continue;
+    const foreignUser = foreignUserReason(record, write.sender, main, governance);
     if (store.isUsed(use.id)) pending = `record ${use.id} was used before`;
-    else if (isBorrowed(record, write, deps, governance))
-      pending = `record ${use.id} was admitted because of its user, who is not bound to ${write.sender}`;
+    else if (foreignUser !== undefined) pending = foreignUser;
     else if (write.claimed === null) pending = 'its batch does not name the record';
     else return { ok: true, record: use };
   }
   return { pending };
-}
-
-/** Every API server can claim any user. So a user's privilege counts only at the API server of the organisation that answers for that user. */
-function isBorrowed(
-  { attestation: { attributes }, isBreakGlass }: RecentRecord,
-  { sender }: ProposedWrite,
-  { main, context }: CheckDeps,
-  { policies }: Governance,
-): boolean {
-  const isExempt = policies.some(
-    (policy) => !policyMatches(policy.spec, attributes) && holdsForAnybody([policy], attributes),
-  );
-  if (!isBreakGlass && !isExempt) return false;
-  const key = userBindingKey(context.sha256, attributes.cluster, attributes.user);
-  return stateDocument<UserBinding>(main, key)?.org !== sender;
 }
