@@ -54,4 +54,6 @@ export const SINCE_VERSION = {
   exemptions: 8,
   /** What a policy for a whole namespace needs: baselines, types of Secrets, and no votes on evictions or metrics. */
   governedNamespaces: 8,
+  /** Several findings of one kind and subject can be open, and each of their objects has its time. */
+  separateFindings: 8,
 } as const;

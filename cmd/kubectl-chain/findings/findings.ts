@@ -84,10 +84,13 @@ export async function impersonationOf(
   const key = findingOfKey(nativeBackend.sha256, record.cluster, 'impersonation', record.actor);
   const id = documentOf<{ readonly id: number }>((await reader.state([key])).values, key)?.id;
   if (id === undefined) return undefined;
-  const finding = await findingById(reader, record.cluster, id);
+  const findings = [await findingById(reader, record.cluster, id), ...(await openFindings(reader, [record.cluster]))];
   const isOfIt = ({ group, resource, namespace, name }: Finding['objects'][number]): boolean =>
     group === record.group && resource === record.resource && namespace === record.namespace && name === record.name;
-  return finding.objects.some(isOfIt) ? describeFinding(finding) : undefined;
+  const finding = findings.find(
+    ({ kind, subject, objects }) => kind === 'impersonation' && subject === record.actor && objects.some(isOfIt),
+  );
+  return finding && describeFinding(finding);
 }
 
 /** Throws CLI_NOT_FOUND. */
@@ -148,8 +151,9 @@ export function findingText(finding: FindingJson): string {
     ...(watchedSince === null ? [] : [`Coverage:   watched since ${watchedSince}, ${compared ?? 0} objects compared`]),
     ...(objectCount === 0 ? [] : [`Objects:    ${objectCount}, ${objects.length} listed`]),
     ...objects.map(
-      ({ group, resource, namespace, name, reason, by }) =>
-        `  ${resource}${group === '' ? '' : `.${group}`} ${namespace === '' ? '' : `${namespace}/`}${name}: ${reason} (${by.join(',')})`,
+      ({ group, resource, namespace, name, reason, by, reportedMs }) =>
+        `  ${resource}${group === '' ? '' : `.${group}`} ${namespace === '' ? '' : `${namespace}/`}${name}: ${reason} (${by.join(',')})` +
+        (reportedMs === undefined ? '' : ` at ${new Date(reportedMs).toISOString()}`),
     ),
   ];
   return `${lines.map(printable).join('\n')}\n`;

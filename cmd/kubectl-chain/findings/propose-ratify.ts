@@ -32,7 +32,7 @@ export function proposeRatification(
     const validators = (await session.reader.validatorSets()).at(-1)?.validators ?? [];
     const needed = observersNeeded(validators.length, cluster);
     const changes: ConfigChange[] = [];
-    for (const id of words.map(findingNumber)) {
+    for (const id of words.map(findingNumber).sort((a, b) => a - b)) {
       const finding = await findingById(session.reader, cluster.name, id);
       const replaces = factsHash(sha256, factsOf(finding, cluster.observers, needed));
       changes.push({ type: 'finding-ratify', cluster: cluster.name, finding: id, replaces });

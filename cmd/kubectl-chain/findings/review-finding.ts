@@ -48,7 +48,7 @@ function acceptedWith({ kind, subject, value, objectCount, throughVersion }: Fin
     ...when(objectCount > 0, `it accepts ${counted(objectCount, 'object')} that bypassed the log`),
     ...when(
       kind === 'unattributed' && throughVersion !== '',
-      `every object that has not changed since resourceVersion ${throughVersion} is accepted as it is`,
+      `every object that has not changed since resourceVersion ${throughVersion} is accepted as it is, unless another open finding lists it`,
     ),
   ];
 }

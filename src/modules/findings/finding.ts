@@ -3,7 +3,13 @@ import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingReport, FoundObject, FindingPayload } from './types.ts';
 import { isOpenFinding, isRepairable } from '../../change/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { FINDING_OBJECTS_MAX, FINDINGS_OPEN_MAX, FINDINGS_UNCONFIRMED_MAX } from '../../schema/limits.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import {
+  FINDING_EPISODES_OPEN_MAX,
+  FINDING_OBJECTS_MAX,
+  FINDINGS_OPEN_MAX,
+  FINDINGS_UNCONFIRMED_MAX,
+} from '../../schema/limits.ts';
 import { observerNode, observersNeeded } from '../../machine/active-config.ts';
 import { done, type Execution, type Outcome } from '../../machine/execution.ts';
 import { findingKey, findingOfKey, openFindingsKey } from './state-keys.ts';
@@ -32,17 +38,45 @@ export function executeFinding(x: Execution, payload: FindingPayload, leaf: Leaf
   const { finding: kind, subject, episode } = payload;
   const key = findingOfKey(x.chain.sha256, cluster.name, kind, subject);
   const latest = x.docs.get<LatestDocument>(key);
-  const known = latest === undefined ? undefined : x.docs.get<Finding>(findingKey(cluster.name, latest.id));
-  const isGoingOn = known !== undefined && isOpenFinding(known);
-  const expected = isGoingOn ? known.episode : (latest?.episode ?? 0) + 1;
+  const next = (latest?.episode ?? 0) + 1;
+  const open = openEpisodes(x, cluster.name, payload);
+  const expected = expectedEpisode(x, open, next, payload);
   const title = `${kind} ${subject}`;
   if (episode !== expected) throw new ChainError('LEDGER_FINDING_EPISODE', { finding: title, episode, expected });
-  if (!payload.holds && (!isGoingOn || !isRepairable(kind)))
+  const known = open.find((finding) => finding.episode === episode);
+  if (!payload.holds && (known === undefined || !isRepairable(kind)))
     throw new ChainError('LEDGER_FINDING_CLOSED', { finding: title });
-  const before = isGoingOn ? known : opened(x, cluster, payload, org, leaf);
-  if (!isGoingOn) x.docs.put(key, { id: before.id, episode } satisfies LatestDocument);
-  saveFinding(x, withCountedState(x, cluster, reported(before, payload, org, leaf)));
+  const before = known ?? opened(x, cluster, payload, org, leaf);
+  if (known === undefined) x.docs.put(key, { id: before.id, episode } satisfies LatestDocument);
+  saveFinding(x, withCountedState(x, cluster, reported(x, before, payload, org, leaf)));
   return done();
+}
+
+/** The open findings of one kind and subject, oldest first. */
+export function openEpisodes(
+  x: Execution,
+  cluster: string,
+  of: Pick<FindingPayload, 'finding' | 'subject'>,
+): readonly Finding[] {
+  return openFindings(x, cluster)
+    .open.flatMap((id) => x.docs.get<Finding>(findingKey(cluster, id)) ?? [])
+    .filter(({ kind, subject }) => kind === of.finding && subject === of.subject);
+}
+
+/** An object belongs to one open episode, so that observers who disagree about the end of an incident still confirm the same finding. */
+function expectedEpisode(
+  x: Execution,
+  open: readonly Finding[],
+  next: number,
+  { episode, objects }: FindingPayload,
+): number {
+  const current = open.at(-1)?.episode ?? next;
+  if (x.appVersion < SINCE_VERSION.separateFindings) return current;
+  const uids = new Set(objects.map(({ uid }) => uid));
+  const other = open.find((finding) => finding.episode !== episode && finding.objects.some(({ uid }) => uids.has(uid)));
+  if (other !== undefined) return other.episode;
+  const opensAnother = episode === next && objects.length > 0 && open.length < FINDING_EPISODES_OPEN_MAX;
+  return opensAnother || open.some((finding) => finding.episode === episode) ? episode : current;
 }
 
 /** Ids are never used again. Throws LEDGER_FINDINGS_CAP. */
@@ -73,7 +107,7 @@ function opened(
 }
 
 /** Throws LEDGER_SEQUENCE. */
-function reported(finding: Finding, payload: FindingPayload, org: OrgId, leaf: LeafIndex): Finding {
+function reported(x: Execution, finding: Finding, payload: FindingPayload, org: OrgId, leaf: LeafIndex): Finding {
   const { sequence, holds, value, objectCount, throughVersion, coverage } = payload;
   const last = finding.reports.find((report) => report.org === org)?.sequence ?? 0;
   if (sequence <= last) throw new ChainError('LEDGER_SEQUENCE', { sequence, last });
@@ -81,16 +115,22 @@ function reported(finding: Finding, payload: FindingPayload, org: OrgId, leaf: L
   const reports = [...finding.reports.filter((other) => other.org !== org), report].sort((a, b) =>
     a.org < b.org ? -1 : 1,
   );
-  return { ...finding, reports, objects: withObjects(finding.objects, payload.objects, org) };
+  return { ...finding, reports, objects: withObjects(x, finding.objects, payload.objects, org) };
 }
 
-function withObjects(known: Finding['objects'], named: readonly FoundObject[], org: OrgId): Finding['objects'] {
+function withObjects(
+  x: Execution,
+  known: Finding['objects'],
+  named: readonly FoundObject[],
+  org: OrgId,
+): Finding['objects'] {
   const objects = [...known];
+  const time = x.appVersion < SINCE_VERSION.separateFindings ? {} : { reportedMs: x.timeMs };
   for (const object of named) {
     const at = objects.findIndex((other) => isSame(other, object));
     const other = objects[at];
     if (other === undefined) {
-      if (objects.length < FINDING_OBJECTS_MAX) objects.push({ ...object, by: [org] });
+      if (objects.length < FINDING_OBJECTS_MAX) objects.push({ ...object, ...time, by: [org] });
     } else if (!other.by.includes(org)) objects[at] = { ...other, by: [...other.by, org].sort() };
   }
   return objects;

@@ -5,7 +5,10 @@ import { isOpenFinding } from '../../change/index.ts';
 import { clusterRecord, observersNeeded } from '../../machine/active-config.ts';
 import { checkReplaces, invalidConfig } from '../../machine/config-refusal.ts';
 import type { Execution } from '../../machine/execution.ts';
-import { saveFinding } from './finding.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import type { ClusterRecord } from '../../types/chain.ts';
+import { FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
+import { openEpisodes, saveFinding } from './finding.ts';
 import { factsHash, factsOf } from './finding-facts.ts';
 import { acceptThrough, expectHook } from './expected-hooks.ts';
 import { findingKey } from './state-keys.ts';
@@ -26,9 +29,28 @@ export function ratifyFinding(
   if (!isOpenFinding(finding)) throw invalidConfig(type, `${title} is ${finding.state}`);
   const facts = factsOf(finding, cluster.observers, observersNeeded(x.validators.length, cluster));
   checkReplaces(type, title, factsHash(x.chain.sha256, facts), replaces);
+  const earlier = acceptedUnseen(x, cluster, finding);
+  if (earlier !== undefined)
+    throw invalidConfig(
+      type,
+      `${title} would also accept the objects that finding/${earlier.id} does not list: repair or ratify that one first`,
+    );
   saveFinding(x, { ...finding, state: 'RATIFIED', closedMs: x.timeMs });
   // A finding that too few organisations have confirmed changes nothing else.
   if (finding.state !== 'CONFIRMED') return;
   if (facts.kind === 'webhook') expectHook(x, name, facts.subject, facts.value as Hash | '');
   if (facts.kind === 'unattributed' && facts.throughVersion !== '') acceptThrough(x, name, facts.throughVersion);
+}
+
+/** Observers accept every older version except those that an open finding lists. Returns an earlier finding whose list is full. */
+function acceptedUnseen(
+  x: Execution,
+  cluster: ClusterRecord,
+  { id, kind, subject, state }: Finding,
+): Finding | undefined {
+  if (x.appVersion < SINCE_VERSION.separateFindings || kind !== 'unattributed' || state !== 'CONFIRMED')
+    return undefined;
+  return openEpisodes(x, cluster.name, { finding: kind, subject }).find(
+    (other) => other.id < id && other.state === 'CONFIRMED' && other.objects.length >= FINDING_OBJECTS_MAX,
+  );
 }

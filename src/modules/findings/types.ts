@@ -72,6 +72,14 @@ export interface FoundObject {
   readonly reason: FoundReason;
 }
 
+/** An object as a finding lists it. */
+export interface ListedObject extends FoundObject {
+  /** The organisations that named it. */
+  readonly by: readonly OrgId[];
+  /** The block time of the first report that named it. From version 8 on. */
+  readonly reportedMs?: number;
+}
+
 /** What an observer had compared when it signed. */
 export interface FindingCoverage {
   /** Since when the observer follows the cluster without a gap, by its own clock, in milliseconds. */
@@ -113,8 +121,8 @@ export interface Finding {
   /** The description of the first observer. Others may have seen more. */
   readonly detail: string;
   readonly reports: readonly FindingReport[];
-  /** The first 50 reported objects, each with the organisations that named it. The reports contain the total number. */
-  readonly objects: readonly (FoundObject & { readonly by: readonly OrgId[] })[];
+  /** The first 50 reported objects. The reports contain the total number. */
+  readonly objects: readonly ListedObject[];
   /** The proposal that ratified it; null otherwise. */
   readonly proposal: number | null;
 }

@@ -15,6 +15,8 @@ export interface Problem {
   readonly coverage: FindingCoverage | null;
   /** False while the detector is still checking other objects. The finding is then reported once more at the end, with the full coverage. */
   readonly isComplete?: boolean;
+  /** For a finding that has only some of the objects. */
+  readonly describe?: (objects: readonly FoundObject[]) => Pick<Problem, 'detail' | 'throughVersion'>;
 }
 
 /** One way to detect bypasses. Only the results of a ready detector count: if it is not ready, an empty list is not a repair. */

@@ -18,7 +18,7 @@ const stuckAfterMs = 180_000;
 interface Deps {
   readonly attribution: Pick<
     Attribution,
-    'counts' | 'defect' | 'hasJudged' | 'hasReached' | 'reported' | 'problems' | 'throughVersion' | 'isComplete'
+    'counts' | 'defect' | 'hasJudged' | 'hasReached' | 'reported' | 'problemVersions' | 'isComplete'
   >;
   /** The unapproved mutators that may have changed these objects. */
   readonly suspects: (objects: readonly FoundObject[]) => readonly FoundObject[];
@@ -29,10 +29,7 @@ interface Deps {
   readonly now: () => number;
 }
 
-/**
- * Reports what attribution found, as one finding for all objects: so an outage is one finding and needs one
- * ratification.
- */
+/** Reports what attribution found as one problem, which the reporter divides into incidents. */
 export class UnattributedDetector implements Detector {
   readonly name = 'objects';
   readonly kinds = ['unattributed'] as const;
@@ -82,22 +79,40 @@ export class UnattributedDetector implements Detector {
 
   problems = (): readonly Problem[] => {
     const { attribution, coverage } = this.#deps;
-    const found = attribution.problems();
+    const versions = attribution.problemVersions();
+    const found = [...versions.keys()];
     if (found.length === 0) return [];
-    const suspects = this.#deps.suspects(found).filter(({ uid }) => !found.some((object) => object.uid === uid));
+    const uids = new Set(found.map(({ uid }) => uid));
+    const suspects = this.#deps.suspects(found).filter(({ uid }) => !uids.has(uid));
     // A finding lists only its first objects, and a ratification accepts the mutators too.
     const objects = [...suspects, ...found];
-    const names = [...new Set(suspects.map(({ name }) => name))].join(', ');
+    const describe = (some: readonly FoundObject[]): Pick<Problem, 'detail' | 'throughVersion'> => {
+      const own = some.filter((object) => versions.has(object));
+      const names = [
+        ...new Set(
+          this.#deps
+            .suspects(own)
+            .filter(({ uid }) => !uids.has(uid))
+            .map(({ name }) => name),
+        ),
+      ].join(', ');
+      // A suspect has no version here: it is accepted with the objects that it changed.
+      const through = own.map((object) => versions.get(object) ?? 0n).reduce((a, b) => (a > b ? a : b), 0n);
+      return {
+        detail:
+          detailOf(own) + (names === '' ? '' : `; nobody approved the mutator ${names}, which may have changed them`),
+        throughVersion: String(through),
+      };
+    };
     return [
       {
         kind: 'unattributed',
         subject: 'objects',
         value: '',
-        detail:
-          detailOf(found) + (names === '' ? '' : `; nobody approved the mutator ${names}, which may have changed them`),
+        ...describe(objects),
+        describe,
         objects,
         objectCount: objects.length,
-        throughVersion: attribution.throughVersion,
         coverage: this.coverage(),
         isComplete: coverage().isComplete && attribution.isComplete,
       },

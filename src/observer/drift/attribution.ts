@@ -44,7 +44,7 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
   /**
    * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no hook.
    */
-  readonly acceptedThrough: () => bigint | undefined;
+  readonly acceptedThrough: (uid?: string) => bigint | undefined;
   readonly contents?: AcceptedContents;
   readonly older?: OlderObjects;
   readonly scopes?: Pick<ClusterScopes, 'predatesScope' | 'isReported'>;
@@ -99,7 +99,7 @@ export class Attribution implements ObjectSink {
   constructor(deps: Deps) {
     const lastJudged = (uid: string): WatchedObject | undefined => this.#uids.get(uid)?.base?.values().next().value;
     this.#deps = { ...deps, known: (uid) => this.#known(uid), lastJudged };
-    this.#found = new FoundObjects(() => deps.acceptedThrough() ?? 0n, deps.startVerdict);
+    this.#found = new FoundObjects((uid) => deps.acceptedThrough(uid) ?? 0n, deps.startVerdict);
   }
 
   #known(uid: string): 'judged' | 'waiting' | undefined {
@@ -118,10 +118,9 @@ export class Attribution implements ObjectSink {
     return this.#defect;
   }
 
-  /** The version of the cluster up to which a vote may accept what is found. */
-  get throughVersion(): string {
-    const found = this.#found.all().map(({ at }) => at);
-    return String(found.reduce((highest, at) => (at > highest ? at : highest), 0n));
+  /** Each problem, oldest first, with the version of the cluster up to which a vote must accept objects to accept it. */
+  problemVersions(): ReadonlyMap<FoundObject, bigint> {
+    return new Map(this.#found.all().map(({ object, at }) => [object, at]));
   }
 
   /** True once everything from the first lists has been judged. */
@@ -286,20 +285,21 @@ export class Attribution implements ObjectSink {
   }
 
   async #round(): Promise<void> {
-    const accepted = this.#deps.acceptedThrough();
-    if (accepted === undefined || this.#deps.context() === undefined) return;
+    if (this.#deps.acceptedThrough() === undefined || this.#deps.context() === undefined) return;
     this.#isBehind = false;
     const queue = [...this.#busy];
     let defect = '';
     const work = async (): Promise<void> => {
       for (let next = queue.shift(); next !== undefined; next = queue.shift())
-        await this.#work(...next, accepted).catch((error: Error) => (defect = error.message));
+        await this.#work(...next).catch((error: Error) => (defect = error.message));
     };
     await Promise.all(Array.from({ length: judgeConcurrency }, work));
     this.#defect = defect;
   }
 
-  async #work(key: string, tracked: TrackedObject, accepted: bigint): Promise<void> {
+  async #work(key: string, tracked: TrackedObject): Promise<void> {
+    const accepted = this.#deps.acceptedThrough(tracked.uid);
+    if (accepted === undefined) return;
     // A vote has accepted what was found: from now on the object has to stay like that.
     if (tracked.problem !== undefined && tracked.problem.at <= accepted) tracked.baseline = tracked.base;
     for (let version = tracked.waiting[0]; version !== undefined; version = tracked.waiting[0]) {
@@ -420,7 +420,7 @@ export class Attribution implements ObjectSink {
   }
 
   #isAccepted(problem: FoundAt | undefined, { resourceVersion }: ObjectVersion): boolean {
-    const accepted = this.#deps.acceptedThrough() ?? 0n;
+    const accepted = this.#deps.acceptedThrough(problem?.object.uid) ?? 0n;
     return problem === undefined || problem.at <= accepted || resourceVersion <= accepted;
   }
 }

@@ -154,10 +154,7 @@ function attributionOf(
     exclusions: exclusions.list,
     operators: () => exclusions.operators().known,
     namespaces: () => findings.namespaces(),
-    acceptedThrough: () => {
-      const gate = findings.expectedGate();
-      return gate === undefined || gate.hooks.length === 0 ? undefined : BigInt(gate.throughVersion);
-    },
+    acceptedThrough: (uid) => findings.acceptedThrough(uid),
     contents: new AcceptedContents(local, { context: attestContext }),
     older: new OlderObjects(local, { gateSinceMs: () => findings.expectedGate()?.sinceMs, isFound }),
     scopes: findings.scopes,

@@ -8,20 +8,19 @@ export class FoundObjects {
   readonly #present = new Map<string, FoundAt>();
   /** Problems of objects that have changed or been deleted since. */
   readonly #past = new Map<string, FoundAt>();
-  readonly #acceptedThrough: () => bigint;
+  readonly #acceptedThrough: (uid: string) => bigint;
   readonly #verdict: (found: FoundAt) => StartVerdict;
 
-  constructor(acceptedThrough: () => bigint, startVerdict?: (found: FoundAt) => StartVerdict) {
+  constructor(acceptedThrough: (uid: string) => bigint, startVerdict?: (found: FoundAt) => StartVerdict) {
     this.#verdict = (found) => (found.isBootstrap && startVerdict ? startVerdict(found) : 'unexplained');
     this.#acceptedThrough = acceptedThrough;
   }
 
   /** Oldest first, without problems that a vote has accepted, or that the start of an API server may explain. */
   all(): readonly FoundAt[] {
-    const accepted = this.#acceptedThrough();
     for (const [key, found] of this.#past) if (this.#verdict(found) === 'explained') this.#past.delete(key);
     return [...this.#past.values(), ...this.#present.values()].filter(
-      (found) => found.at > accepted && this.#verdict(found) === 'unexplained',
+      (found) => found.at > this.#acceptedThrough(found.object.uid) && this.#verdict(found) === 'unexplained',
     );
   }
 
@@ -50,7 +49,7 @@ export class FoundObjects {
 
   /** The object has changed or been deleted; its problem must still be reported. */
   keepPast(found: FoundAt): void {
-    if (found.at > this.#acceptedThrough()) this.#past.set(keyOfFound(found.object), found);
+    if (found.at > this.#acceptedThrough(found.object.uid)) this.#past.set(keyOfFound(found.object), found);
   }
 
   /**

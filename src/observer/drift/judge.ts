@@ -73,7 +73,7 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
   const [shown] = version.objects.values();
   const foundAt = deps.verdicts?.unexcusedAt(tracked.uid) ?? 0n;
   const isSound = judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared';
-  if (!isSound || version.isDeleted || shown === undefined || foundAt <= (deps.acceptedThrough() ?? 0n))
+  if (!isSound || version.isDeleted || shown === undefined || foundAt <= (deps.acceptedThrough(tracked.uid) ?? 0n))
     return judgement;
   // An admitted write of a label does not repair a Pod that still runs something else than its template.
   const isOwned = controllerOf(shown.resource, tracked.name.name, shown.object) !== undefined;

@@ -16,7 +16,7 @@ export interface TraceDeps {
    */
   readonly records: (name: ObjectName) => AsyncIterable<AdmittedRecord | null> | Iterable<AdmittedRecord | null>;
   readonly exclusions: readonly Exclusion[];
-  readonly acceptedThrough: () => bigint | undefined;
+  readonly acceptedThrough: (uid?: string) => bigint | undefined;
   /** What a kind of this apiVersion is served as. */
   readonly resourceOf: (apiVersion: string, kind: string) => ApiResource | undefined;
   /** What this observer knows of a watched object, even if it was deleted recently. */

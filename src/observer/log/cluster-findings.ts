@@ -1,5 +1,6 @@
 import { isOpenFinding, RECORD_HOOK } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import { revisionOf } from '../../kube/resource-version.ts';
 import { observersNeeded } from '../../machine/active-config.ts';
 import { findingKey, findingOfKey, expectedHooksKey, openFindingsKey } from '../../modules/findings/state-keys.ts';
 import { timelineKey } from '../../modules/gaps/state-keys.ts';
@@ -8,11 +9,17 @@ import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { Finding, FindingKind, ExpectedHooks } from '../../modules/findings/types.ts';
-import { stateDocument } from '../../replica/state-document.ts';
+import { stateDocument, stateText } from '../../replica/state-document.ts';
 import { ClusterScopes } from '../../views/cluster-scopes.ts';
 
 /** How many closed findings are searched for something that an observer still sees after a restart. */
 const closedMax = 200;
+
+interface Acceptance {
+  readonly through: bigint | undefined;
+  /** Earlier versions for single objects, by uid. */
+  readonly disputed: ReadonlyMap<string, bigint>;
+}
 
 /** What the chain knows about a cluster: which hooks it expects, who observes, what was found. */
 export class ClusterFindings {
@@ -21,6 +28,8 @@ export class ClusterFindings {
   readonly #cluster: ClusterId;
   /** Closed findings never change, so each is read once. */
   readonly #closed = new Map<number, Finding>();
+  /** Every object asks for it, and it changes only when the gate does, or a finding closes. */
+  #acceptance: (Acceptance & { readonly basis: string }) | undefined;
 
   constructor(reader: LedgerReader, cluster: ClusterId) {
     this.scopes = new ClusterScopes(reader, cluster);
@@ -30,6 +39,29 @@ export class ClusterFindings {
 
   expectedGate(): ExpectedHooks | undefined {
     return stateDocument<ExpectedHooks>(this.#reader, expectedHooksKey(this.#cluster));
+  }
+
+  /**
+   * Versions up to this one need no record; undefined while the chain expects no hook. For an object on which observers agree in an open finding, that is
+   * before the reported version, whichever other findings were ratified.
+   */
+  acceptedThrough(uid = ''): bigint | undefined {
+    const basis = [expectedHooksKey, openFindingsKey].map((key) => stateText(this.#reader, key(this.#cluster))).join();
+    if (this.#acceptance?.basis !== basis) this.#acceptance = { basis, ...this.#readAcceptance() };
+    return this.#acceptance.disputed.get(uid) ?? this.#acceptance.through;
+  }
+
+  #readAcceptance(): Acceptance {
+    const gate = this.expectedGate();
+    const disputed = new Map<string, bigint>();
+    if (gate === undefined || gate.hooks.length === 0) return { through: undefined, disputed };
+    const [through, needed] = [BigInt(gate.throughVersion), this.needed()];
+    const listed = this.open().flatMap(({ kind, objects }) => (kind === 'unattributed' ? objects : []));
+    for (const { uid, resourceVersion, by } of listed) {
+      const version = by.length >= needed ? revisionOf(resourceVersion) : undefined;
+      if (version !== undefined && version <= (disputed.get(uid) ?? through)) disputed.set(uid, version - 1n);
+    }
+    return { through, disputed };
   }
 
   record(): ClusterRecord | undefined {

@@ -122,13 +122,14 @@ export class Mutators {
 
   /** A ratification accepts the objects of its finding that still exist, with their suspects. Other ungoverned mutators were not part of the vote. */
   #applyRatifications(): void {
-    const through = BigInt(this.#context.findings.expectedGate()?.throughVersion ?? 0);
+    const through = ({ uid }: Edition | Verdict): bigint => this.#context.findings.acceptedThrough(uid) ?? 0n;
     const editions = this.#history.present.filter(
-      (edition) => BigInt(edition.sinceVersion) <= through && this.#history.unapprovedIn(edition).length > 0,
+      (edition) => BigInt(edition.sinceVersion) <= through(edition) && this.#history.unapprovedIn(edition).length > 0,
     );
     for (const edition of editions) this.#approveIfGoverned(edition);
     for (const verdict of this.verdicts.all()) {
-      if (verdict.isExcused || BigInt(verdict.version) > through || this.#stateOf(verdict) !== 'exists') continue;
+      if (verdict.isExcused || BigInt(verdict.version) > through(verdict) || this.#stateOf(verdict) !== 'exists')
+        continue;
       for (const { hash } of editions) if (verdict.suspects.includes(hash)) this.#history.approve(hash);
       this.verdicts.save({ ...verdict, isExcused: true, suspects: [] });
     }

@@ -1,9 +1,10 @@
-import { isOpenFinding, isRepairable } from '../../change/index.ts';
+import { isRepairable } from '../../change/index.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { Finding, FindingKind, FoundObject, FindingPayload } from '../../modules/findings/types.ts';
 import { keyOfFound } from '../drift/found-objects.ts';
 import { problemDefaults, type Detector, type Problem } from '../detectors/detector.ts';
 import type { DetectorHealth, WatchProgress } from '../health.ts';
+import { episodesOf, type Episode } from './episodes.ts';
 
 /** A report that is not on the log after this time is sent again. */
 const retryMs = 5_000;
@@ -36,6 +37,8 @@ interface Deps {
   readonly health: Pick<DetectorHealth, 'update' | 'failed'>;
   /** Milliseconds of the clock that detectors go by. */
   readonly now: () => number;
+  /** Comparable with block times. */
+  readonly wallClock: () => number;
 }
 
 /**
@@ -70,11 +73,11 @@ export class FindingReporter {
       try {
         this.#deps.health.update(detector.name, detector.progress());
         if (!detector.isReady()) continue;
-        const problems = detector.problems();
-        seen.push(...problems.map(({ kind, subject }) => `${kind} ${subject}`));
+        const episodes = detector.problems().flatMap((problem) => this.#episodesOf(problem, open));
+        seen.push(...episodes.map(titleOf));
         sent.push(
-          ...problems.map((problem) => this.#found(detector, problem)),
-          ...this.#unseen(detector, problems, open),
+          ...episodes.map((episode) => this.#found(detector, episode)),
+          ...this.#unseen(detector, episodes, open),
         );
       } catch (error) {
         // One failing detector must not stop the others.
@@ -93,11 +96,22 @@ export class FindingReporter {
     return { throughMs: unreported[1], obstacle: `its findings are not on the log yet: ${unreported[0]}` };
   }
 
-  #unseen(detector: Detector, problems: readonly Problem[], open: readonly Finding[]): readonly Promise<void>[] {
+  #episodesOf(problem: Problem, open: readonly Finding[]): readonly Episode[] {
+    const { org, needed, latest, wallClock } = this.#deps;
+    return episodesOf(problem, {
+      org,
+      needed: needed(),
+      open,
+      latest: latest(problem.kind, problem.subject),
+      nowMs: wallClock(),
+    });
+  }
+
+  #unseen(detector: Detector, episodes: readonly Episode[], open: readonly Finding[]): readonly Promise<void>[] {
     return open.flatMap((finding) => {
-      const { id, kind, subject } = finding;
+      const { id, kind } = finding;
       if (!detector.kinds.includes(kind) || !isRepairable(kind)) return [];
-      if (problems.some((problem) => problem.kind === kind && problem.subject === subject)) {
+      if (episodes.some((episode) => episode.finding?.id === id)) {
         this.#unseenMs.delete(id);
         return [];
       }
@@ -107,29 +121,27 @@ export class FindingReporter {
     });
   }
 
-  async #found(detector: Detector, problem: Problem): Promise<void> {
+  async #found(detector: Detector, found: Episode): Promise<void> {
+    const { number: episode, finding, problem } = found;
     const { kind, subject, value, detail, throughVersion, coverage } = problem;
-    const latest = this.#deps.latest(kind, subject);
-    const isOpen = latest !== undefined && isOpenFinding(latest);
-    const episode = isOpen ? latest.episode : (latest?.episode ?? 0) + 1;
-    const mine = isOpen ? latest.reports.find(({ org }) => org === this.#deps.org) : undefined;
+    const mine = finding?.reports.find(({ org }) => org === this.#deps.org);
     const key = `${kind} ${subject} ${episode}`;
-    const over = this.#alreadyClosed(problem, isOpen ? latest : undefined);
+    const over = this.#alreadyClosed(problem, finding);
     if (over.length > 0) detector.reported(kind, subject, over);
     const objects = problem.objects.filter((object) => !over.includes(object));
-    const subjectKey = `${kind} ${subject}`;
-    if (over.length > 0 && objects.length === 0) return void this.#unreportedMs.delete(subjectKey);
-    const named = this.#named.get(key) ?? new Set(isOpen ? namedBy(latest, this.#deps.org) : []);
+    const title = titleOf(found);
+    if (over.length > 0 && objects.length === 0) return void this.#unreportedMs.delete(title);
+    const named = this.#named.get(key) ?? new Set(finding && namedBy(finding, this.#deps.org));
     this.#named.set(key, named);
     const fresh = bounded(objects.filter((object) => !named.has(keyOfFound(object))));
     const isCovered = problem.isComplete === false || !this.#partial.has(key);
     const isReported = mine !== undefined && mine.holds && mine.value === value && fresh.length === 0 && isCovered;
     if (isReported) {
-      this.#unreportedMs.delete(subjectKey);
+      this.#unreportedMs.delete(title);
       detector.reported(kind, subject, problem.objects);
       return;
     }
-    if (!this.#unreportedMs.has(subjectKey)) this.#unreportedMs.set(subjectKey, this.#deps.now());
+    if (!this.#unreportedMs.has(title)) this.#unreportedMs.set(title, this.#deps.now());
     const sequence = (mine?.sequence ?? 0) + 1;
     // The log holds every object of an event, but a process counts from its own start.
     const objectCount = isRepairable(kind)
@@ -150,7 +162,7 @@ export class FindingReporter {
     };
     const sentMs = this.#deps.now();
     if (!(await this.#send(key, draft))) return;
-    this.#unreportedMs.delete(subjectKey);
+    this.#unreportedMs.delete(title);
     this.#deps.reported?.(kind, fresh, sentMs);
     for (const object of fresh) named.add(keyOfFound(object));
     if (problem.isComplete === false) this.#partial.add(key);
@@ -200,6 +212,10 @@ export class FindingReporter {
       if (this.#inFlightMs.get(key) === nowMs) this.#inFlightMs.delete(key);
     }
   }
+}
+
+function titleOf({ finding, problem: { kind, subject } }: Episode): string {
+  return `${kind} ${subject}${finding === undefined ? '' : ` (finding/${finding.id})`}`;
 }
 
 function namedBy({ objects }: Finding, org: OrgId): readonly string[] {

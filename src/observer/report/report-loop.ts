@@ -45,6 +45,7 @@ export class ReportLoop {
       reported: deps.onReported,
       health: deps.health,
       now,
+      wallClock: () => Date.now(),
     });
     this.#events = new FindingEvents({
       http,

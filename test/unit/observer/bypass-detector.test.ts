@@ -269,14 +269,27 @@ describe('only an observer that has checked everything reports a repair (P4)', (
 
   test('it reports the repair once it has checked, with its coverage', async () => {
     onLog({});
-    bypass.attribution.listed(configMaps, [configMap('x', 20)], 19n);
-    bypass.attribution.changed(configMaps, configMap('x', 21), true, null);
+    bypass.attribution.listed(configMaps, [configMap('y', 20)], 19n);
+    bypass.attribution.changed(configMaps, configMap('y', 21), true, null);
     state.set(expectedHooksKey(cluster), {
       ...(state.get(expectedHooksKey(cluster)) as JsonObject),
       throughVersion: '21',
     });
     await vi.advanceTimersByTimeAsync(20_000);
     expect(about('unattributed')[0]?.report).toMatchObject({ holds: false, coverage: { sinceMs: 1, compared: 2 } });
+  });
+
+  test('not because a later finding was ratified', async () => {
+    onLog({});
+    state.set(expectedHooksKey(cluster), {
+      ...(state.get(expectedHooksKey(cluster)) as JsonObject),
+      throughVersion: '30',
+    });
+    bypass.attribution.listed(configMaps, [configMap('x', 20), configMap('ratified', 30)], 30n);
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(about('unattributed')).toMatchObject([
+      { report: { holds: true, objects: [{ name: 'x' }], throughVersion: '20' } },
+    ]);
   });
 
   test('never for a deletion that others saw, since the object is not restored', async () => {

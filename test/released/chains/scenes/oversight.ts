@@ -34,6 +34,10 @@ function findings(chain: Recorder): void {
   });
   const finding = openAt(chain).at(-1) ?? 0;
   chain.decide({ type: 'finding-ratify', cluster: CLUSTER, finding, replaces: replacesOf(chain, finding) });
+  const incidents = { finding: 'unattributed', subject: chain.fresh('objects'), objectCount: 1 } as const;
+  report({ ...incidents, objects: [found('first')] });
+  for (const name of ['first', 'second'])
+    chain.offer(findingBy('delta', { ...incidents, episode: 2, objects: [found(name)] }));
 }
 
 function hookEntries(chain: Recorder): void {

@@ -368,7 +368,7 @@ describe('an object is equal to its admitted record (P4)', () => {
     admit('UPDATE', configMap(11, { data: { key: 'b' } }), configMap(11));
     listed([configMap(20, { data: { key: 'b' } }), configMap(21, { name: 'a' }), configMap(22, { name: 'b' })]);
     expect(await check()).toEqual(['a no-record 21', 'b no-record 22']);
-    expect(attribution.throughVersion).toBe('22');
+    expect([...attribution.problemVersions().values()].at(-1)).toBe(22n);
     expect(attribution.counts.compared).toBe(3);
   });
 });

@@ -69,6 +69,7 @@ beforeEach(() => {
       return isOnLog;
     },
     now: () => nowMs,
+    wallClock: () => nowMs,
   });
 }); // prettier-ignore
 
