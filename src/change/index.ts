@@ -16,6 +16,7 @@ export { excludedWrites, isExcludedWrite } from './exclusions/excluded-writes.ts
 export { isGuardPolicy } from './gate/guard-policy.ts';
 export { isTerminating } from './metadata.ts';
 export { keepsWorkload } from './workloads/keeps-workload.ts';
+export { CustomResource } from './compare/custom-resource.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';

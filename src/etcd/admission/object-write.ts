@@ -7,11 +7,11 @@ import {
   withMember,
   withoutNullTimestamps,
   type Review,
+  type CustomResource,
 } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import type { ObjectPlace, Operation } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import type { CustomResource } from './custom-resource.ts';
 import type { ObjectKey } from './keys.ts';
 import { inVersion, versionOf } from './stored-object.ts';
 

@@ -1,9 +1,8 @@
-import { at, textAt, type ControllerPrecondition } from '../../change/index.ts';
+import { at, textAt, CustomResource, type ControllerPrecondition } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { KeyValue, StoreView } from '../ports.ts';
-import { CustomResource } from './custom-resource.ts';
 import { BUILT_IN, folderOf, keyOf, REGISTRY, type ObjectKey } from './keys.ts';
 import { groupOf, readObject } from './stored-object.ts';
 

@@ -1,12 +1,13 @@
-import { at, isList, isObject, textAt, isTerminating } from '../../change/index.ts';
+import { at, isList, isObject, textAt } from '../json.ts';
+import { isTerminating } from '../metadata.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
-import type { StoredResource } from './keys.ts';
+import type { ApiResource } from '../../types/api-resource.ts';
 
 const OBJECT_FIELDS = ['apiVersion', 'kind', 'metadata'];
 
 /** A CRD as the API server stores it: in the form of v1beta1, which has at the top of `spec` what all versions share. */
 export class CustomResource {
-  readonly resource: StoredResource;
+  readonly resource: Omit<ApiResource, 'version'>;
   readonly isTerminating: boolean;
   readonly #spec: Json | undefined;
   readonly #versions: readonly Json[];
