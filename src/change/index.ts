@@ -62,6 +62,7 @@ export {
 export { hasAllocations, hasRandomSuffix } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, mapAt, textAt, withMember } from './json.ts';
+export { isGovernedMutator, workloadNamespaces } from './workloads/governed-mutators.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
 export {
   coversCreation,

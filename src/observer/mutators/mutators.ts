@@ -5,6 +5,8 @@ import {
   mutatorObject,
   type AttestContext,
   type MutatorObject,
+  isGovernedMutator,
+  workloadNamespaces,
 } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { readObject } from '../../kube/consistent-read.ts';
@@ -15,7 +17,6 @@ import type { Attribution } from '../drift/attribution.ts';
 import type { MutatedObject } from '../drift/template-match.ts';
 import { uidOf, type WatchedObject } from '../drift/tracked-object.ts';
 import { excuseOf } from './excuse.ts';
-import { isGovernedMutator, workloadNamespaces } from './governed.ts';
 import { MutatorHistory, type Edition } from './history.ts';
 import { MutatorWatch } from './mutator-watch.ts';
 import { Verdicts, workloadHash, type Verdict } from './verdicts.ts';

@@ -1,7 +1,8 @@
-import { MUTATOR_GROUP, type AttestContext, type MutatorObject } from '../../change/index.ts';
 import { governs } from '../../governance/match.ts';
 import { possiblePolicy } from '../../governance/possible-policy.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
+import type { AttestContext } from '../attest.ts';
+import { MUTATOR_GROUP, type MutatorObject } from './mutators.ts';
 
 type Rules = Pick<AttestContext, 'cluster' | 'policies' | 'appVersion'>;
 
