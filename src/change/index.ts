@@ -59,9 +59,9 @@ export {
   type HookProfile,
   type WebhookConfigurationOptions,
 } from './gate/webhook-configuration.ts';
-export { hasAllocations, hasRandomSuffix } from './canonical/server-made.ts';
+export { hasAllocations, hasRandomSuffix, isTokenVolume } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
-export { at, isList, isObject, jsonEqual, mapAt, textAt, withMember } from './json.ts';
+export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } from './json.ts';
 export { isGovernedMutator, workloadNamespaces } from './workloads/governed-mutators.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
 export {

@@ -161,6 +161,13 @@ export interface RefusedBatch {
   readonly reason: string;
 }
 
+/** What a `WriteCheck` reads. */
+export interface CheckedStore extends StoreView, Pick<KeyValueStore, 'barrier'> {
+  isUsed(record: string): boolean;
+  /** The values in the range that this node has seen replaced or deleted in the last `ageMs`, newest first. */
+  replaced(range: KeyRange, ageMs: number): KeyValue[];
+}
+
 /** What the store needs from the main chain, beyond its validators. */
 export interface StoreRules {
   /** Undefined until the committee has the store; then it never changes. The validators of `sinceHeight` decide the first block. */
@@ -171,7 +178,7 @@ export interface StoreRules {
   anchoredHeight(): number;
   anchor(head: Anchor): Promise<void>;
   report(batch: RefusedBatch): void;
-  createCheck(store: StoreView & Pick<KeyValueStore, 'barrier'> & { isUsed(record: string): boolean }): WriteCheck;
+  createCheck(store: CheckedStore): WriteCheck;
 }
 
 /** `admission/rules.ts` exports it as `createStoreRules`. The main height is `host.app.info().height`; `host.allowedAreRecorded()` waits for records. */

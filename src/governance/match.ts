@@ -115,6 +115,20 @@ export function isEnforcedIn(spec: PolicySpec, cluster: string): boolean {
   return spec.mode !== 'warn' && matchesAnyGlob(spec.clusters, cluster);
 }
 
+/** Under a narrower entry, anybody could write a workload without votes, and lead a Pod back to it. */
+export function matchesWholeNamespaces({ namespaces: _namespaces, resources, ...narrowing }: Selector): boolean {
+  const hasAll = resources?.some(({ group, resource }) => group === '*' && resource === '*/*') ?? true;
+  return hasAll && Object.keys(narrowing).length === 0;
+}
+
+export function enforcesTemplates(spec: PolicySpec, cluster: string, namespace: string): boolean {
+  return (
+    spec.templates === 'enforce' &&
+    isEnforcedIn(spec, cluster) &&
+    spec.match.some((entry) => matchesWholeNamespaces(entry) && matchesAnyGlob(entry.namespaces ?? ['*'], namespace))
+  );
+}
+
 function isMatched(spec: Matching, change: ChangeAttributes): boolean {
   return spec.match.some((selector) => selects(selector, change, 'some path'));
 }

@@ -3,6 +3,7 @@ import type { OrgId } from '../types/brand.ts';
 import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { durationMs } from './duration.ts';
+import { matchesWholeNamespaces } from './match.ts';
 import type { ExemptionChange } from './exemptions.ts';
 import {
   CONFIGURATION_POLICY,
@@ -40,6 +41,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     ...(appVersion < SINCE_VERSION.policiesThatWarn ? [] : ['mode']),
     ...(appVersion < SINCE_VERSION.conditions ? [] : ['when']),
     ...(appVersion < SINCE_VERSION.governedNamespaces ? [] : ['baseline']),
+    ...(appVersion < SINCE_VERSION.enforcedTemplates ? [] : ['templates', 'mutations']),
   ];
   const spec = fieldsOf(input, 'spec', [...known, ...later]);
   const require = fieldsOf(needed(spec, 'require', 'spec'), 'spec.require', [
@@ -52,7 +54,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
   const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', ['voting', 'execution']);
   const sinceNamespaces = (...fields: readonly string[]): readonly string[] =>
     appVersion < SINCE_VERSION.governedNamespaces ? [] : fields;
-  return {
+  const parsed: PolicySpec = {
     clusters: globs(needed(spec, 'clusters', 'spec'), 'spec.clusters'),
     match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1, sinceNamespaces('secretTypes', 'scopes')),
     exclude: selectors(
@@ -87,6 +89,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
       execution: duration(deadlines['execution'] ?? '1h', 'spec.deadlines.execution'),
     },
   };
+  return { ...parsed, ...templates(spec, parsed.match) };
 }
 
 /** Throws as `parsePolicySpec` does, also for an entry that names no user. */
@@ -164,8 +167,8 @@ function globs(value: unknown, path: string): readonly string[] {
   return distinct(all, path);
 }
 
-function pathPatterns(value: unknown, path: string): readonly string[] {
-  const all = list(value, path, 1, PATTERNS_MAX).map((item, i) => {
+function pathPatterns(value: unknown, path: string, least = 1): readonly string[] {
+  const all = list(value, path, least, PATTERNS_MAX).map((item, i) => {
     const at = `${path}[${i}]`;
     const pattern = text(item, at);
     const segments = pattern.split('/').slice(1);
@@ -214,6 +217,25 @@ function condition(value: unknown): string {
 
 function baseline(spec: Fields): Pick<PolicySpec, 'baseline'> {
   return oneOf(spec['baseline'] ?? 'none', 'spec.baseline', ['none', 'adopt']) === 'adopt' ? { baseline: 'adopt' } : {};
+}
+
+function templates(spec: Fields, match: readonly Selector[]): Pick<PolicySpec, 'templates' | 'mutations'> {
+  if (oneOf(spec['templates'] ?? 'observe', 'spec.templates', ['observe', 'enforce']) === 'observe') {
+    if (spec['mutations'] !== undefined) throw badValue('spec.templates', 'enforce in a policy with mutations');
+    return {};
+  }
+  if (!match.some(matchesWholeNamespaces))
+    throw badValue(
+      'spec.match',
+      'a list with an entry for whole namespaces, such as {namespaces: [shop]}, to enforce templates',
+    );
+  if (spec['mutations'] === undefined) return { templates: 'enforce' };
+  const { paths = [], images } = fieldsOf(spec['mutations'], 'spec.mutations', ['paths', 'images']);
+  const mutations = {
+    paths: pathPatterns(paths, 'spec.mutations.paths', 0),
+    ...(images !== undefined && { images: globs(images, 'spec.mutations.images') }),
+  };
+  return { templates: 'enforce', mutations };
 }
 
 function approvals(value: unknown): number {

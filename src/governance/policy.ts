@@ -26,6 +26,13 @@ export interface Selector {
   readonly owners?: readonly string[];
 }
 
+/** How a controller's object may differ from its template. */
+export interface Mutations {
+  readonly paths: readonly string[];
+  /** Of containers that are added, or get another image. */
+  readonly images?: readonly string[];
+}
+
 export type AuthorExclusion = 'org' | 'person' | 'none';
 
 /** The canonical spec of a ChangePolicy: every default written out, so that two equal policies have equal bytes. */
@@ -48,6 +55,10 @@ export interface PolicySpec {
   readonly mode?: 'warn';
   /** What exists when the policy is first enforced becomes the state to which a first release may roll back. From app version 8 on. */
   readonly baseline?: 'adopt';
+  /** The store refuses what does not lead back to a template, in the namespaces that `match` covers as a whole. From app version 8 on. */
+  readonly templates?: 'enforce';
+  /** Only with `templates`. Absent: a governed mutator may change all but the images and command lines of a template. */
+  readonly mutations?: Mutations;
   /** Durations as text with one unit: `24h`, `30m`, `90s`. */
   readonly deadlines: { readonly voting: string; readonly execution: string };
 }

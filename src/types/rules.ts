@@ -56,4 +56,6 @@ export const SINCE_VERSION = {
   governedNamespaces: 8,
   /** Several findings of one kind and subject can be open, and each of their objects has its time. */
   separateFindings: 8,
+  /** A policy can have the store refuse what controllers did not make from a template. */
+  enforcedTemplates: 8,
 } as const;

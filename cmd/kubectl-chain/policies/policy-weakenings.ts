@@ -54,6 +54,23 @@ const SPEC: Checks<PolicySpec> = {
       old.baseline === undefined && next.baseline === 'adopt',
       'a first release may roll back to what nobody approved',
     ),
+  templates: (old, next) =>
+    when(
+      old.templates === 'enforce' && next.templates === undefined,
+      'templates are no longer enforced: in the store, one organisation can write a Pod with any content',
+    ),
+  mutations: (old, next) => {
+    if (old.templates === undefined || next.templates === undefined) return [];
+    if (next.mutations === undefined)
+      return when(
+        old.mutations !== undefined,
+        'a Pod that a mutator selects may get any container, volume or privilege',
+      );
+    return (['paths', 'images'] as const).flatMap((part) => {
+      const added = missingIn(old.mutations?.[part] ?? [], next.mutations?.[part] ?? []);
+      return when(added.length > 0, `a Pod may differ from its template, without votes: ${part} ${listed(added)}`);
+    });
+  },
   deadlines: ({ deadlines: old }, { deadlines: next }) =>
     (['voting', 'execution'] as const).flatMap((which) =>
       when(

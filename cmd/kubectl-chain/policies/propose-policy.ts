@@ -112,6 +112,11 @@ function policyIn(document: FileDocument, appVersion: number): Put {
       throw refused('/spec/when', 'this chain has no conditions: run `kubectl chain propose upgrade` first');
     if (parsed.baseline !== undefined && appVersion < SINCE_VERSION.governedNamespaces)
       throw refused('/spec/baseline', 'this chain has no baselines: run `kubectl chain propose upgrade` first');
+    if (parsed.templates !== undefined && appVersion < SINCE_VERSION.enforcedTemplates)
+      throw refused(
+        '/spec/templates',
+        'this chain cannot enforce templates: run `kubectl chain propose upgrade` first',
+      );
     if (parsed.require.signedAuthor === true && appVersion < SINCE_VERSION.signedAuthors)
       throw refused(
         '/spec/require/signedAuthor',

@@ -122,7 +122,7 @@ export function replaceTokenVolume(pod: JsonObject): JsonObject {
 }
 
 /** plugin/pkg/admission/serviceaccount: TokenVolumeSource(). */
-function isTokenVolume(volume: Json): boolean {
+export function isTokenVolume(volume: Json): boolean {
   if (!isObject(volume) || !TOKEN_VOLUME.test(textAt(volume, 'name')) || Object.keys(volume).length !== 2) return false;
   return jsonEqual(member(volume, 'projected'), {
     defaultMode: 420,

@@ -2,7 +2,7 @@
 import { canonicalText } from '../../codec/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { replaceTokenVolume } from '../canonical/server-made.ts';
-import { jsonEqual, textAt } from '../json.ts';
+import { isObject, jsonEqual, textAt } from '../json.ts';
 
 /** Resources that are compared with the template of their owner, as `group/resource`. */
 export const TEMPLATED = ['/pods', 'apps/replicasets', 'batch/jobs'] as const;
@@ -50,7 +50,7 @@ export function followsTemplate(child: JsonObject, owner: JsonObject): boolean {
 /** The containers of a Pod, or of a workload's template, with the init containers. */
 export function containersOf(object: JsonObject): readonly JsonObject[] {
   const spec = part(object['kind'] === 'Pod' ? object : templateOf(object), 'spec');
-  return [...list(spec['initContainers']), ...list(spec['containers'])];
+  return [...list(spec['initContainers']), ...list(spec['containers'])].filter(isObject);
 }
 
 /** Whether each container of the owner still has its image and command line, as after the injection of a sidecar. */

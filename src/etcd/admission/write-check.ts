@@ -11,7 +11,7 @@ import {
 } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
-import type { KeyValueStore, ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
+import type { CheckedStore, ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
@@ -21,6 +21,8 @@ import { admits } from './record-match.ts';
 import { foreignUserReason } from './sender-users.ts';
 import { StoredCluster, type StoreReads } from './stored-cluster.ts';
 import { groupOf, isInPlace, readObject, versionOf } from './stored-object.ts';
+import { RecentObjects } from './templates/recent-objects.ts';
+import { templateProblem } from './templates/template-check.ts';
 import { exemptionOf } from './unrecorded.ts';
 
 const COMPACTION_KEY = 'compact_rev_key';
@@ -31,7 +33,7 @@ const LEASED = /^\/registry\/(?:masterleases|peerserverleases|events)\//;
 const POLL_MS = 4;
 
 export interface CheckDeps {
-  readonly store: StoreReads & Pick<KeyValueStore, 'barrier'> & { isUsed(record: string): boolean };
+  readonly store: StoreReads & Pick<CheckedStore, 'barrier' | 'isUsed' | 'replaced'>;
   readonly main: MainState;
   readonly leaves: MainLeaves;
   readonly governance: () => Governance;
@@ -136,6 +138,12 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   const flaw = flawOf(change);
   if (flaw !== undefined) return refused(flaw);
   if (claims) return findRecord(deps, governance, write, change);
+  const recent = new RecentObjects(deps.store, write.claimed === undefined ? 'sender' : 'signer');
+  const problem = templateProblem({ cluster: deps.context.cluster, governance, recent }, change, isCurrent);
+  if (problem !== undefined) {
+    const found = findRecord(deps, governance, write, change);
+    return 'pending' in found ? { pending: `${problem}; ${found.pending}` } : found;
+  }
   const preconditions = exemptionOf(
     change,
     governance,

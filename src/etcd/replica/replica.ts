@@ -2,7 +2,14 @@ import { join } from 'node:path';
 import type { CreateOrdering } from '../../replica/ordering/ordering.ts';
 import { openTendermint } from '../../replica/tendermint/open.ts';
 import type { OrgId } from '../../types/brand.ts';
-import { StoreRefusal, type KeyValueStore, type Write, type WriteResult } from '../ports.ts';
+import {
+  StoreRefusal,
+  type KeyRange,
+  type KeyValue,
+  type KeyValueStore,
+  type Write,
+  type WriteResult,
+} from '../ports.ts';
 import { WRITE_BYTES_MAX, type Operation } from '../state/batch.ts';
 import { ValueCipher } from '../state/cipher.ts';
 import type { Applied } from '../state/execution.ts';
@@ -130,6 +137,11 @@ export class StoreReplica extends View implements KeyValueStore {
 
   get blockBytes(): number {
     return this.#database.blockBytes;
+  }
+
+  replaced(range: KeyRange, ageMs: number): KeyValue[] {
+    const { events } = this.events(range, this.#upkeep.firstRevisionWithin(ageMs), Infinity);
+    return events.flatMap(({ previous }) => previous ?? []).reverse();
   }
 
   barrier(): Promise<void> {

@@ -40,6 +40,12 @@ export class Upkeep {
     );
   }
 
+  /** The first revision of the last `ageMs` that can still be read, and that this node did not find at its start. */
+  firstRevisionWithin(ageMs: number): number {
+    const { view } = this.#deps;
+    return Math.max(this.#revisionAgo(ageMs), this.#ages[0]?.revision ?? view.revision, view.compactedRevision) + 1;
+  }
+
   tick(): void {
     const { view, consensus, sender, self } = this.#deps;
     if (this.#ages.at(-1)?.revision !== view.revision) this.#ages.push({ atMs: Date.now(), revision: view.revision });

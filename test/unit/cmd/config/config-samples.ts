@@ -89,13 +89,15 @@ const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners'>> = {
 
 const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['require']> } = {
   clusters: ['prod'],
-  match: [selector],
+  match: [selector, { namespaces: ['prod-db'] }],
   exclude: [{ ...selector, names: ['cache'] }],
   when: 'object.spec.replicas > 1',
   require: { approvals: 1, requiredOrgs: [beta], veto: [gamma], excludeAuthor: 'none', signedAuthor: true },
   binding: 'result',
   mode: 'warn',
   baseline: 'adopt',
+  templates: 'enforce',
+  mutations: { paths: ['/spec/volumes/**'], images: ['proxy:*'] },
   deadlines: { voting: '48h', execution: '1h' },
 };
 

@@ -1,7 +1,7 @@
 import { attest, hookEntryHash, webhookConfiguration, type Review } from '../../../../src/change/index.ts';
 import { governanceOf } from '../../../../src/etcd/admission/governance.ts';
 import { createWriteCheck } from '../../../../src/etcd/admission/write-check.ts';
-import type { KeyValue, ProposedWrite, Verdict, WriteCheck } from '../../../../src/etcd/ports.ts';
+import type { KeyRange, KeyValue, ProposedWrite, Verdict, WriteCheck } from '../../../../src/etcd/ports.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { alone, CLUSTER, genesisOf, hashOf, sha256, type TestChain } from '../../app/test-chain.ts';
@@ -15,6 +15,8 @@ export const GATE: Plain = webhookConfiguration({ name: 'kubectl-chain', hooks }
 const bytesOf = (value: Plain | string): Buffer =>
   Buffer.from(typeof value === 'string' ? value : JSON.stringify(value));
 
+const isIn = ({ key, end }: KeyRange, one: KeyValue): boolean => one.key === key || (one.key > key && one.key < end);
+
 /** The check of one node with a real main chain. The objects that it finds are given by the test, by default at revision 5. */
 export class Signer {
   readonly chain: TestChain;
@@ -22,6 +24,7 @@ export class Signer {
   /** What the other nodes have stored already, and this one gets at its next read barrier. */
   catchUp = (): unknown => undefined;
   readonly #objects = new Map<string, KeyValue>();
+  readonly #replaced: (KeyValue & { readonly ageMs: number })[] = [];
   readonly #decided: DecidedChain;
   #node!: Node;
   #check!: WriteCheck;
@@ -32,12 +35,15 @@ export class Signer {
   }
 
   /** Each policy needs two approvals. */
-  static async start(policies: readonly object[], { isInstalled = true, waitMs = 0 } = {}): Promise<Signer> {
+  static async start(
+    policies: readonly object[],
+    { isInstalled = true, waitMs = 0, appVersion = 7 } = {},
+  ): Promise<Signer> {
     const specs = policies.map((spec, i) => ({
       name: `p${i}`,
       spec: { clusters: ['*'], require: { approvals: 2 }, ...spec },
     }));
-    const genesis = genesisOf({ appVersion: 7, policies: specs });
+    const genesis = genesisOf({ appVersion, policies: specs });
     const orgs = genesis.orgs.map((org) => ({
       ...org,
       members: org.members.map((one) => ({ ...one, roles: ['member', 'emergency'] as const })),
@@ -58,7 +64,8 @@ export class Signer {
       store: {
         revision: 5,
         get: (key) => this.#objects.get(key),
-        range: ({ key, end }) => [...this.#objects.values()].filter((one) => one.key >= key && one.key < end),
+        range: ({ key, end }) => [...this.#objects.values()].filter((one) => isIn({ key, end }, one)),
+        replaced: (range, ageMs) => this.#replaced.filter((one) => isIn(range, one) && one.ageMs < ageMs),
         barrier: async () => void this.catchUp(),
         isUsed: (record) => this.used.has(record),
       },
@@ -79,6 +86,13 @@ export class Signer {
     return this;
   }
 
+  /** The object was deleted so long ago. */
+  lost(key: string, ageMs: number): this {
+    this.#replaced.push({ ...(this.#objects.get(`/registry/${key}`) as KeyValue), ageMs });
+    this.#objects.delete(`/registry/${key}`);
+    return this;
+  }
+
   /** What the hooks attest if an API server sends this review, whether or not it is true. */
   change(resource: string, before: Plain | null, after: Plain | null, more: Partial<Review> = {}): ProposedChange {
     const { apiVersion, kind, metadata } = (before ?? after) as Plain;
@@ -91,7 +105,7 @@ export class Signer {
       oldObject: before && { ...before, metadata: { resourceVersion: '5', ...metadata } },
       ...more,
     };
-    const rules = { ...context, appVersion: 7, policies: this.chain.policies() };
+    const rules = { ...context, appVersion: this.#node.app.info().appVersion, policies: this.chain.policies() };
     const { admissionUid: _uid, ...change } = attest(review, rules).attestation;
     return { ...change, keyId: hashOf('cluster key') };
   }
