@@ -7,6 +7,8 @@ const WHOLE_DIGITS_MAX = 12;
 const NUMBER = /^\+?(?=[.,]?\d)(\d*)(?:[.,](\d*))?(?:[eE]([+-]?\d{1,3}))?$/;
 /** A thousand in one country, and one in the next. */
 const AMBIGUOUS = /^\+?[1-9]\d{0,2},\d{3}$/;
+/** `1.000` or `2.500`: as a fraction it would not need its last zero. `1.125` is a usual price, and `tariff -o yaml` prints it. */
+const THOUSANDS_WITH_POINT = /^\+?[1-9]\d{0,2}\.\d\d0$/;
 
 /** Makes the error for a problem with one value. */
 export type Refuse = (problem: string) => Error;
@@ -21,6 +23,7 @@ export function parseAmount(text: string, currency: string, refuse: Refuse): Dec
   const [, before = '', number = text, after = ''] = /^\s*([^\d\s.,+-]*)\s*(.*?\d\.?)\s*(\D*?)\s*$/su.exec(text) ?? [];
   const other = [before, after].find((unit) => unit !== '' && !namesOf(currency).includes(unit.toUpperCase()));
   if (other !== undefined) throw refuse(`"${text}" is not in ${currency}: write only the number, without ${other}`);
+  if (THOUSANDS_WITH_POINT.test(number) && decimalsOfCurrency(currency) !== 3) throw refuse(ambiguity(number));
   return parseDecimal(number, refuse);
 }
 
@@ -28,10 +31,12 @@ export function parsePercent(text: string, refuse: Refuse): Decimal {
   return parseDecimal(text.replace(/\s*%$/, ''), refuse);
 }
 
+const ambiguity = (text: string): string =>
+  `"${text}" is ambiguous: write ${text.replace(/[.,]/, '')} or ${shortest(text.replace(',', '.'))}`;
+
 /** In its shortest form, so that equal numbers make the same tariff. */
 function parseDecimal(text: string, refuse: Refuse): Decimal {
-  if (AMBIGUOUS.test(text))
-    throw refuse(`"${text}" is ambiguous: write ${text.replace(',', '')} or ${text.replace(',', '.')}`);
+  if (AMBIGUOUS.test(text)) throw refuse(ambiguity(text));
   const match = NUMBER.exec(text);
   if (match === null) {
     const rule = text.startsWith('-') ? 'must not be negative' : 'is no number such as 1234.5, without separators';

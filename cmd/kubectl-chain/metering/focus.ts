@@ -1,6 +1,8 @@
+import { decimalOf, divideRounded, MILLION, millionths } from '../../../src/modules/metering/money.ts';
 import { unitOf } from '../../../src/modules/metering/tariff.ts';
 import type { Remarks, Statement, StatementLine } from '../../../src/modules/metering/types.ts';
 import { printable } from '../terminal/printable.ts';
+import { shortest } from './amounts.ts';
 import { descriptionOf, hoursOf } from './statement-text.ts';
 
 /** FOCUS has no empty text: a cell without a value is null. */
@@ -41,7 +43,34 @@ const provider = ({ line }: Row): string => text(line.provider);
 const start = ({ statement }: Row): string => time(statement.fromMs);
 const end = ({ statement }: Row): string => time(statement.untilMs);
 
-/** The 21 mandatory columns of FOCUS 1.2, the three recommended ones, then our own. */
+const fromTrillionths = (units: bigint): string => decimal(shortest(decimalOf(units, 12)));
+
+function quantity({ line }: Row): string {
+  if (line.type === 'usage') return decimal(hoursOf(line));
+  return line.type === 'fee' ? decimal(String(line.windows)) : NULL;
+}
+
+function unit({ line }: Row): string {
+  if (line.type === 'usage') return text(PRICING_UNITS[unitOf(line.resource).name]);
+  return line.type === 'fee' ? text('Windows') : NULL;
+}
+
+/** For a fee, the payer's share of one window. */
+function listUnitPrice({ line }: Row): string {
+  if (line.type === 'usage') return decimal(line.price);
+  if (line.type !== 'fee') return NULL;
+  return fromTrillionths(divideRounded(millionths(line.amount) * MILLION, BigInt(line.windows)));
+}
+
+/** FOCUS requires the product of ListUnitPrice and PricingQuantity, so this cost is not rounded to the currency. */
+function listCost(row: Row): string {
+  const { line } = row;
+  if (line.type !== 'usage') return cost(row);
+  const product = millionths(line.price) * millionths(hoursOf(line));
+  return product === millionths(line.amount) * MILLION ? cost(row) : fromTrillionths(product);
+}
+
+/** The 21 mandatory columns of FOCUS 1.2, the three recommended ones, our own, then conditional ones: a released column keeps its position (P9). */
 const COLUMNS: Readonly<Record<string, (row: Row) => string>> = {
   BilledCost: cost,
   BillingAccountId: payer,
@@ -57,15 +86,9 @@ const COLUMNS: Readonly<Record<string, (row: Row) => string>> = {
   ContractedCost: cost,
   EffectiveCost: cost,
   InvoiceIssuerName: provider,
-  ListCost: cost,
-  PricingQuantity: ({ line }) =>
-    line.type === 'usage' ? decimal(hoursOf(line)) : line.type === 'fee' ? decimal(String(line.windows)) : NULL,
-  PricingUnit: ({ line }) =>
-    line.type === 'usage'
-      ? text(PRICING_UNITS[unitOf(line.resource).name])
-      : line.type === 'fee'
-        ? text('Windows')
-        : NULL,
+  ListCost: listCost,
+  PricingQuantity: quantity,
+  PricingUnit: unit,
   ProviderName: provider,
   PublisherName: provider,
   ServiceCategory: ({ line }) => text(serviceOf(line).category),
@@ -80,6 +103,9 @@ const COLUMNS: Readonly<Record<string, (row: Row) => string>> = {
   x_Resource: ({ line }) => (line.type === 'usage' ? text(line.resource) : NULL),
   x_UnitPrice: ({ line }) => (line.type === 'usage' ? decimal(line.price) : NULL),
   x_Disputed: ({ isDisputed }) => String(isDisputed),
+  ConsumedQuantity: quantity,
+  ConsumedUnit: unit,
+  ListUnitPrice: listUnitPrice,
 };
 
 function serviceOf(line: StatementLine): Readonly<Record<'category' | 'subcategory' | 'name', string>> {

@@ -57,7 +57,7 @@ export function settlementText(
     ...section('Charges', ['LINE', 'PAYER', 'PROVIDER', 'FOR', 'QUANTITY', 'PRICE', currency], rows),
     ...section(
       'Invoices (sums of the charges, without tax)',
-      ['FROM', 'TO', currency],
+      ['CREDITOR', 'DEBTOR', currency],
       gross.flatMap(({ payer, provider, amount }) => (payer === provider ? [] : [[provider, payer, amount]])),
     ),
     ...section(

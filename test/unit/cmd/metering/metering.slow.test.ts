@@ -104,6 +104,9 @@ describe('a tariff file', () => {
     ['["*"]', '[lab]', 8, 'must take the rest'],
     ['node-restriction.kubernetes.io/', '', 12, 'a kubelet can set others'],
     ['0.04', '1,000', 14, 'is ambiguous'],
+    ['0.04', '1.000', 14, 'is ambiguous: write 1000 or 1'],
+    ['maximum: 500', 'maximum: 2.500 EUR', 17, 'is ambiguous: write 2500 or 2.5'],
+    ['maximum: 500', 'maximum: 1.234', 17, 'decimals'],
     ['0.04', '1.000,50', 14, 'without separators'],
     ['0.04', '0.04 USD', 14, 'is not in EUR'],
     ['0.04', '-0.04', 14, 'must not be negative'],
@@ -172,7 +175,15 @@ test('in FOCUS CSV, text stays text, and BilledCost adds up to the gross sums', 
     .trimEnd()
     .split('\r\n')
     .map((row) => [...`${row},`.matchAll(/("(?:[^"]|"")*"|[^,"]*),/gy)].map(([, cell = '']) => cell));
-  expect(header.filter((name) => !name.startsWith('x_'))).toHaveLength(24);
+  expect(header.filter((name) => !name.startsWith('x_'))).toHaveLength(27);
+  for (const row of rows) {
+    const cell = (name: string): string | undefined => row[header.indexOf(name)];
+    const isUsage = cell('ChargeCategory') === '"Usage"';
+    for (const name of ['ListUnitPrice', 'ConsumedQuantity', 'ConsumedUnit'])
+      expect(cell(name) !== '', name).toBe(isUsage);
+    if (isUsage)
+      expect(Number(cell('ListUnitPrice')) * Number(cell('PricingQuantity'))).toBeCloseTo(Number(cell('ListCost')), 8);
+  }
   const { lines, gross } = metered.statementOf(chain);
   expect(rows.map((row) => row.length)).toEqual(lines.map(() => header.length));
   const cents = (amounts: readonly string[]): number =>
