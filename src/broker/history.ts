@@ -1,14 +1,13 @@
-import type { VerifiedRecord } from '../client/answer.ts';
+import { amendmentsOf } from '../client/amendments.ts';
 import type { ChainReader } from '../client/reader.ts';
 import { documentOf } from '../client/state-values.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
+import { suggestedResource } from '../client/builtin-resources.ts';
 import { auditKey } from '../schema/audit-keys.ts';
 import { changesOf } from '../ledger/audit-index.ts';
-import { amendmentKey, AMENDED_KEY } from '../modules/amendments/state-keys.ts';
 import { KEY } from '../machine/state-keys.ts';
 import { namespaceKey, objectKey } from '../modules/admission/state-keys.ts';
-import type { Amendment } from '../modules/amendments/types.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { ChangeAttributes } from '../types/change.ts';
 import type { Nodes } from './nodes.ts';
@@ -28,9 +27,11 @@ export interface History {
   readonly records: readonly object[];
   /** False if there are older ones. */
   readonly complete: boolean;
+  /** Only if the log has never seen the name: an empty list alone would read as "nothing has changed". */
+  readonly unknown?: string;
 }
 
-/** Throws BROKER_BAD_REQUEST for an unknown or ambiguous cluster, BROKER_UNAVAILABLE. */
+/** Throws BROKER_BAD_REQUEST for an unknown or ambiguous cluster and a misspelt resource, BROKER_UNAVAILABLE. */
 export async function readHistory(nodes: Nodes, query: HistoryQuery): Promise<History> {
   const found = await nodes.askCurrent(async (reader) => {
     const clusters = documentOf<ClusterId[]>((await reader.state([KEY.clusters])).values, KEY.clusters) ?? [];
@@ -39,7 +40,11 @@ export async function readHistory(nodes: Nodes, query: HistoryQuery): Promise<Hi
     return new ChainError('BROKER_BAD_REQUEST', { field: 'cluster', problem: `must be one of ${clusters.join(', ')}` });
   });
   if (found instanceof ChainError) throw found;
-  return found;
+  const { object } = query;
+  const meant = object && found.unknown !== undefined ? suggestedResource(object.group, object.resource) : undefined;
+  if (meant === undefined) return found;
+  const plural = meant.group === '' ? meant.resource : `${meant.resource}.${meant.group}`;
+  throw new ChainError('BROKER_BAD_REQUEST', { field: 'resource', problem: `is unknown to the log: write ${plural}` });
 }
 
 async function historyIn(reader: ChainReader, cluster: ClusterId, query: HistoryQuery): Promise<History> {
@@ -70,7 +75,10 @@ async function historyIn(reader: ChainReader, cluster: ClusterId, query: History
   const shown = changes.slice(0, limit);
   const shownRecords = shown.map(({ record }) => record);
   const times = await reader.times(shownRecords);
-  const amendments = await amendmentsOf(reader, shownRecords);
+  const amendments = await amendmentsOf(
+    reader,
+    shownRecords.map(({ index }) => index),
+  );
   return {
     records: shown.map(({ record: { index, leaf }, change }) => ({
       record: index,
@@ -86,18 +94,9 @@ async function historyIn(reader: ChainReader, cluster: ClusterId, query: History
       decision: leaf.result.decision,
       code: leaf.result.code,
       proposal: leaf.result.proposal,
-      amendment: documentOf<Amendment>(amendments, amendmentKey(index)) ?? null,
+      amendment: amendments.get(index) ?? null,
     })),
     complete: isProvenComplete && changes.length <= limit,
+    ...(records.length === 0 && { unknown: `the log has never seen this ${by}; check the spelling` }),
   };
-}
-
-/** What votes have said about these records since, for example that one is retracted. */
-async function amendmentsOf(
-  reader: ChainReader,
-  records: readonly VerifiedRecord[],
-): Promise<ReadonlyMap<string, Uint8Array | undefined>> {
-  const amended = new Set(documentOf<number[]>((await reader.state([AMENDED_KEY])).values, AMENDED_KEY));
-  const keys = new Set(records.flatMap(({ index }) => (amended.has(index) ? [amendmentKey(index)] : [])));
-  return keys.size === 0 ? new Map() : (await reader.state([...keys])).values;
 }

@@ -1,11 +1,13 @@
+import { amendmentsOf, entriesToExport } from '../client/amendments.ts';
 import { recordOf, type VerifiedRecord } from '../client/answer.ts';
-import { entriesFor, type BundleFiles } from '../client/bundle.ts';
+import type { BundleFiles } from '../client/bundle.ts';
 import type { ChainReader } from '../client/reader.ts';
 import { documentOf } from '../client/state-values.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { UNIT_MS } from '../files/duration.ts';
 import { signTransaction } from '../ledger/index.ts';
+import type { Amendment } from '../modules/amendments/types.ts';
 import { fileKey } from '../modules/notary/state-keys.ts';
 import { orgKey } from '../machine/state-keys.ts';
 import type { NotarisedDocument } from '../modules/notary/notarisation.ts';
@@ -22,6 +24,8 @@ export interface FileRecord extends NotarisedFile {
   readonly time: string;
   readonly org: string;
   readonly member: string;
+  /** Only if a vote has retracted, corrected or annotated the record. */
+  readonly amendment?: Amendment;
 }
 
 export interface BrokerMember {
@@ -107,9 +111,10 @@ export class Notary {
     return this.#withMarks(content, async (reader, marks) => {
       const own = marks.filter(({ org }) => org === this.#member.org);
       const [record] = await recordsOf(reader, [...own, ...marks].slice(0, 1));
-      const { index, leaf, transaction } = record as VerifiedRecord;
+      const { index, leaf } = record as VerifiedRecord;
       const [block] = await reader.blocks([leaf.height]);
-      return reader.bundle(entriesFor(transaction.payload), { index, blockLeaf: (block?.state.logSize ?? 0) - 1 });
+      const entries = await entriesToExport(reader, record as VerifiedRecord);
+      return reader.bundle(entries, { index, blockLeaf: (block?.state.logSize ?? 0) - 1 });
     });
   }
 
@@ -135,11 +140,20 @@ const recordsOf = async (reader: ChainReader, marks: readonly Mark[]): Promise<r
 
 async function describe(reader: ChainReader, marks: readonly Mark[]): Promise<readonly FileRecord[]> {
   const records = await recordsOf(reader, marks);
-  return marks.map(({ leaf, timeMs, org, member }, i) => ({
-    ...((records[i] as VerifiedRecord).transaction.payload as NotarisationPayload).file,
-    record: leaf,
-    time: new Date(timeMs).toISOString(),
-    org,
-    member,
-  }));
+  const amendments = await amendmentsOf(
+    reader,
+    marks.map(({ leaf }) => leaf),
+  );
+  return marks.map(({ leaf, timeMs, org, member }, i) => {
+    const { file } = (records[i] as VerifiedRecord).transaction.payload as NotarisationPayload;
+    const amendment = amendments.get(leaf);
+    return {
+      ...file,
+      record: leaf,
+      time: new Date(timeMs).toISOString(),
+      org,
+      member,
+      ...(amendment && { amendment }),
+    };
+  });
 }

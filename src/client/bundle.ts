@@ -3,6 +3,7 @@ import { bytesEqual, canonicalJson, fromHex, parseJson, utf8Decode, utf8Encode }
 import { nativeBackend, publicKeyObject } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { decodeArchived, encodeArchived, verifyArchived, type Archived } from '../ledger/archive.ts';
+import { amendmentKey } from '../modules/amendments/state-keys.ts';
 import { isSettledRight } from '../modules/metering/settlement.ts';
 import { remarksKey, statementKey } from '../modules/metering/state-keys.ts';
 import type { Statement } from '../modules/metering/types.ts';
@@ -155,7 +156,11 @@ export function proofsIn(files: BundleFiles, trusted: Hash): Proven {
     if (checkpoint !== state.checkpoint) throw wrong(name, `its checkpoint is not that of ${BUNDLE.state}`);
   const record = at(BUNDLE.record, () => recordIn(found, block, sets, genesis, values));
   // Another state could hide that the committee erased the content.
-  const expected = entriesFor(record.transaction.payload);
+  const amendment = amendmentKey(record.index);
+  const expected = [
+    ...entriesFor(record.transaction.payload),
+    ...(values.get(amendment) === undefined ? [] : [amendment]),
+  ];
   const isOwn = values.size === expected.length && [...values.keys()].every((key, i) => key === expected[i]);
   if (!isOwn || state.index < block.index) throw wrong(BUNDLE.entries, 'it does not belong to this record');
   return { genesis, validators, record, values, atMs, log: state, body: at(BUNDLE.body, () => bodyIn(files, record)) };

@@ -47,6 +47,8 @@ export async function approvalOf(
   const result = proposal === null ? approved[0] : approved.find((one) => one.proposal === proposal);
   if (result === undefined) {
     if (proposal !== null) return asApproved(proposal);
+    if (code === 'GOVERNANCE_VOTES_NOT_ENFORCED')
+      return { proposal, text: 'made without the votes that a policy in mode warn asks for' };
     const isEmergency = code === 'GOVERNANCE_BREAK_GLASS';
     return { proposal, text: isEmergency ? 'made without the votes that it needed' : 'no vote was needed' };
   }

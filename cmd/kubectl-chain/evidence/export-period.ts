@@ -23,11 +23,11 @@ const NEWLINE = new Uint8Array([0x0a]);
 const PRIVATE = { mode: 0o600 };
 const progressEvery = 10_000;
 
-/** Writes every leaf of a period, and the votes on its records. Drafts wait on the disk, so that memory does not grow with the period. */
+/** Writes every leaf of a period, and the votes on its records. Drafts wait on the disk, so that memory does not grow with the period. Returns the flags with which to verify it. */
 export async function exportPeriod(
   { terminal, reader, chain }: Session,
   options: PeriodOptions & { readonly out: string; readonly output?: string },
-): Promise<void> {
+): Promise<string> {
   const { out } = options;
   const asked = periodOf(options, terminal.nowMs());
   const { timeMs: confirmedMs } = await reader.freshness();
@@ -85,4 +85,7 @@ export async function exportPeriod(
   });
   if ((asked.untilMs ?? 0) > proven.untilMs)
     terminal.stderr(`note: the period has not ended yet; the export reaches to ${until}\n`);
+  const fromMs = Math.max(0, asked.sinceMs ?? 0);
+  const toMs = Math.max(fromMs, Math.min(asked.untilMs ?? Infinity, proven.untilMs));
+  return `--since ${new Date(fromMs).toISOString()} --until ${new Date(toMs).toISOString()}`;
 }

@@ -1,7 +1,8 @@
 import { basename, join } from 'node:path';
+import { entriesToExport } from '../../../src/client/amendments.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { APPROVALS_FOLDER, approvalFileOf } from '../../../src/client/approvals/approval-file.ts';
-import { BUNDLE, entriesFor, proofsIn } from '../../../src/client/bundle.ts';
+import { BUNDLE, proofsIn } from '../../../src/client/bundle.ts';
 import type { Exported } from '../../../src/client/evidence.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
@@ -46,12 +47,12 @@ export async function exportBundle(
       problem: 'specify the INDEX of a record, or --file FILE, or a period with --since and --until',
     });
   checkEmptyFolder(out);
-  const hint = ({ chain }: Session): void =>
+  const hint = ({ chain }: Session, period = ''): void =>
     terminal.stderr(
-      `verify it anywhere: kubectl chain verify --bundle ${out} --offline --genesis ${chain.genesisHash}\n`,
+      `verify it anywhere: kubectl chain verify --bundle ${out} --offline --genesis ${chain.genesisHash}${period}\n`,
     );
   if (isPeriod)
-    return withSession(terminal, options, (session) => exportPeriod(session, options).then(() => hint(session)));
+    return withSession(terminal, options, async (session) => hint(session, ` ${await exportPeriod(session, options)}`));
   const content = file === undefined ? undefined : await digestOf(file);
   await withSession(terminal, options, async (session) => {
     const { reader, chain } = session;
@@ -61,7 +62,7 @@ export async function exportBundle(
         ? reference?.index
         : notarisedIn((await reader.state([key])).values, content.sha256)[0]?.record;
     const record = index === undefined ? undefined : await recordByIndex(session, index);
-    const keys = record === undefined ? [key ?? ''] : entriesFor(record.transaction.payload);
+    const keys = record === undefined ? [key ?? ''] : await entriesToExport(reader, record);
     const name = record && approvalFileOf(record);
     const exporter = reader.approvals();
     // Before the bundle, whose checkpoint must contain this state.

@@ -1,16 +1,20 @@
+import { amendmentsOf } from '../../../src/client/amendments.ts';
 import type { ProvenApproval } from '../../../src/client/approvals/approval.ts';
+import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
 import type { NotarisedFile } from '../../../src/modules/notary/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { Session } from '../chain/session.ts';
 import { notarisedIn, notarisedText, type Notarised } from '../notary/notarised.ts';
 import type { View } from '../output/print.ts';
+import { amendmentText } from '../records/record.ts';
 import { exitCode } from '../terminal/exit-code.ts';
 
 type Outcome =
   | 'VALID'
   | 'MATCH'
   | 'DRIFT'
+  | 'RETRACTED'
   | 'STALE'
   | 'BODY_ERASED'
   | 'BODY_UNAVAILABLE'
@@ -38,6 +42,8 @@ export interface Verification {
     readonly differences: readonly string[];
     readonly reason: string;
   }[];
+  /** Only if a vote has retracted, corrected or annotated the record. */
+  readonly amendment?: Amendment;
   /** Only for a file, oldest first. */
   readonly notarised?: readonly Notarised[];
   /** Only for a bundle. */
@@ -59,7 +65,7 @@ export interface Verification {
 
 export const outcomeCode: Readonly<Record<Outcome, number>> = {
   VALID: exitCode.ok, MATCH: exitCode.ok, TAMPERED: exitCode.refused, DRIFT: exitCode.refused, NOT_LOGGED: exitCode.refused,
-  UNPROVEN: exitCode.couldNot, INCOMPLETE: exitCode.couldNot,
+  RETRACTED: exitCode.refused, UNPROVEN: exitCode.couldNot, INCOMPLETE: exitCode.couldNot,
   STALE: exitCode.couldNot, BODY_ERASED: exitCode.couldNot, BODY_UNAVAILABLE: exitCode.couldNot,
 }; // prettier-ignore
 
@@ -74,6 +80,20 @@ export const verificationView: View<Verification> = {
   ],
 };
 
+/** Adds what a vote has said about the record. Only a negative outcome takes precedence over a retraction. */
+export function withAmendment(found: Verification, amendment: Amendment | undefined): Verification {
+  if (amendment === undefined) return found;
+  const isRetracted = amendment.action === 'retract' && outcomeCode[found.outcome] !== exitCode.refused;
+  // Quoted, so that the text cannot go on as a verdict.
+  const said = amendmentText({ amendment: { ...amendment, text: JSON.stringify(amendment.text) } });
+  return {
+    ...found,
+    outcome: isRetracted ? 'RETRACTED' : found.outcome,
+    amendment,
+    reason: `the record was ${said}; ${found.reason}`,
+  };
+}
+
 /** Since when, and by whom. */
 export async function verifyFile({ reader }: Session, { name, sha256 }: NotarisedFile): Promise<Verification> {
   const { isFresh, reason: problem } = await reader.freshness();
@@ -86,10 +106,16 @@ export async function verifyFile({ reader }: Session, { name, sha256 }: Notarise
     notarised,
     reason,
   });
-  const [first] = notarised;
+  const amendments = await amendmentsOf(
+    reader,
+    notarised.map(({ record }) => record),
+  );
+  const standing = notarised.filter(({ record }) => amendments.get(record)?.action !== 'retract');
+  const shown = standing.length > 0 ? standing : notarised;
+  const [first] = shown;
   // This stays true, however old the state is.
   if (first !== undefined)
-    return result('MATCH', first.record, `unchanged since it was notarised by ${notarisedText(notarised)}`);
+    return result('MATCH', first.record, `unchanged since it was notarised by ${notarisedText(shown)}`);
   if (!isFresh) return result('STALE', null, `not notarised up to block ${head.header.height}; ${problem}`);
   const { records } = await reader.records({ object: auditKey.file(name), limit: '1' });
   const [other] = records;

@@ -20,6 +20,8 @@ import { openGenesis, subjectNameOf } from '../../../src/ledger/index.ts';
 import { tombstoneKey } from '../../../src/machine/state-keys.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
 import type { MutationPayload } from '../../../src/modules/admission/types.ts';
+import { amendmentKey } from '../../../src/modules/amendments/state-keys.ts';
+import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import { NO_REMARKS } from '../../../src/modules/metering/remarks.ts';
 import { remarksKey } from '../../../src/modules/metering/state-keys.ts';
 import type { Remarks, Statement } from '../../../src/modules/metering/types.ts';
@@ -33,8 +35,8 @@ import { approvalText } from './approval-text.ts';
 import { RECORD_FOLDER } from './export.ts';
 import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
 import { Approvals, verifyPeriod } from './verify-approvals.ts';
-import { reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
-import type { Verification } from './verification.ts';
+import { hasHiddenValues, reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
+import { withAmendment, type Verification } from './verification.ts';
 import { counted } from '../config/change-review.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { canonicaliseLocally, equalIgnoringRedacted } from '../prediction/canonical.ts';
@@ -97,17 +99,18 @@ export async function verifyBundleIn(
       ? content
       : { outcome: isUnproven ? 'UNPROVEN' : content.outcome, reason: `${content.reason}; ${approvalText(approval)}` };
   const chain = pinned.find(({ genesisHash }) => genesisHash === proven.genesis.hash);
-  if (record !== undefined && options.offline !== true && chain !== undefined)
-    await checkStillThere(terminal, record, { ...options, chain: chain.name }).catch((error: unknown) => {
-      // The bundle has proven the record without them.
-      if (!isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
-      terminal.stderr(`note: the nodes were not asked: ${printable(error.message)}; --offline skips this\n`);
-    });
+  const mayAsk = record !== undefined && options.offline !== true && chain !== undefined;
+  const current = mayAsk ? await askNodes(terminal, record, atMs, { ...options, chain: chain.name }) : undefined;
+  const amendment = record && documentOf<Amendment>(current ?? proven.values, amendmentKey(record.index));
+  // A sender can leave an amendment out, or send a bundle from before it.
+  const unchecked = record !== undefined && current === undefined ? '; later amendments were not checked' : '';
   const stale: Verdict = { outcome: 'STALE', reason: `the bundle says what was on the log on ${timeText(atMs)}` };
-  return {
+  const found: Verification = {
     subject: record === undefined ? folder : `record/${record.index}`,
     record: record?.index ?? null,
-    ...(isOld && ['MATCH', 'NOT_LOGGED'].includes(verdict.outcome) ? stale : verdict),
+    ...(isOld && ['MATCH', 'NOT_LOGGED'].includes(verdict.outcome)
+      ? stale
+      : { ...verdict, reason: verdict.reason + unchecked }),
     ...(hasApprovals && { approval: approval ?? null }),
     proven: {
       chain: proven.genesis.hash,
@@ -117,6 +120,7 @@ export async function verifyBundleIn(
       decision: record?.leaf.result.decision ?? null,
     },
   };
+  return withAmendment(found, amendment);
 }
 
 /** The hash that --genesis names, as 64 digits or as a file, or that of a trusted chain. Throws CLI_BUNDLE_TRUST, CLIENT_BUNDLE, CLI_USAGE. */
@@ -208,7 +212,8 @@ function verifyMutation(
       return { outcome: 'NOT_LOGGED', reason: `the log has no admission of this object: ${what}` };
     if (!isAsRecorded(file, attestation, body.whole))
       return { outcome: 'DRIFT', reason: `the object differs from the record: ${what}` };
-    return { outcome: 'MATCH', reason: `the object is as recorded: ${what}` };
+    const hidden = hasHiddenValues(body.whole.new) ? ', except that hidden values were not compared' : '';
+    return { outcome: 'MATCH', reason: `the object is as recorded${hidden}: ${what}` };
   };
   const { outcome, reason } = compared();
   if (!isErased) return { outcome, reason };
@@ -232,19 +237,32 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
   );
 }
 
-/** Asks the nodes too. Throws CLIENT_BUNDLE if their log has another record there. */
-async function checkStillThere(
+/**
+ * The record's amendment entry as the nodes have it; undefined if their state is too old to tell, or older than the bundle's (`atMs`). Throws
+ * CLIENT_BUNDLE if their log has another record there.
+ */
+function askNodes(
   terminal: Terminal,
   { index, transaction }: ProvenRecord,
+  atMs: number,
   options: GlobalOptions,
-): Promise<void> {
-  await withSession(terminal, options, async ({ reader }) => {
+): Promise<Proven['values'] | undefined> {
+  return withSession(terminal, options, async ({ reader }) => {
     const [leaf] = await reader.leaves([index]);
     if (leaf?.decoded.kind !== 'transaction' || Buffer.compare(leaf.decoded.tx, transaction.bytes) !== 0)
       throw new ChainError('CLIENT_BUNDLE', {
         file: BUNDLE.record,
         problem: 'the log of the nodes has another record there',
       });
+    const { isFresh } = await reader.freshness();
+    const { head, values } = await reader.state([amendmentKey(index)]);
+    const isAmended = values.get(amendmentKey(index)) !== undefined;
+    return (isFresh || isAmended) && head.header.timeMs >= atMs ? values : undefined;
+  }).catch((error: unknown) => {
+    // The bundle has proven the record without them.
+    if (!isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
+    terminal.stderr(`note: the nodes were not asked: ${printable(error.message)}; --offline skips this\n`);
+    return undefined;
   });
 }
 

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { WholeChange } from '../../../src/change/index.ts';
 import { textAt } from '../../../src/change/json.ts';
+import { amendmentsOf } from '../../../src/client/amendments.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { pathOf } from '../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
@@ -20,9 +21,9 @@ import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace, resourceType, typeAndName, withScope } from '../cluster/resource-types.ts';
 import { approvalOf } from './approval.ts';
-import { reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
+import { hasHiddenValues, reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
-import { outcomeCode, verificationView, verifyFile, type Verification } from './verification.ts';
+import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
 import { withPods } from './verify-pods.ts';
@@ -105,11 +106,16 @@ async function verificationOf(
   if (record !== undefined && !/^\d{1,15}$/.test(record))
     throw new ChainError('CLI_USAGE', { problem: `--record ${record}: must be an index` });
   const content = file === undefined ? undefined : await digestOf(file);
-  return withSession(terminal, options, (session) => {
+  const check = (session: Session): Promise<Verification> => {
     if (content !== undefined) return verifyFile(session, content);
     return record === undefined
       ? verifyLive(withClusterContext(session), words, subject, options)
       : verifyOne(session, Number(record), subject);
+  };
+  return withSession(terminal, options, async (session) => {
+    const found = await check(session);
+    if (found.record === null) return found;
+    return withAmendment(found, (await amendmentsOf(session.reader, [found.record])).get(found.record));
   });
 }
 
@@ -244,7 +250,6 @@ async function verifyObject(
   const apiVersion = attributes.group === '' ? attributes.version : `${attributes.group}/${attributes.version}`;
   const request = reviewOf({ ...live, apiVersion }, attributes, resource, change);
   const { now, isExact } = await canonicalNow(session, identity, attributes.cluster, request, subject);
-  const hidden = isExact ? '' : '; hidden values could not be compared';
   const { unexplained, paths, users } = explainDifference(
     withoutControllers(recorded) ?? {},
     withoutControllers(withAccountAsRecorded(now, live, recorded)) ?? {},
@@ -257,13 +262,18 @@ async function verifyObject(
       `cannot compare: the record is in version ${attributes.version}, which the API server no longer serves, and the object looks different in ${textAt(live, 'apiVersion')}`,
     );
   if (unexplained.length > 0) return result('DRIFT', `the object differs from the record: ${unexplained.join(', ')}`);
+  if (!isExact && hasHiddenValues(recorded))
+    return result(
+      'UNPROVEN',
+      "hidden values could not be compared, which needs your organisation's node; the rest matches the record",
+    );
   const since =
     paths.length === 0
       ? ''
       : `; since then ${users.join(', ')} wrote ${paths.join(', ')}, whose values the log does not have`;
   const { text, ...approval } = await approvalOf(session, identity, record, attestation, recorded ?? {});
   return {
-    ...result('MATCH', `the object matches the record, ${text}${hidden}${since}`),
+    ...result('MATCH', `the object matches the record, ${text}${since}`),
     ...approval,
     ...(paths.length > 0 && { controllerPaths: paths }),
   };

@@ -42,7 +42,9 @@ const ROWS: readonly (readonly [status: number, what: string, request: string, b
   [400, 'an unknown cluster', 'GET records?namespace=dev&cluster=other', undefined, says('must be one of main')],
   [403, 'another namespace', 'GET records?namespace=prod'],
   [403, 'an object outside of namespaces', 'GET records?resource=nodes&name=a'],
-  [200, 'an object without records', 'GET records?namespace=dev&resource=deployments.apps&name=none', undefined, { records: [], complete: true }],
+  [200, 'an object without records', 'GET records?namespace=dev&resource=deployments.apps&name=none', undefined, { records: [], complete: true, unknown: expect.stringContaining('never seen this object') }],
+  [400, 'a resource in the singular', 'GET records?namespace=dev&resource=configmap&name=a', undefined, says('write configmaps')],
+  [400, 'a resource without its group', 'GET records?namespace=dev&resource=deployments&name=a', undefined, says('write deployments.apps')],
 ]; // prettier-ignore
 
 describe('the API for applications', () => {

@@ -78,7 +78,7 @@ func verify(folder, trusted string) (f finding, err error) {
 		must(err == nil, name+" is missing")
 		used[name] = true
 		found := b.approval(raw, r, p, trusted, strings.HasPrefix(name, "emergency"))
-		if found.Status == "UNPROVEN" {
+		if found.Status == "UNPROVEN" && f.Outcome != "RETRACTED" {
 			f.Outcome = "UNPROVEN"
 		}
 		if exists("record") {

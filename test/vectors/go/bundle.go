@@ -462,6 +462,10 @@ func (b *bundle) record(f *finding, checkpoint string, entries map[string][]byte
 	if _, ok := entries[own]; !ok {
 		return fmt.Errorf("state.json: %s is missing", own)
 	}
+	amendment := entries[fmt.Sprintf("amendment/%d", r.Index)]
+	if amendment != nil && at(parse(amendment), "action") == "retract" {
+		defer func() { f.Outcome = "RETRACTED" }()
+	}
 	if want == "" {
 		return nil
 	}

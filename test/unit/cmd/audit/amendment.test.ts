@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
@@ -46,6 +48,38 @@ test('an amendment is shown beside its record: audit and show have the latest, -
   await amend(3, '--retract', 'wrong cluster');
   expect((await world.run('audit')).err).toContain('was retracted by proposal/3: wrong cluster');
   expect((await propose(String(record), '--retract', 'wrong cluster')).err).toContain('[CLI_NOTHING]');
+});
+
+const verdict = async (...words: string[]): Promise<string> => {
+  const { code, out } = await world.run('verify', ...words, '-o=jsonpath={.outcome}: {.reason}');
+  return `${code} ${out}`;
+};
+
+test('every verdict on a retracted record says so, or says that it could not know', async () => {
+  const [before, after] = [join(world.home, 'before'), join(world.home, 'after')];
+  await world.run('export', String(record), '--out', before);
+  expect(await verdict('--bundle', before)).not.toContain('amendments');
+  await amend(1, '--retract', 'wrong cluster');
+  await world.run('export', String(record), '--approvals', '--out', after);
+  for (const words of [[`--record=${record}`], ['--bundle', before], ['--bundle', after, '--offline']])
+    expect(await verdict(...words)).toMatch(/^1 RETRACTED: the record was retracted by proposal\/1: "wrong cluster"; /);
+  expect(await verdict('--bundle', before, '--offline')).toContain('later amendments were not checked');
+
+  await amend(2, '--correct', 'it was right');
+  expect(await verdict(`--record=${record}`)).toMatch(/^0 VALID: the record was corrected/);
+  expect(await verdict('--bundle', after)).toContain('corrected by proposal/2');
+});
+
+test('a file counts as notarised only by records that are not retracted', async () => {
+  const file = join(world.home, 'contract');
+  writeFileSync(file, 'terms');
+  const notarise = (who: string) => world.run('notarise', file, '--yes', '--key', keyFile(world, who));
+  await notarise('ann of alpha');
+  record = Number((await world.run('verify', '--file', file, '-o=jsonpath={.record}')).out);
+  await amend(1, '--retract', 'a draft');
+  expect(await verdict('--file', file)).toMatch(/^1 RETRACTED/);
+  await notarise('ann of beta');
+  expect(await verdict('--file', file)).toMatch(/^0 MATCH: unchanged since it was notarised by beta/);
 });
 
 test.each([

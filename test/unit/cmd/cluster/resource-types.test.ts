@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { suggestedResource } from '../../../../cmd/kubectl-chain/cluster/resource-types.ts';
+import { suggestedResource } from '../../../../src/client/builtin-resources.ts';
 
 test.each([
   ['', 'deployments', 'apps/deployments'],

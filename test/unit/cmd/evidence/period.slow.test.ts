@@ -39,6 +39,20 @@ test('a change with a ticket counts once, also while only one node has recorded 
   expect(await recordedBy('gamma')).toMatchObject({ period: { emergencies: 1, ticketsNotAdmitted: 0 } });
 });
 
+test.each([['--since=3m', '--until=1m'], ['--until=2099-01-01']])(
+  'export %s prints a command that verifies this period',
+  async (...flags) => {
+    const audited = Audited.found();
+    audited.approved();
+    const { err } = await audited.world.run('export', ...flags, '--out', join(audited.world.home, 'period'));
+    const [, command = ''] = /anywhere: kubectl chain (.* --since \S+Z --until \S+Z)$/m.exec(err) ?? [];
+    expect(await audited.world.run(...command.split(' '))).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('MATCH'),
+    });
+  },
+);
+
 test('an incident cannot close its quotes and claim a ratification', () => {
   const text = approvalText({
     status: 'NOT_RATIFIED',

@@ -140,3 +140,30 @@ describe('an object that a controller of Kubernetes has written since', () => {
     ]);
   });
 });
+
+test('a Secret whose values no node could compare is no MATCH', async () => {
+  const secret = (password: string): JsonObject => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'web', namespace: 'dev', uid: 'uid-1', resourceVersion: '7' },
+    data: { password: btoa(password) },
+  });
+  const [kind, resource] = [{ kind: 'Secret' }, { resource: 'secrets' }].map((one) => ({
+    group: '',
+    version: 'v1',
+    ...one,
+  }));
+  made = newChain();
+  world.transport = new FakeTransport().add(endpoint, made.node);
+  admit('', '', {
+    kind,
+    resource,
+    requestKind: kind,
+    requestResource: resource,
+    oldObject: secret('old'),
+    object: secret('recorded'),
+  });
+  world.kubectl = clusterOf(new Map([['/api/v1/namespaces/dev/secrets/web', secret('forged')]]));
+  const { code, out, err } = await world.run('verify', 'secret/web', '-n=dev', '--key', keyFile(world, 'ann of alpha'));
+  expect([code, out], err).toEqual([2, expect.stringMatching(/UNPROVEN.*hidden values could not be compared/)]);
+});
