@@ -9,6 +9,11 @@ import type { BlockHeader } from '../types/chain.ts';
 /** The bytes of an etcd key, one character for each (latin1), so that `<` is etcd's order and a `Map` can hold it. */
 export type Key = string;
 
+/** Where the compactors of API servers note the revision that they compact next. */
+export const COMPACTION_KEY = 'compact_rev_key';
+/** 31 days. A lease cannot be revoked, so it must expire. */
+export const LEASE_SECONDS_MAX = 31 * 86_400;
+
 export interface KeyValue {
   readonly key: Key;
   readonly createRevision: number;
@@ -164,7 +169,7 @@ export interface RefusedBatch {
 /** What a `WriteCheck` reads. */
 export interface CheckedStore extends StoreView, Pick<KeyValueStore, 'barrier'> {
   isUsed(record: string): boolean;
-  /** The values in the range that this node has seen replaced or deleted in the last `ageMs`, newest first. */
+  /** The values in the range that were replaced or deleted in the last `ageMs`, at most a minute, newest first. By block time: a node that catches up must not take old values for recent ones. */
   replaced(range: KeyRange, ageMs: number): KeyValue[];
 }
 

@@ -11,7 +11,7 @@ import {
 } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
-import type { CheckedStore, ProposedWrite, Verdict, WriteCheck } from '../ports.ts';
+import { COMPACTION_KEY, type CheckedStore, type ProposedWrite, type Verdict, type WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
@@ -25,7 +25,6 @@ import { RecentObjects } from './templates/recent-objects.ts';
 import { templateProblem } from './templates/template-check.ts';
 import { exemptionOf } from './unrecorded.ts';
 
-const COMPACTION_KEY = 'compact_rev_key';
 /** The API servers' addresses and allocations. They are no objects, and nothing lists them as such. */
 const BOOKKEEPING = /^\/registry\/(?:masterleases|peerserverleases|ranges)\//;
 /** The end of a lease is a deletion that nobody checks. */

@@ -12,7 +12,7 @@ import {
 } from '../ports.ts';
 import { WRITE_BYTES_MAX, type Operation } from '../state/batch.ts';
 import { ValueCipher } from '../state/cipher.ts';
-import type { Applied } from '../state/execution.ts';
+import type { Applied, Execution } from '../state/execution.ts';
 import { StoreConsensus, type ConsensusListener } from './consensus.ts';
 import { StoreDatabase } from './database.ts';
 import { prepareDatabase } from './first-state.ts';
@@ -24,6 +24,7 @@ import { Upkeep } from './upkeep.ts';
 import { View } from './view.ts';
 
 const attemptsMax = 5;
+const recentBlocksMs = 60_000;
 const mainChainWaitMs = 2_000;
 
 /** One node of the store. */
@@ -39,6 +40,8 @@ export class StoreReplica extends View implements KeyValueStore {
   readonly #listeners = new Set<() => void>();
   /** Requests of peers that wait until this node has caught up with their sender. */
   readonly #waiting = new Set<() => void>();
+  /** The first revision of each block of the last minute, oldest first. */
+  readonly #recentBlocks: { readonly timeMs: number; readonly revision: number }[] = [];
   #isNotifying = false;
   #ticker: NodeJS.Timeout | undefined;
 
@@ -75,6 +78,7 @@ export class StoreReplica extends View implements KeyValueStore {
       onApplied: (execution) => {
         if (execution === null) this.#sender.abandon();
         else this.#sender.onApplied(execution.outcomes);
+        this.#noteBlock(execution);
         this.#barrier.check();
         this.#wake();
         this.#notify();
@@ -139,13 +143,16 @@ export class StoreReplica extends View implements KeyValueStore {
     return this.#database.blockBytes;
   }
 
-  replaced(range: KeyRange, ageMs: number): KeyValue[] {
-    const { events } = this.events(range, this.#upkeep.firstRevisionWithin(ageMs), Infinity);
-    return events.flatMap(({ previous }) => previous ?? []).reverse();
-  }
-
   barrier(): Promise<void> {
     return this.#barrier.wait();
+  }
+
+  replaced(range: KeyRange, ageMs: number): KeyValue[] {
+    const sinceMs = Date.now() - ageMs;
+    const first = this.#recentBlocks.find(({ timeMs }) => timeMs >= sinceMs);
+    if (first === undefined) return [];
+    const { events } = this.events(range, Math.max(first.revision, this.compactedRevision + 1), Infinity);
+    return events.flatMap(({ previous }) => previous ?? []).reverse();
   }
 
   async write(write: Write): Promise<WriteResult> {
@@ -172,6 +179,11 @@ export class StoreReplica extends View implements KeyValueStore {
 
   async grant(ttlSeconds: number): ReturnType<KeyValueStore['grant']> {
     const seconds = Math.min(Math.max(0, Math.ceil(ttlSeconds)), Number.MAX_SAFE_INTEGER);
+    // API servers repeat a refused request. Without these two tests, an outage would use up the share of this organisation.
+    if (!this.hasLeader) throw new StoreRefusal('no-leader');
+    if (this.sizeBytes > this.#options.limits.quotaBytes) throw new StoreRefusal('no-space');
+    const refusal = this.#signer.leases.take(this.#org(), seconds, Date.now());
+    if (refusal !== undefined) throw new StoreRefusal('no-space', refusal);
     const { lease = 0, revision } = await this.#submit(() => ({ type: 'grant', ttlSeconds: seconds }));
     return { id: lease, revision };
   }
@@ -203,6 +215,13 @@ export class StoreReplica extends View implements KeyValueStore {
       if (result !== 'outdated') return result;
     }
     throw new StoreRefusal('no-leader', 'this node is behind on the main chain');
+  }
+
+  #noteBlock(execution: Execution | null): void {
+    const timeMs = this.consensus.app.header?.timeMs ?? 0;
+    const revision = execution?.entries[0]?.[0].modRevision;
+    if (revision !== undefined) this.#recentBlocks.push({ timeMs, revision });
+    while ((this.#recentBlocks[0]?.timeMs ?? timeMs) < timeMs - recentBlocksMs) this.#recentBlocks.shift();
   }
 
   #org(): OrgId {

@@ -3,7 +3,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { batchSignBytes } from '../../modules/store/batch-signature.ts';
 import type { VerifyEd25519 } from '../../ports/crypto.ts';
 import type { Hash, OrgId, ValidatorId } from '../../types/brand.ts';
-import { StoreRefusal, type RecordUse, type Verdict, type Write, type WriteCheck } from '../ports.ts';
+import { COMPACTION_KEY, StoreRefusal, type RecordUse, type Verdict, type Write, type WriteCheck } from '../ports.ts';
 import type { StoreApplication } from '../state/application.ts';
 import {
   approvalBytes,
@@ -15,6 +15,7 @@ import {
   type Operation,
 } from '../state/batch.ts';
 import type { ValueCipher } from '../state/cipher.ts';
+import { LeaseShares } from './lease-shares.ts';
 import type { MainChain } from './options.ts';
 import type { View } from './view.ts';
 
@@ -23,8 +24,6 @@ const catchUpMs = 2_000;
 const detailCharactersMax = 1_000;
 /** Nodes compact at different moments, so a signer allows more than a sender. */
 const quotaMargin = 1.1;
-/** Each block looks at all deadlines. An API server needs one lease a minute, or one for a thousand events. */
-const deadlinesMax = 100_000;
 const unchecked: Verdict = { ok: true, record: null };
 const answers = ['signed', 'denied', 'no-space'] as const;
 
@@ -38,7 +37,7 @@ export interface Objection {
 
 interface Deps {
   readonly chain: Hash;
-  readonly app: Pick<StoreApplication, 'validators' | 'state'>;
+  readonly app: Pick<StoreApplication, 'validators'>;
   readonly view: View;
   readonly cipher: ValueCipher;
   readonly main: MainChain;
@@ -54,6 +53,7 @@ interface Deps {
 
 /** Decides what this node signs: the batches of other nodes, and its own writes. */
 export class BatchSigner {
+  readonly leases = new LeaseShares();
   readonly #deps: Deps;
 
   constructor(deps: Deps) {
@@ -119,10 +119,10 @@ export class BatchSigner {
     if (grows(operation) && view.sizeBytes > quotaBytes * quotaMargin)
       return { reason: 'no-space', detail: 'the quota of a signer is used up' };
     switch (operation.type) {
-      case 'grant':
-        return this.#deps.app.state.deadlines.size < deadlinesMax
-          ? undefined
-          : { reason: 'no-space', detail: 'the store has too many leases' };
+      case 'grant': {
+        const detail = this.leases.take(sender, operation.ttlSeconds, Date.now());
+        return detail === undefined ? undefined : { reason: 'no-space', detail };
+      }
       case 'compact':
         return mayCompact(operation.revision) ? undefined : denied('that history is too young to be compacted');
       case 'follow':
@@ -150,9 +150,12 @@ export class BatchSigner {
   }
 }
 
-/** Whether a full quota stops it. */
+/** Whether a full quota stops it. An API server compacts only after it has written its compaction key. */
 export function grows(operation: Operation): boolean {
-  return operation.type === 'grant' || (operation.type === 'write' && operation.value !== null);
+  return (
+    operation.type === 'grant' ||
+    (operation.type === 'write' && operation.value !== null && operation.key !== COMPACTION_KEY)
+  );
 }
 
 export function encodeRequest(signature: Uint8Array, body: Uint8Array): Uint8Array {

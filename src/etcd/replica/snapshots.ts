@@ -81,7 +81,7 @@ export class SnapshotServer {
       if (++offer.ticks > offerTicksMax || ++offer.idleTicks > offerIdleTicks) this.#offers.delete(peer);
   }
 
-  /** This node has switched to another state. */
+  /** Withdraws all offers. */
   clear(): void {
     this.#offers.clear();
   }

@@ -11,6 +11,13 @@ import type { View } from './view.ts';
 const forgetStep = 4_000;
 /** An automatic compaction waits until it removes this share of `historyMaxMs`. */
 const compactionSlack = 0.1;
+/**
+ * Above this share of the quota, history is kept only as long as it must be. Any organisation can keep the compactors of API servers from
+ * their turn, by writing their key.
+ */
+const crowdedShare = 0.8;
+/** Signers get a revision at slightly different times, and each must find it old enough. */
+const signersLagMs = 2_000;
 
 interface Deps extends Pick<ReplicaOptions, 'self' | 'main' | 'limits' | 'log' | 'fatal'> {
   readonly consensus: StoreConsensus;
@@ -40,12 +47,6 @@ export class Upkeep {
     );
   }
 
-  /** The first revision of the last `ageMs` that can still be read, and that this node did not find at its start. */
-  firstRevisionWithin(ageMs: number): number {
-    const { view } = this.#deps;
-    return Math.max(this.#revisionAgo(ageMs), this.#ages[0]?.revision ?? view.revision, view.compactedRevision) + 1;
-  }
-
   tick(): void {
     const { view, consensus, sender, self } = this.#deps;
     if (this.#ages.at(-1)?.revision !== view.revision) this.#ages.push({ atMs: Date.now(), revision: view.revision });
@@ -61,13 +62,15 @@ export class Upkeep {
 
   /** The operations of a batch that is needed now; none if any block will do. */
   #due(): readonly Operation[] | undefined {
-    const { consensus, main, limits } = this.#deps;
+    const { consensus, main, limits, view } = this.#deps;
     const { height, state } = consensus.app;
     const { counters, deadlines } = state;
     if (main.changedAtHeight() > counters.mainHeight)
       return [{ type: 'follow', validators: canonicalJson(main.validators()) }];
-    if (this.#revisionAgo(limits.historyMaxMs * (1 + compactionSlack) + tickMs) > Math.max(1, counters.compacted))
-      return [{ type: 'compact', revision: this.#revisionAgo(limits.historyMaxMs) }];
+    const isCrowded = view.sizeBytes > limits.quotaBytes * crowdedShare;
+    const keptMs = Math.min(limits.historyMaxMs, isCrowded ? limits.historyMinMs + signersLagMs : Infinity);
+    if (this.#revisionAgo(keptMs * (1 + compactionSlack) + tickMs) > Math.max(1, counters.compacted))
+      return [{ type: 'compact', revision: this.#revisionAgo(keptMs) }];
     const nowMs = Date.now();
     const hasLeaseEnded = deadlines.entries().some(([name, untilMs]) => untilMs < nowMs && leaseOf(name) !== 0);
     // A snapshot needs a block that the new validators have certified.
@@ -82,6 +85,9 @@ export class Upkeep {
 
   #prune(): void {
     const { consensus, database, view, limits, fatal } = this.#deps;
+    // A peer that fetches a snapshot slowly must not keep the quota full.
+    if (view.sizeBytes > limits.quotaBytes && consensus.snapshots.held.revision < this.#compacted)
+      consensus.snapshots.clear();
     const { held } = consensus.snapshots;
     const entries = consensus.app.state.history.forgetBelow(Math.min(this.#compacted, held.revision), forgetStep);
     this.#compacted = view.compactedRevision;

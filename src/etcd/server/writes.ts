@@ -1,5 +1,5 @@
 /** The requests that need a block. Each becomes one call of the store, and is refused before it if it has another shape. */
-import type { KeyValueStore, Write, WriteResult } from '../ports.ts';
+import { LEASE_SECONDS_MAX, type KeyValueStore, type Write, type WriteResult } from '../ports.ts';
 import { etcdError, headerAt, keyValueMessage, unimplemented } from './messages.ts';
 import {
   CompareResult,
@@ -65,7 +65,8 @@ export async function compact(store: KeyValueStore, request: { revision: number 
 export async function leaseGrant(store: KeyValueStore, request: Lease): Promise<Lease & { header: Header }> {
   if (request.TTL > TTL_SECONDS_MAX) throw etcdError('ttl-too-large');
   if (request.ID !== 0) throw unimplemented('leases whose id the client chooses');
-  const TTL = Math.max(request.TTL, TTL_SECONDS_MIN);
+  // In etcd's API the requested TTL is advisory, and the response has the granted one.
+  const TTL = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN), LEASE_SECONDS_MAX);
   const { id, revision } = await store.grant(TTL);
   return { header: headerAt(revision), ID: id, TTL };
 }

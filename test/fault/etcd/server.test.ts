@@ -83,10 +83,10 @@ describe('limits', () => {
       expect(await client.call('Range', { key: bytes(key), rangeEnd: bytes(rangeEnd) })).toMatchObject({ count: 1 });
   });
 
-  test('the longest lease is granted', async () => {
+  test('the longest lease is granted for 31 days', async () => {
     const { ID, TTL } = await client.call('LeaseGrant', { TTL: 9e9 });
     await client.put('leased', '', ID);
-    expect([TTL, served.store.get('leased')?.lease]).toEqual([9e9, ID]);
+    expect([TTL, served.store.get('leased')?.lease]).toEqual([31 * 86_400, ID]);
   });
 });
 

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { encodeConsensusMessage } from '../../../../src/codec/consensus-wire.ts';
 import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
 import type { Anchor, RefusedBatch, Write, WriteResult } from '../../../../src/etcd/ports.ts';
+import { LEASES_PER_ORG_MAX } from '../../../../src/etcd/replica/lease-shares.ts';
 import { realWorld, type StoreWorld } from '../../../../src/etcd/replica/options.ts';
 import type { StoreReplica } from '../../../../src/etcd/replica/replica.ts';
 import { decodeAnswer, encodeRequest } from '../../../../src/etcd/replica/signer.ts';
@@ -122,12 +123,52 @@ describe('four nodes of the store', { timeout: 300_000 }, () => {
     expect(events.map(({ type, previous }) => [type, previous?.value().toString()])).toEqual([['delete', 'x']]);
   });
 
-  it('refuse to compact young history, and with a full quota allow only deletions', async () => {
+  it('refuse to compact young history, and with a full quota allow only deletions and the key of the compactors', async () => {
     const { at } = await start({ limits: { historyMinMs: 600_000, quotaBytes: 1024 } });
     const { revision } = await put(at(0), 'a', 'x'.repeat(2_000));
     await expect(at(0).compact(revision)).rejects.toMatchObject({ reason: 'denied' });
     await expect(put(at(0), 'b', 'x')).rejects.toMatchObject({ reason: 'no-space' });
+    expect(await put(at(0), 'compact_rev_key', '1')).toMatchObject({ succeeded: true });
     expect(await put(at(0), 'a', null)).toMatchObject({ succeeded: true });
+    const replaced = (ageMs: number) =>
+      at(0)
+        .replaced(everything, ageMs)
+        .map(({ key }) => key);
+    expect([replaced(60_000), replaced(-60_000)]).toEqual([['a'], []]);
+  });
+
+  it('free a full quota without any compactor, also while a peer holds a snapshot', async () => {
+    const { at } = await start({ limits: { quotaBytes: 1024 } });
+    await put(at(0), 'a', 'x'.repeat(2_000));
+    const [{ snapshots }, peer, first] = [at(0).consensus, 'org-3' as ValidatorId, new Uint8Array(8)];
+    expect(snapshots.serveHead(peer, first)).not.toHaveLength(0);
+    await put(at(0), 'a', null);
+    await put(at(0), 'compact_rev_key', '1');
+    const sizeWhileFetching = (): number => {
+      if (snapshots.held.revision < Infinity) snapshots.servePage(peer, first);
+      return at(0).sizeBytes;
+    };
+    await expect.poll(sizeWhileFetching).toBeLessThan(1024);
+  });
+
+  it('sign only its share of leases for an organisation, and still grant those of the others', async () => {
+    const { at } = await start();
+    const { sign, mesh } = at(3).consensus;
+    const ask = async (ttlSeconds: number, length: number) => {
+      const operations = Array.from({ length }, () => ({ type: 'grant', ttlSeconds }) as const);
+      const batch = { nonce: 1, notAfterMs: Date.now(), mainHeight: 0, revision: 1, operations };
+      const body = encodeBatch({ ...batch, sender: 'org-3' as ValidatorId });
+      const signature = sign(batchSignBytes('ab'.repeat(32) as Hash, 'org-3' as OrgId, batchHash(body)));
+      return decodeAnswer(await mesh.request('org-0' as ValidatorId, 'sign', encodeRequest(signature, body), 60_000));
+    };
+    await expect.poll(() => mesh.connected()).toContain('org-0');
+    expect(await ask(9e9, 1)).toMatchObject({ detail: expect.stringContaining('at most') });
+    // These expire at once, and must not count.
+    await ask(0, 250);
+    for (let held = 0; held < LEASES_PER_ORG_MAX; held += 250)
+      await expect.poll(() => ask(3_600, 250)).toBeInstanceOf(Uint8Array);
+    expect(await ask(3_600, 1)).toMatchObject({ detail: expect.stringContaining('org-3 holds') });
+    expect(await at(0).grant(3_600)).toMatchObject({ id: 1 });
   });
 
   it('refuse only the bad write of a node that checks nothing, and report it', async () => {
