@@ -57,7 +57,13 @@ export function clusterOf(stored: ReadonlyMap<string, JsonObject>): World['kubec
           { name: 'deployments/scale', kind: 'Scale', namespaced: true },
         ],
       });
-    if (asked === '/api/v1') return json({ resources: [{ name: 'namespaces', kind: 'Namespace', namespaced: false }] });
+    if (asked === '/api/v1')
+      return json({
+        resources: [
+          { name: 'namespaces', kind: 'Namespace', namespaced: false },
+          { name: 'secrets', kind: 'Secret', namespaced: true },
+        ],
+      });
     if (asked === '/apis/apiextensions.k8s.io/v1')
       return json({
         resources: [{ name: 'customresourcedefinitions', kind: 'CustomResourceDefinition', namespaced: false }],
