@@ -17,6 +17,8 @@ import type { ReviewContext } from '../config/review-context.ts';
 import { requestBody } from '../records/bodies.ts';
 import { printable } from '../terminal/printable.ts';
 
+export const ERASURE_WEAKENINGS = ['every node deletes this content for good; the record and its proofs stay'];
+
 /** An erasure names only the hash of a body. The body says which object it is about, and the history of that object has its record. */
 export async function reviewErasure(context: ReviewContext, hash: Hash): Promise<PartialReview> {
   const isErased = (await context.document(tombstoneKey(hash))) !== undefined;
@@ -26,7 +28,7 @@ export async function reviewErasure(context: ReviewContext, hash: Hash): Promise
   const title = record === undefined ? `content ${hash}` : await recordTitle(context, record);
   return {
     title: record === undefined ? `erase content ${hash}` : `erase the content of record ${record.index}`,
-    weakenings: ['every node deletes this content for good; the record and its proofs stay'],
+    weakenings: ERASURE_WEAKENINGS,
     warnings: [
       ...when(context.isPending && isErased, 'this content is already erased, so the whole proposal will fail'),
       ...when(

@@ -117,7 +117,6 @@ export async function reviewBinding(
 ): Promise<PartialReview> {
   const after = change.type === 'binding-put' ? change.binding : undefined;
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
-  const owner = ({ org, member }: UserBinding): string => (member === null ? org : `${org}/${member}`);
   return compare<UserBinding>(context, {
     subject: `the binding of Kubernetes user ${user} in cluster ${cluster}`,
     inForce: await context.document<UserBinding>(userBindingKey(nativeBackend.sha256, cluster, user)),
@@ -129,10 +128,7 @@ export async function reviewBinding(
       for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'binding-put') yield earlier.binding;
     },
     effects: (before) => ({
-      weakenings:
-        before === undefined || (after !== undefined && owner(after) === owner(before))
-          ? []
-          : [`${owner(before)} no longer counts as the author of this user's changes`],
+      weakenings: bindingWeakenings(before, after),
       notes: [
         after === undefined
           ? 'no organisation is responsible for this user'
@@ -140,4 +136,12 @@ export async function reviewBinding(
       ],
     }),
   });
+}
+
+const owner = ({ org, member }: UserBinding): string => (member === null ? org : `${org}/${member}`);
+
+export function bindingWeakenings(before: UserBinding | undefined, after: UserBinding | undefined): readonly string[] {
+  return before === undefined || (after !== undefined && owner(after) === owner(before))
+    ? []
+    : [`${owner(before)} no longer counts as the author of this user's changes`];
 }

@@ -42,7 +42,7 @@ export async function reviewMember(
     isFollowed: voted !== undefined,
     candidates: () => earlierVersions(context, org, name),
     shown: memberDocument,
-    effects: (before) => effectsOf(`${org}/${name}`, before, after),
+    effects: (before) => memberEffects(`${org}/${name}`, before, after),
   });
 }
 
@@ -80,7 +80,7 @@ export async function reviewVotesRequired(
   };
 }
 
-function effectsOf(
+export function memberEffects(
   who: string,
   before: Member | undefined,
   after: Member | undefined,

@@ -48,20 +48,16 @@ export async function reviewJoin(
 ): Promise<PartialReview | undefined> {
   const descriptor = descriptorIn(change.descriptor);
   if (descriptor === undefined) return undefined;
-  const { org, validator, members } = descriptor;
+  const { org, validator } = descriptor;
   const validators = await validatorsOf(context);
   const isKnown = validators.some((one) => one.org === org) || (await context.document(joinerKey(org))) !== undefined;
   context.changed.set(`the node of ${org}`, validator);
-  const onCall = members.filter(({ roles }) => roles.includes('emergency')).map(({ name }) => `${org}/${name}`);
   return {
     title: `add organisation ${org}`,
     warnings: isKnown
       ? when(context.isPending, staleWarning(`organisation ${org}`))
       : await supersededWarnings(context),
-    weakenings: [
-      `${org} gets a vote on changes and on the configuration, and its node a vote on blocks`,
-      ...when(onCall.length > 0, `${onCall.join(', ')} may change objects without votes (role emergency)`),
-    ],
+    weakenings: joinWeakenings(descriptor),
     notes: [
       ...when(context.isPending && !isKnown, sizeChange(validators.length, validators.length + 1)),
       'it becomes a validator when its node has caught up',
@@ -87,10 +83,7 @@ export async function reviewReplacement(
     versionOf,
     candidates: () => earlierValidators(context),
     effects: (before) => ({
-      weakenings: when(
-        before === undefined || keysOf(before).join() !== keysOf(after).join(),
-        `whoever has the new keys acts as the node of ${org}`,
-      ),
+      weakenings: replacementWeakenings(before, after),
     }),
   });
   const unused = [
@@ -118,10 +111,7 @@ export async function reviewRemoval(
     candidates: () => earlierValidators(context),
     shown: (validator) => ({ name: org, validator, ...(context.isPending && people && peopleDocument(people)) }),
     effects: () => ({
-      weakenings: [
-        `${org} loses its votes, and its members their keys`,
-        ...(shrinks ? [sizeChange(validators.length, validators.length - 1)] : []),
-      ],
+      weakenings: removalWeakenings(org, shrinks ? validators.length : undefined),
       notes: when(joiner === undefined, SUPERSEDES),
     }),
   });
@@ -135,4 +125,27 @@ async function* earlierValidators(context: ReviewContext): AsyncGenerator<Valida
     const descriptor = earlier.type === 'validator-join' ? descriptorIn(earlier.descriptor) : undefined;
     if (descriptor !== undefined) yield descriptor.validator;
   }
+}
+
+export function joinWeakenings({ org, members }: NodeDescriptor): readonly string[] {
+  const onCall = members.filter(({ roles }) => roles.includes('emergency')).map(({ name }) => `${org}/${name}`);
+  return [
+    `${org} gets a vote on changes and on the configuration, and its node a vote on blocks`,
+    ...when(onCall.length > 0, `${onCall.join(', ')} may change objects without votes (role emergency)`),
+  ];
+}
+
+export function replacementWeakenings(before: Validator | undefined, after: Validator): readonly string[] {
+  return when(
+    before === undefined || keysOf(before).join() !== keysOf(after).join(),
+    `whoever has the new keys acts as the node of ${after.org}`,
+  );
+}
+
+/** `validators`: their number before, if the removal lowers it. */
+export function removalWeakenings(org: string, validators: number | undefined): readonly string[] {
+  return [
+    `${org} loses its votes, and its members their keys`,
+    ...(validators === undefined ? [] : [sizeChange(validators, validators - 1)]),
+  ];
 }

@@ -21,12 +21,11 @@ export async function reviewExemption(
   const policy = await context.document<Policy>(policyKey(change.policy));
   const granted = uncovered(added, removed);
   const isStale = policy === undefined || uncovered(removed, policy.spec.exclude).length > 0;
-  const names = (entries: readonly Selector[]): string => usersIn(entries).map(shortUser).join(', ');
   const running = granted.filter(startsContainers);
   const listed = (exclude: readonly Selector[]): unknown => (exclude.length === 0 ? undefined : { exclude });
   const review = {
     title: `change the exemptions of policy ${change.policy}`,
-    weakenings: granted.map((entry) => `without votes, ${names([entry])} may ${writesText(entry)}`),
+    weakenings: exemptionWeakenings(exemptions),
     warnings: [
       ...when(
         context.isPending && isStale,
@@ -44,6 +43,12 @@ export async function reviewExemption(
     diff: yamlDiff(listed(removed), listed(added)),
   };
   return withStandIns(context, review, usersIn(granted), policy?.spec.clusters ?? ['*']);
+}
+
+const names = (entries: readonly Selector[]): string => usersIn(entries).map(shortUser).join(', ');
+
+export function exemptionWeakenings({ added, removed }: ExemptionChange): readonly string[] {
+  return uncovered(added, removed).map((entry) => `without votes, ${names([entry])} may ${writesText(entry)}`);
 }
 
 function readable(change: ChangeOf<'exemption-put'>): ExemptionChange | undefined {

@@ -30,12 +30,14 @@ export async function reviewFinding(
     warnings: context.isPending
       ? when(!isSame || !isOpenFinding(finding), staleWarning(subject))
       : when(!isSame, since),
-    weakenings: [
-      'the finding is closed without a repair',
-      ...(isSame && finding.confirmedMs !== null ? acceptedWith(facts) : []),
-    ],
+    weakenings: findingWeakenings(isSame && finding.confirmedMs !== null ? facts : undefined),
     diff: marked(' ', findingText(describeFinding(finding)).trimEnd().split('\n')),
   };
+}
+
+/** `facts`: of a confirmed finding. */
+export function findingWeakenings(facts: FindingFacts | undefined): readonly string[] {
+  return ['the finding is closed without a repair', ...(facts === undefined ? [] : acceptedWith(facts))];
 }
 
 function acceptedWith({ kind, subject, value, objectCount, throughVersion }: FindingFacts): readonly string[] {

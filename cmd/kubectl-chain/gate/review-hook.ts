@@ -16,11 +16,10 @@ export async function reviewHook(
   );
   const isInForce = expected !== undefined && versionOf(expected) === replaces;
   const earlier = isInForce ? expected.announced.length : 0;
-  const urls = [...new Set(announced.map(({ url }) => url))];
   return {
     title: `announce the next addresses and authorities of ${subject}`,
     warnings: when(context.isPending && !isInForce, staleWarning(subject)),
-    weakenings: urls.map((url) => `observers accept as the hook whoever answers at ${url} with the authorities below`),
+    weakenings: hookWeakenings(announced),
     notes: when(earlier > 0, `it withdraws ${counted(earlier, 'earlier announcement')}`),
     diff: yamlDiff(undefined, {
       announced: announced.map(({ url, caBundle }) => ({
@@ -29,4 +28,9 @@ export async function reviewHook(
       })),
     }),
   };
+}
+
+export function hookWeakenings(announced: ChangeOf<'guard-put'>['announced']): readonly string[] {
+  const urls = [...new Set(announced.map(({ url }) => url))];
+  return urls.map((url) => `observers accept as the hook whoever answers at ${url} with the authorities below`);
 }

@@ -29,17 +29,19 @@ export async function reviewTariff(
       for await (const [earlier] of context.earlierChanges())
         if (earlier.type === 'tariff-put' && earlier.tariff !== null) yield earlier.tariff;
     },
-    effects: (before) =>
-      tariff === null
-        ? { weakenings: ['after the running period nothing is measured, and no provider is paid'] }
-        : { weakenings: before === undefined ? [] : lostBy(before, tariff), notes: notesOn(before, tariff) },
+    effects: (before) => ({
+      weakenings: tariffWeakenings(before, tariff),
+      notes: tariff === null ? [] : notesOn(before, tariff),
+    }),
   });
   const few = tariff !== null && context.isPending ? await fewObservers(context, cluster) : [];
   return { ...review, warnings: [...(review.warnings ?? []), ...few] };
 }
 
 /** Providers need not approve, so they must see at once what they lose. */
-function lostBy(before: Tariff, after: Tariff): readonly string[] {
+export function tariffWeakenings(before: Tariff | undefined, after: Tariff | null): readonly string[] {
+  if (after === null) return ['after the running period nothing is measured, and no provider is paid'];
+  if (before === undefined) return [];
   const now = pricesOf(after);
   const reductions = [...pricesOf(before)].flatMap(([what, old]) => {
     const price = now.get(what) ?? '0';

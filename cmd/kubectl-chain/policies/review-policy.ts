@@ -49,21 +49,31 @@ export async function reviewPolicy(
       const notes = [...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
       if (before === undefined)
         return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone, notes };
-      // The only organisation is never excluded.
-      const isFreed = isSole && before.require.excludeAuthor === 'person' && after?.require.excludeAuthor === 'org';
       return {
         ...zone,
         notes,
-        weakenings: [
-          ...policyWeakenings(before, after),
-          ...when(isFreed, 'the author may vote'),
-          ...(after ? reopened(clusters, before, after) : []),
-        ],
+        weakenings: policyChangeWeakenings(before, after, clusters, isSole),
       };
     },
   });
   const exempted = usersIn(uncovered(after?.exclude ?? [], inForce?.exclude ?? []));
   return withStandIns(context, review, exempted, after?.clusters ?? []);
+}
+
+/** `isSole`: the committee has one organisation. */
+export function policyChangeWeakenings(
+  before: PolicySpec,
+  after: PolicySpec | undefined,
+  clusters: readonly ClusterRecord[],
+  isSole: boolean,
+): readonly string[] {
+  // The only organisation is never excluded.
+  const isFreed = isSole && before.require.excludeAuthor === 'person' && after?.require.excludeAuthor === 'org';
+  return [
+    ...policyWeakenings(before, after),
+    ...when(isFreed, 'the author may vote'),
+    ...(after ? reopened(clusters, before, after) : []),
+  ];
 }
 
 /** The spec as the chain stores it, with every default; nothing if it is invalid. Later rules refuse some specs that earlier ones took. */

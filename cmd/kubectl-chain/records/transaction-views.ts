@@ -41,7 +41,7 @@ export function bindingKeyOf({ cluster, user }: { readonly cluster: string; read
   return userBindingKey(nativeBackend.sha256, cluster, user);
 }
 
-const nothing: Subject = {
+export const NO_SUBJECT: Subject = {
   cluster: '', org: '', operation: '', group: '', version: '', resource: '', subresource: '', namespace: '', name: '', uid: '', digest: '', digests: null,
   paths: [], bodyHash: '', reason: '', owners: [],
 }; // prettier-ignore
@@ -195,7 +195,7 @@ export function subjectOf(payload: Payload, context: Context): Subject {
     fields,
   } = TRANSACTION_VIEWS[payload.kind] as TransactionView<Payload>;
   const org = 'node' in payload ? payload.node : payload.org;
-  return { ...nothing, org, operation, resource, ...fields(payload, context) };
+  return { ...NO_SUBJECT, org, operation, resource, ...fields(payload, context) };
 }
 
 type ChangeOperation = (typeof CHANGE_OPERATIONS)[number];

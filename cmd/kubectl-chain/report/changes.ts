@@ -1,194 +1,208 @@
-import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
-import { recordOf } from '../../../src/client/answer.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
-import type { ChainReader } from '../../../src/client/reader.ts';
-import { matchedPolicies, warningPolicies } from '../../../src/governance/match.ts';
-import type { MutationPayload } from '../../../src/modules/admission/types.ts';
+import type { MutationPayload, SpooledRecordPayload } from '../../../src/modules/admission/types.ts';
 import { ticketName } from '../../../src/modules/emergency/tickets.ts';
-import type { TicketUse } from '../../../src/modules/emergency/types.ts';
-import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
-import type { TxResult } from '../../../src/types/transaction.ts';
-import { when } from '../config/change-review.ts';
-import { amendmentText, resourceCell } from '../records/record.ts';
+import type { ChangeAttributes } from '../../../src/types/change.ts';
+import { counted, when } from '../config/change-review.ts';
+import { amendmentText } from '../records/record.ts';
 import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../records/undecided-writes.ts';
-import { approversOf, authorOf, proposalsById, votesBefore } from './approvals.ts';
-import type { Decisions } from './decisions.ts';
-import { newRow, timeText, type Row } from './row.ts';
-import { coversCluster, type Scope } from './scope.ts';
+import { Admissions, type Change } from './admissions.ts';
+import { NOT_OPENED, type Decisions } from './decisions.ts';
+import { RETRY_MS } from './object-history.ts';
+import { newRow, shortTime, timeText, type Ratification, type Row } from './row.ts';
+import { coversCluster, isInPeriod, type Scope } from './scope.ts';
+import type { Source } from './source/source.ts';
 
-/** Rows wait until there are so many, so that one request gets the proposals of all. */
-const WAITING_MAX = 2_000;
-
-/** A row before the reports of the observers, which come later in the log. */
-export interface Change {
-  readonly row: Row;
-  /** The chain waited in vain for a report about a change of its proposal. */
-  readonly isUncertain?: boolean;
+interface Waiting {
+  readonly change: Change;
+  readonly timeMs: number;
+  readonly retries: number[];
 }
 
-/** Makes a row of each change in the records of the period. */
+const ratifiedMs = ({ time }: Ratification): number => (time === null ? Infinity : Date.parse(time));
+
+/** Makes one row of each change in the period, however many records it has, with what the committee said about it afterwards. */
 export class Changes {
   refused = 0;
   controlPlaneWrites = 0;
-  readonly #reader: ChainReader;
+  readonly #source: Source;
   readonly #scope: Scope;
   readonly #decisions: Decisions;
   readonly #emit: (change: Change) => void;
+  readonly #admissions: Admissions;
   /** Each hook's node records the use of a ticket, possibly days apart. */
   readonly #ticketUses = new Set<string>();
   readonly #undecided = new UndecidedWrites();
-  #waiting: Row[] = [];
+  /** Rows that may still get retries, oldest first. */
+  readonly #waiting: Waiting[] = [];
+  readonly #earlier: Row[] = [];
+  /** By cluster and user. */
+  readonly #exempt = new Map<
+    string,
+    { readonly first: Row; readonly policies: Set<string>; last: string; count: number }
+  >();
 
-  constructor(reader: ChainReader, scope: Scope, decisions: Decisions, emit: (change: Change) => void) {
-    this.#reader = reader;
+  constructor(source: Source, scope: Scope, decisions: Decisions, emit: (change: Change) => void) {
+    this.#source = source;
     this.#scope = scope;
     this.#decisions = decisions;
     this.#emit = emit;
+    this.#admissions = new Admissions(source, decisions);
   }
 
-  /** A change with a ticket belongs to the period of its first record, which is the one that its ratification names. Call this before `add`. */
-  async recallTicketUses(before: number): Promise<void> {
-    const earlier = [...this.#decisions.emergencyUses].flatMap(([index, { incident }]) =>
-      index < before && incident.startsWith('ticket ') ? [index] : [],
-    );
-    for (const leaf of await this.#reader.leaves(earlier)) {
-      const { payload } = recordOf(leaf).transaction;
-      if (payload.kind === 'mutation' && payload.ticket !== undefined)
-        this.#ticketUses.add(useKey(payload.ticket, payload.attestation));
+  /**
+   * Call this before `add`. A change with a ticket belongs to the period of its first record, which is the one that its ratification names. An emergency
+   * change that is still not ratified appears in every later period.
+   */
+  async recallEmergencies(before: number): Promise<void> {
+    const listed = new Set<string>();
+    for (const [index, { id, incident, ratification }] of [...this.#decisions.emergencyUses].toSorted(
+      ([a], [b]) => a - b,
+    )) {
+      if (index >= before || (ratifiedMs(ratification) < this.#scope.sinceMs && !incident.startsWith('ticket ')))
+        continue;
+      const record = await this.#source.record(index);
+      const { payload } = record.transaction;
+      if (payload.kind !== 'mutation') continue;
+      this.#isNewUse(payload);
+      const change = await this.#admissions.ofMutation(record, payload, await this.#source.timeOf(record));
+      const request = `${id} ${payload.attestation.digest.diff}`;
+      if (change === undefined || listed.has(request) || !this.#covers(payload.attestation.attributes)) continue;
+      listed.add(request);
+      const row = this.#withRatification(change.row, record);
+      if (row.unresolved)
+        this.#earlier.push({
+          ...row,
+          type: 'event',
+          basis: '',
+          stored: '',
+          bodyHash: '',
+          notes: ['made before the period', ...row.notes],
+        });
     }
   }
 
-  add(record: LoggedRecord, timeMs: number): void {
-    const [{ index }, { result }, { payload }] = [record, record.leaf, record.transaction];
+  async add(record: LoggedRecord, timeMs: number): Promise<void> {
+    const retried = this.#admissions.history.add(record, timeMs);
+    if (!isInPeriod(this.#scope, timeMs)) return;
+    this.#flush(timeMs - RETRY_MS);
+    const { payload } = record.transaction;
     for (const write of this.#undecided.add(record))
       if (this.#covers(write.change.attributes)) this.#addUndecided(write, timeMs);
-    if (payload.kind === 'mutation' && this.#covers(payload.attestation.attributes))
-      this.#addMutation(index, payload, result, timeMs);
-    if (payload.kind !== 'spooled-record' || result.decision !== 'RECORDED') return;
-    for (const [entry, write] of payload.entries.entries()) {
-      if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes)) continue;
-      this.controlPlaneWrites += 1;
-      if (!this.#scope.withControlPlane) continue;
-      const what = write.attributes.paths.includes(LAST_APPLIED_PATH)
-        ? "only kubectl's last-applied-configuration"
-        : 'the control plane';
-      const notes = [`a write of ${what}: recorded without a decision and without its content`];
-      this.#waiting.push(newRow('change', timeMs, { ...fieldsOf(write.attributes), record: index, entry, notes }));
-    }
+    if (payload.kind === 'spooled-record') this.#addSpooled(payload, record.index, timeMs);
+    if (payload.kind !== 'mutation' || !this.#covers(payload.attestation.attributes)) return;
+    const first =
+      retried === undefined
+        ? undefined
+        : this.#waiting.findLast(({ change, retries }) => (retries.at(-1) ?? change.row.record) === retried);
+    if (first === undefined) await this.#addMutation(record, payload, timeMs);
+    else first.retries.push(record.index);
   }
 
-  get isFull(): boolean {
-    return this.#waiting.length >= WAITING_MAX;
+  /** Emits the last changes, and returns the rows that are about changes, but are none of this period. */
+  finish(): readonly Row[] {
+    this.#flush(Infinity);
+    const sums = this.#exempt.values().map(({ first: { time, cluster, author, appliedBy }, policies, last, count }) =>
+      newRow('event', Date.parse(time), {
+        exception: 'exempt',
+        cluster,
+        author,
+        appliedBy,
+        count,
+        policies: [...policies],
+        object: `${counted(count, 'exempt write')} of ${appliedBy}`,
+        notes: [`the last one on ${shortTime(last)} UTC`],
+      }),
+    );
+    return [...this.#earlier, ...sums];
   }
 
-  /** Emits the waiting rows, with what their proposals say. */
-  async flush(): Promise<void> {
-    const rows = this.#waiting;
-    this.#waiting = [];
-    const proposals = await proposalsById(this.#reader, [...new Set(rows.flatMap(({ proposal }) => proposal ?? []))]);
-    for (const row of rows)
-      this.#emit(row.proposal === null ? { row } : await this.#approved(row, proposals.get(row.proposal)));
+  #flush(beforeMs: number): void {
+    const young = this.#waiting.findIndex(({ timeMs }) => timeMs >= beforeMs);
+    for (const { change, retries } of this.#waiting.splice(0, young < 0 ? Infinity : young))
+      this.#emit({ ...change, row: this.#amended(change.row, retries) });
   }
 
-  async #approved(row: Row, proposal: Proposal | undefined): Promise<Change> {
-    if (proposal === undefined)
-      return { row: { ...row, author: '', notes: [...row.notes, 'approved, but no node has its proposal any more'] } };
-    const approved: Row = {
+  #amended(row: Row, retries: readonly number[]): Row {
+    const { configuration } = this.#decisions;
+    const amendments = [row.record ?? 0, ...retries].flatMap((index) => configuration.amendments.get(index) ?? []);
+    const erased = configuration.erased.has(row.bodyHash);
+    if (retries.length + amendments.length === 0 && !erased) return row;
+    const notes = [
+      ...row.notes,
+      ...when(retries.length > 0, `the same request was reviewed again as record ${retries.join(', ')}`),
+      ...when(erased, 'the committee voted to erase its content'),
+      ...amendments.map((amendment) => amendmentText({ amendment })),
+    ];
+    return {
       ...row,
-      author: authorOf(proposal),
-      approvers: approversOf(proposal, await votesBefore(this.#reader, proposal, row.record ?? 0)),
-      reason: proposal.reason,
-      policies: [...new Set([...proposal.requirements.map(({ policy }) => policy), ...row.policies])],
+      ...(retries.length > 0 && { retries }),
+      erased,
+      retracted: amendments.some(({ action }) => action === 'retract'),
+      notes,
     };
-    return { row: approved, isUncertain: proposal.uncertain > 0 };
   }
 
   #covers({ cluster, namespace }: ChangeAttributes): boolean {
     return coversCluster(this.#scope, cluster) && (this.#scope.namespace ?? namespace) === namespace;
   }
 
-  #addUndecided({ change, code, index, entry, witnesses, admitted }: UndecidedWrite, timeMs: number): void {
-    const { attributes, receivedMs } = change;
-    const { configuration } = this.#decisions;
-    const amendment = configuration.amendments.get(index) ?? null;
-    // A write that the chain has admitted too has its row already, and counts once.
-    const row = newRow(admitted === undefined ? 'change' : 'event', timeMs, {
-      ...fieldsOf(attributes),
-      exception: 'no-quorum',
-      record: index,
-      entry,
-      author: configuration.memberAt(attributes.cluster, attributes.user, timeMs) ?? attributes.user,
-      policies: matchedPolicies(configuration.policies.allAt(timeMs), attributes).map(({ name }) => name),
-      notes: [
-        `made at about ${timeText(receivedMs)}, according to the node of ${witnesses[0]?.org}`,
-        admitted === undefined ? undecidedText(code) : `admitted before the decision, which is record ${admitted}`,
-        ...when(amendment !== null, amendmentText({ amendment })),
-      ],
-    });
-    this.#waiting.push(row);
-  }
-
-  #addMutation(index: number, payload: MutationPayload, result: TxResult, timeMs: number): void {
-    const { attestation, ticket } = payload;
-    const { attributes, bodyHash } = attestation;
-    const { decision, code } = result;
-    const { configuration, emergencyUses } = this.#decisions;
-    // With a ticket, the node admits the change before the chain decides anything.
-    const isTicket =
-      ticket !== undefined && (decision === 'ADMITTED' || decision === 'WAITING' || code === 'GOVERNANCE_TICKET_TWICE');
-    if (isTicket) {
-      const key = useKey(ticket, attestation);
-      if (this.#ticketUses.has(key) && decision !== 'REFUSED') return;
-      this.#ticketUses.add(key);
-    } else if (decision !== 'ADMITTED') {
-      if (decision === 'REFUSED') this.refused += 1;
-      return;
+  #addSpooled({ entries }: SpooledRecordPayload, index: number, timeMs: number): void {
+    for (const [entry, write] of entries.entries()) {
+      if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes)) continue;
+      const row = this.#admissions.ofSpooled(write, index, entry, timeMs);
+      this.controlPlaneWrites += 1;
+      this.#countIfExempt(row);
+      if (this.#scope.withControlPlane || (row.basis === 'observed' && row.policies.length > 0))
+        this.#waiting.push({ change: { row }, timeMs, retries: [] });
     }
-    const isEmergency = isTicket || code === 'GOVERNANCE_BREAK_GLASS';
-    const isWarned = code === 'GOVERNANCE_VOTES_NOT_ENFORCED';
-    const isAdopted = code === 'GOVERNANCE_BASELINE';
-    const use = isEmergency
-      ? [index, ...result.witnesses].map((one) => emergencyUses.get(one)).find(Boolean)
-      : undefined;
-    const policiesOf = isWarned ? warningPolicies : matchedPolicies;
-    const policies =
-      isEmergency || isWarned || isAdopted ? policiesOf(configuration.policies.allAt(timeMs), attributes) : [];
-    const amendment = configuration.amendments.get(index) ?? null;
-    const spooled = this.#undecided.spooledIn(payload);
-    const erased = configuration.erased.has(bodyHash);
-    const row = newRow('change', timeMs, {
-      ...fieldsOf(attributes),
-      exception: isTicket ? 'ticket' : isEmergency ? 'break-glass' : isWarned ? 'warned' : null,
-      record: index,
-      author: configuration.memberAt(attributes.cluster, attributes.user, timeMs) ?? attributes.user,
-      reason: isTicket
-        ? `ticket ${ticketName(ticket)}`
-        : isAdopted
-          ? 'leads to the adopted baseline'
-          : (use?.incident ?? ''),
-      policies: policies.map(({ name }) => name),
-      proposal: result.proposal,
-      stored: 'unknown',
-      ratification: use?.ratification ?? null,
-      bodyHash,
-      erased,
-      notes: [
-        ...(isTicket ? [`made at about ${timeText(ticket.timeMs)}, while the chain had no quorum`] : []),
-        ...when(code === 'GOVERNANCE_TICKET_TWICE', 'a node admitted it with a ticket that was already used'),
-        ...when(spooled !== undefined, `the same write as the one without a quorum in record ${spooled}`),
-        ...when(erased, 'the committee voted to erase its content'),
-        ...when(amendment !== null, amendmentText({ amendment })),
-      ],
-    });
-    this.#waiting.push(row);
   }
-}
 
-const useKey = (ticket: TicketUse, { digest }: ChangeAttestation): string => `${ticketName(ticket)} ${digest.strict}`;
+  #addUndecided({ change, code, index, entry, witnesses, admitted }: UndecidedWrite, timeMs: number): void {
+    const row: Row = {
+      ...this.#admissions.ofSpooled(change, index, entry, timeMs),
+      // A write that the chain has admitted too has its row already, and counts once.
+      ...(admitted !== undefined && { type: 'event', basis: '' }),
+      notes: [
+        `made at about ${timeText(change.receivedMs)}, according to the node of ${witnesses[0]?.org}`,
+        admitted === undefined ? undecidedText(code) : `admitted before the decision, which is record ${admitted}`,
+      ],
+    };
+    this.#waiting.push({ change: { row }, timeMs, retries: [] });
+  }
 
-function fieldsOf(attributes: ChangeAttributes): Partial<Row> {
-  const { cluster, namespace, operation, name, user, paths, subresource } = attributes;
-  const object = `${resourceCell({ ...attributes, subresource: '' })}/${name}${subresource === '' ? '' : ` (${subresource})`}`;
-  return { cluster, namespace, operation, object, author: user, appliedBy: user, paths };
+  async #addMutation(record: LoggedRecord, payload: MutationPayload, timeMs: number): Promise<void> {
+    const isRefused = record.leaf.result.decision === 'REFUSED';
+    const change = await this.#admissions.ofMutation(record, payload, timeMs);
+    if (change === undefined && isRefused) this.refused += 1;
+    if (change === undefined || (!this.#isNewUse(payload) && !isRefused)) return;
+    let row = this.#withRatification(change.row, record);
+    const spooled = this.#undecided.spooledIn(payload);
+    if (spooled !== undefined)
+      row = { ...row, notes: [...row.notes, `the same write as the one without a quorum in record ${spooled}`] };
+    this.#countIfExempt(row);
+    this.#waiting.push({ change: { ...change, row }, timeMs, retries: [] });
+  }
+
+  #isNewUse({ ticket, attestation }: MutationPayload): boolean {
+    if (ticket === undefined) return true;
+    const known = this.#ticketUses.size;
+    return this.#ticketUses.add(`${ticketName(ticket)} ${attestation.digest.strict}`).size > known;
+  }
+
+  #withRatification(row: Row, record: LoggedRecord): Row {
+    if (row.basis !== 'emergency') return row;
+    const { id = record.index, incident = '', ratification = null } = this.#decisions.emergencyUseOf(record) ?? {};
+    const unresolved = ratifiedMs(ratification ?? NOT_OPENED) > this.#scope.untilMs;
+    return { ...row, incident: id, reason: row.reason || incident, ratification, unresolved };
+  }
+
+  #countIfExempt(row: Row): void {
+    if (row.basis !== 'exemption') return;
+    const key = `${row.cluster}/${row.appliedBy}`;
+    const sum = this.#exempt.get(key) ?? { first: row, policies: new Set(), last: '', count: 0 };
+    this.#exempt.set(key, sum);
+    sum.count += 1;
+    sum.last = row.time;
+    for (const policy of row.policies) sum.policies.add(policy);
+  }
 }

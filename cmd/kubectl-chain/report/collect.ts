@@ -1,23 +1,29 @@
-import { blocksIn, type LogRange } from '../../../src/client/log-range.ts';
-import type { ChainReader } from '../../../src/client/reader.ts';
+import type { LoggedRecord, LogRange } from '../../../src/client/log-range.ts';
+import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { version } from '../../../src/version.ts';
 import { when } from '../config/change-review.ts';
-import { Changes, type Change } from './changes.ts';
-import { readDecisions, type Decisions } from './decisions.ts';
-import { eventsIn, Findings } from './events.ts';
+import type { Change } from './admissions.ts';
+import { Changes } from './changes.ts';
+import type { VotedPolicy } from './configuration.ts';
+import { countsOf, type Counts } from './counts.ts';
+import { Decisions } from './decisions.ts';
+import { eventsIn, opposedBy, oppositionOf } from './events.ts';
+import { Findings } from './findings.ts';
 import { Observers } from './observers.ts';
+import { openGates } from './open-gates.ts';
 import { openZoneGaps } from './open-zones.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeOf, timeText, type Exception, type Row } from './row.ts';
-import { coversCluster, isInPeriod, type Scope } from './scope.ts';
+import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
+import type { Source } from './source/source.ts';
 import { Spool } from './spool.ts';
 
 /** The log is read this much beyond both ends of the period: a brake or break-glass lasts at most an hour, and observers report within minutes. */
 const MARGIN_MS = 3_600_000;
 
 /** The first line of `-o jsonl`; fields may be added, never removed. */
-export interface Summary {
+export interface Summary extends Counts {
   readonly chain: string;
   readonly genesis: string;
   readonly since: string;
@@ -34,55 +40,53 @@ export interface Summary {
   readonly provenComplete: boolean;
   /** Why it is not. */
   readonly problems: readonly string[];
-  /** The leaves of the period, and the log in which they were proven. */
+  /** The leaves of the period, and the log in which they were proven; `root` is empty offline. */
   readonly log: LogRange & { readonly height: number; readonly size: number; readonly root: string };
-  readonly changes: number;
-  /** Of the changes, those that had the votes of a proposal. */
-  readonly approved: number;
-  /** Of the changes, those that are exceptions. */
-  readonly exceptional: number;
-  readonly notStored: number;
-  readonly configurationChanges: number;
+  /** Votes that retracted a record. */
+  readonly retractions: number;
+  /** In force at the end of the period. */
+  readonly policies: readonly VotedPolicy[];
   readonly refused: number;
   readonly controlPlaneWrites: number;
-  /** Rows of each kind. */
-  readonly exceptions: Readonly<Record<Exception, number>>;
   /** Of the plugin. */
   readonly version: string;
 }
 
-/** The rows of a period. They are on disk, so memory does not grow with their number. */
+/** The account of a period, from nodes or from an export. Its rows are on disk, so memory does not grow with their number. */
 export class Report {
   readonly scope: Scope;
-  readonly #reader: ChainReader;
-  readonly #decisions: Decisions;
-  readonly #spools = new Map<Exception | null, Spool<Change>>();
+  readonly #source: Source;
+  readonly decisions: Decisions;
+  readonly #spools = new Map<Exception | null, Spool<Row>>();
+  /** Observers must report on these. */
+  readonly #approved = new Spool<Change>();
+  readonly #findings = new Findings();
+  readonly #problems: string[] = [];
   readonly #observers = new Map<string, Observers>();
   /** Rows that are not changes of a cluster: people and incidents cause them, so there are few. */
-  readonly #others: Row[];
+  readonly #others: Row[] = [];
   #summary: Summary | undefined;
 
   /** Runs `use` with the report, and then removes its files. */
   static async with<T>(
-    reader: ChainReader,
+    source: Source,
     scope: Scope,
     progress: Progress,
     use: (report: Report) => Promise<T>,
   ): Promise<T> {
-    const report = new Report(reader, scope, await readDecisions(reader, scope, progress));
+    const report = new Report(source, scope, await new Decisions(source).read(scope.head.header.timeMs, progress));
     try {
       await report.#collect(progress).finally(() => progress.clear());
       return await use(report);
     } finally {
-      for (const file of [...report.#spools.values(), ...report.#observers.values()]) file.close();
+      for (const file of [report.#approved, ...report.#spools.values(), ...report.#observers.values()]) file.close();
     }
   }
 
-  private constructor(reader: ChainReader, scope: Scope, decisions: Decisions) {
-    this.#reader = reader;
+  private constructor(source: Source, scope: Scope, decisions: Decisions) {
+    this.#source = source;
     this.scope = scope;
-    this.#decisions = decisions;
-    this.#others = [...decisions.configuration.rows];
+    this.decisions = decisions;
   }
 
   get summary(): Summary {
@@ -100,7 +104,7 @@ export class Report {
       .filter((row) => row.exception === exception)
       .toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))
       .toReversed();
-    for (const { row } of this.#spools.get(exception) ?? []) {
+    for (const row of this.#spools.get(exception) ?? []) {
       while (others.length > 0 && (others.at(-1) as Row).time <= row.time) yield others.pop() as Row;
       yield this.#withStored(row);
     }
@@ -109,60 +113,32 @@ export class Report {
 
   #withStored(row: Row): Row {
     const observers = this.#observers.get(row.cluster);
-    if (row.stored === '' || row.record === null || observers === undefined) return row;
-    const { record } = row;
-    const sets = this.#reader.provenSets.filter(({ fromHeight }) => fromHeight <= this.scope.head.header.height);
-    const cluster = this.#decisions.configuration.clusters.at(row.cluster, Date.parse(row.time));
-    return { ...row, stored: observers.stored(record, sets.at(-1)?.validators.length ?? 0, cluster) };
+    if (row.stored === '' || observers === undefined) return row;
+    const { needed } = this.decisions.configuration.observersAt(row.cluster, Date.parse(row.time));
+    const stored = observers.stored(row, needed);
+    return stored === row.stored ? row : { ...row, stored };
   }
 
   async #collect(progress: Progress): Promise<void> {
-    const [reader, scope, { configuration }] = [this.#reader, this.scope, this.#decisions];
-    const sizeAt = async (ms: number): Promise<number> => (await reader.blockAt(scope.head, ms))?.state.logSize ?? 0;
+    const [source, scope, { configuration }] = [this.#source, this.scope, this.decisions];
+    const sizeAt = (ms: number): Promise<number> => source.sizeAt(Math.min(ms, scope.head.header.timeMs));
     const period = { from: await sizeAt(scope.sinceMs - 1), to: await sizeAt(scope.untilMs) };
     const read = { from: await sizeAt(scope.sinceMs - MARGIN_MS), to: await sizeAt(scope.untilMs + MARGIN_MS) };
     const clusters = configuration.clusters.allAt(scope.untilMs).filter(({ name }) => coversCluster(scope, name));
     for (const { name } of clusters) this.#observers.set(name, new Observers(name, scope, period.from));
-    const findings = new Findings();
-    const changes = new Changes(reader, scope, this.#decisions, (change) => {
-      const spool = this.#spools.get(change.row.exception) ?? new Spool();
-      this.#spools.set(change.row.exception, spool);
-      spool.add(change);
-    });
-    await changes.recallTicketUses(period.from);
-    for await (const { index, block, records } of blocksIn(reader.range(scope.head, read))) {
-      for (const record of records) {
-        const { payload } = record.transaction;
-        if (isInPeriod(scope, block.timeMs)) changes.add(record, block.timeMs);
-        this.#others.push(...eventsIn(record, block.timeMs, scope));
-        if (record.leaf.result.decision !== 'DONE') continue;
-        if (payload.kind === 'observation')
-          this.#observers.get(payload.cluster)?.add(payload, record.index, block.timeMs);
-        if (payload.kind === 'finding') findings.add(payload);
-      }
-      if (changes.isFull) await changes.flush();
+    const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
+    await changes.recallEmergencies(period.from);
+    for await (const { index, block, records } of source.blocks(read)) {
+      for (const record of records)
+        if (record.leaf.result.decision === 'DONE') await this.#addEvents(record, block.timeMs);
+        else await changes.add(record, block.timeMs);
       progress.show('the log', index + 1 - read.from, read.to - read.from);
     }
-    await changes.flush();
-    for (const spool of this.#spools.values())
-      for (const change of spool)
-        if (change.row.proposal !== null) this.#observers.get(change.row.cluster)?.expectReport(change);
-    for (const [cluster, observers] of this.#observers) {
-      this.#others.push(...observers.gaps());
-      for await (const row of findings.rows(reader, cluster, scope)) this.#others.push(row);
-    }
-    this.#others.push(...(await recordingGaps(reader, scope, progress)));
-    const openZones = await this.#collectGaps();
-    const problems = this.#problems();
-    for (const problem of problems) {
-      const fields = {
-        exception: 'incomplete',
-        object: 'this report is not proven complete',
-        notes: [problem],
-      } as const;
-      this.#others.push(newRow('event', scope.asOfMs, fields));
-    }
-    const { genesis, hash } = await reader.genesis();
+    this.#others.push(...changes.finish());
+    const retractions = this.#addVotes();
+    const openZones = await this.#addBlindTimes();
+    const problems = this.#addProblems();
+    const { genesis, hash } = await source.genesis();
     const { header, state } = scope.head;
     this.#summary = {
       chain: genesis.chainName,
@@ -177,56 +153,87 @@ export class Report {
       provenComplete: problems.length === 0,
       problems,
       log: { ...period, height: header.height, size: state.logSize, root: state.logRoot },
-      ...this.#counts(),
+      ...countsOf(this.rows()),
+      retractions,
+      policies: configuration.policies
+        .allAt(scope.untilMs)
+        .filter(({ spec }) => scope.cluster === null || matchesAnyGlob(spec.clusters, scope.cluster)),
       refused: changes.refused,
       controlPlaneWrites: changes.controlPlaneWrites,
       version,
     };
   }
 
-  /** Returns the clusters with an open zone. */
-  async #collectGaps(): Promise<readonly string[]> {
+  #keep(change: Change): void {
+    const { row } = change;
+    const spool = this.#spools.get(row.exception) ?? new Spool();
+    this.#spools.set(row.exception, spool);
+    spool.add(row);
+    if (row.proposal !== null) this.#approved.add(change);
+  }
+
+  async #addEvents(record: LoggedRecord, timeMs: number): Promise<void> {
+    const { payload } = record.transaction;
+    this.#others.push(...eventsIn(record, timeMs, this.scope));
+    if (payload.kind === 'observation') this.#observers.get(payload.cluster)?.add(payload, record.index, timeMs);
+    if (payload.kind === 'finding') this.#findings.add(payload);
+    const opposed = opposedBy(record);
+    if (opposed !== undefined) this.#addIfCovered(oppositionOf(record, timeMs, await this.decisions.proposal(opposed)));
+  }
+
+  /** A row about a proposal; without a cluster or namespace, it may be about any. */
+  #addIfCovered(row: Row): void {
+    const [{ scope }, { cluster, namespace }, timeMs] = [this, row, Date.parse(row.time)];
+    if (!isInPeriod(scope, timeMs) || timeMs > scope.head.header.timeMs) return;
+    if (cluster !== '' && !coversCluster(scope, cluster)) return;
+    if (namespace === '' || (scope.namespace ?? namespace) === namespace) this.#others.push(row);
+  }
+
+  /** Returns the number of retractions. */
+  #addVotes(): number {
+    for (const lapse of this.decisions.lapses.values()) this.#addIfCovered(lapse);
+    const votes = this.decisions.configuration.changes.filter(({ change, row }) => {
+      const timeMs = Date.parse(row.time);
+      // A brake that was extended before the period may still hold in it.
+      return overlapsPeriod(this.scope, timeMs, Math.max(timeMs, change.type === 'brake-set' ? change.untilMs : 0));
+    });
+    for (const { row } of votes) this.#others.push(row);
+    return votes.filter(({ change }) => change.type === 'amendment-put' && change.action === 'retract').length;
+  }
+
+  /** The times in which the gate was open or bypassed, or nobody watched it. Returns the clusters with an open zone. */
+  async #addBlindTimes(): Promise<readonly string[]> {
+    const [source, scope, { configuration, findings }] = [this.#source, this.scope, this.decisions];
+    for (const change of this.#approved) this.#observers.get(change.row.cluster)?.expectReport(change);
     const openZones: string[] = [];
-    for (const cluster of this.#observers.keys()) {
-      const records = this.#decisions.configuration.clusters.of(cluster);
-      const gaps = await openZoneGaps(this.#reader, this.scope, cluster, records);
-      if (gaps === undefined) continue;
-      openZones.push(cluster);
-      this.#others.push(...gaps);
+    const searched = [await recordingGaps(source, scope)];
+    for (const [cluster, observers] of this.#observers) {
+      const gaps = await openZoneGaps(source, scope, cluster, configuration);
+      if (gaps !== undefined) openZones.push(cluster);
+      this.#others.push(...observers.gaps(), ...(gaps ?? []));
+      searched.push(await openGates(source, scope, cluster, configuration));
     }
+    this.#others.push(...searched.flatMap(({ rows }) => rows), ...(await this.#findings.rows(source, scope, findings)));
+    this.#problems.push(...searched.flatMap(({ problems }) => problems));
     return openZones;
   }
 
-  #problems(): readonly string[] {
-    const [{ untilMs, asOfMs }, { missing }] = [this.scope, this.#decisions];
+  #addProblems(): readonly string[] {
+    const [{ untilMs, asOfMs }, missing] = [this.scope, [...this.decisions.missing]];
     const named = `${missing.slice(0, 10).join(', ')}${missing.length > 10 ? ` and ${missing.length - 10} more` : ''}`;
-    return [
+    const problems = [
+      ...this.#problems,
       ...when(
         untilMs > asOfMs,
         `the log is proven only until ${timeText(asOfMs)}: no quorum confirmed that it has no later records`,
       ),
       ...when(
         missing.length > 0,
-        `no node that answered has these proposals, so approvers and changes of policies may be missing: ${named}`,
+        `these proposals are not available, so approvers and changes of policies may be missing: ${named}`,
       ),
     ];
-  }
-
-  #counts(): Pick<
-    Summary,
-    'changes' | 'approved' | 'exceptional' | 'notStored' | 'configurationChanges' | 'exceptions'
-  > {
-    const counts = { changes: 0, approved: 0, exceptional: 0, notStored: 0, configurationChanges: 0 };
-    const exceptions = Object.fromEntries(EXCEPTIONS.map((kind) => [kind, 0])) as Record<Exception, number>;
-    for (const { type, exception, proposal, stored } of this.rows()) {
-      if (exception !== null) exceptions[exception] += 1;
-      if (type === 'configuration') counts.configurationChanges += 1;
-      if (type !== 'change') continue;
-      counts.changes += 1;
-      if (exception !== null) counts.exceptional += 1;
-      else if (proposal !== null) counts.approved += 1;
-      if (stored === 'no') counts.notStored += 1;
-    }
-    return { ...counts, exceptions };
+    const fields = { exception: 'incomplete', unresolved: true, object: 'this report is not proven complete' } as const;
+    for (const problem of problems) this.#others.push(newRow('event', asOfMs, { ...fields, notes: [problem] }));
+    return problems;
   }
 }

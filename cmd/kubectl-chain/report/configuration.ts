@@ -1,60 +1,57 @@
-import { configTitle } from '../../../src/client/config-title.ts';
+import type { TimedSet } from '../../../src/client/approvals/period.ts';
+import { configTitle, descriptorIn } from '../../../src/client/config-title.ts';
+import { versionActivatedBy } from '../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { parseExemptions } from '../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
+import { observersNeeded } from '../../../src/machine/active-config.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
+import { adopts } from '../../../src/modules/baselines/adoption.ts';
 import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import { withExemptions } from '../../../src/modules/committee/exemptions.ts';
+import { factsOf } from '../../../src/modules/findings/finding-facts.ts';
+import type { Finding } from '../../../src/modules/findings/types.ts';
+import type { Tariff } from '../../../src/modules/metering/types.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import type { ChainParams, ClusterRecord, ConfigPolicy, Genesis } from '../../../src/types/chain.ts';
+import type {
+  ChainParams,
+  ClusterRecord,
+  ConfigPolicy,
+  Genesis,
+  Member,
+  UserBinding,
+  Validator,
+} from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { clusterWeakenings } from '../cluster-records/review-cluster.ts';
-import { when, yamlDiff } from '../config/change-review.ts';
+import { ERASURE_WEAKENINGS } from '../audit/review-erasure.ts';
+import { bindingWeakenings, clusterWeakenings } from '../cluster-records/review-cluster.ts';
+import { memberEffects } from '../committee/review-member.ts';
+import { joinWeakenings, removalWeakenings, replacementWeakenings } from '../committee/review-validator.ts';
+import { when, yamlDiff, type ChangeOf } from '../config/change-review.ts';
+import { versionOf } from '../config/comparison.ts';
 import { reviewTickets } from '../emergency/review-emergency.ts';
 import { EFFECTS_OF_MOVE } from '../engine/review-engine.ts';
+import { exemptionWeakenings } from '../exemptions/review-exemption.ts';
+import { findingWeakenings } from '../findings/review-finding.ts';
+import { hookWeakenings } from '../gate/review-hook.ts';
+import { tariffWeakenings } from '../metering/review-tariff.ts';
 import { configPolicyWeakenings, paramsWeakenings } from '../parameters/review-params.ts';
-import { policyWeakenings } from '../policies/policy-weakenings.ts';
-import { canonical } from '../policies/review-policy.ts';
+import { canonical, policyChangeWeakenings } from '../policies/review-policy.ts';
 import { reviewStore } from '../store/review-store.ts';
-import { approversOf, authorOf } from './approvals.ts';
-import { newRow, timeText, type Row } from './row.ts';
-import { isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
-
-export interface Version<T> {
-  readonly fromMs: number;
-  readonly value: T | undefined;
-}
-
-/** The versions of named documents over time. */
-class Versions<T> {
-  readonly #byName = new Map<string, Version<T>[]>();
-
-  /** Returns the version that it replaces. Calls must be in the order of time. */
-  put(name: string, fromMs: number, value: T | undefined): T | undefined {
-    const versions = this.#byName.get(name) ?? [];
-    this.#byName.set(name, versions);
-    versions.push({ fromMs, value });
-    return versions.at(-2)?.value;
-  }
-
-  at(name: string, timeMs: number): T | undefined {
-    return this.#byName.get(name)?.findLast(({ fromMs }) => fromMs <= timeMs)?.value;
-  }
-
-  /** Oldest first. */
-  of(name: string): readonly Version<T>[] {
-    return this.#byName.get(name) ?? [];
-  }
-
-  allAt(timeMs: number): readonly T[] {
-    return [...this.#byName.keys()].flatMap((name) => this.at(name, timeMs) ?? []);
-  }
-}
+import { approversOf, authorOf, selfApprovals } from './approvals.ts';
+import { newRow, timeOf, timeText, type Row } from './row.ts';
+import { Versions } from './versions.ts';
 
 /** When an executed proposal came into force: after its delay or, without one, with its last ballot. */
 export function inForceMs({ deadlineExecutionMs, openedMs, votes }: Proposal): number {
   return deadlineExecutionMs ?? Math.max(openedMs, ...votes.map(({ atMs }) => atMs));
+}
+
+export interface VotedPolicy extends Policy {
+  readonly since: string;
+  /** Null for a policy of the genesis. */
+  readonly proposal: number | null;
 }
 
 interface Effect {
@@ -66,18 +63,32 @@ interface Effect {
 
 /** The configuration at any time, from the genesis and the executed proposals. */
 export class Configuration {
-  readonly policies = new Versions<Policy>();
+  readonly policies = new Versions<VotedPolicy>();
   readonly clusters = new Versions<ClusterRecord>();
   /** Hashes of erased contents. */
   readonly erased = new Set<string>();
   readonly amendments = new Map<number, Amendment>();
-  /** One for each change of the configuration in the period. */
-  readonly rows: Row[] = [];
-  readonly #members = new Versions<string>();
+  /** Oldest first. */
+  readonly changes: { readonly change: ConfigChange; readonly row: Row }[] = [];
+  readonly sets: readonly TimedSet[];
+  readonly #createdMs: number;
+  readonly #findings: readonly Finding[];
+  readonly #bindings = new Versions<UserBinding>();
+  readonly #members = new Versions<Member>();
+  readonly #tariffs = new Versions<Tariff>();
   #params: ChainParams;
   #configPolicy: ConfigPolicy;
 
-  constructor(genesis: Genesis, proposals: readonly Proposal[], scope: Scope) {
+  constructor(
+    genesis: Genesis,
+    executed: readonly Proposal[],
+    sets: readonly TimedSet[],
+    findings: readonly Finding[],
+  ) {
+    this.sets = sets;
+    this.#findings = findings;
+    this.#createdMs = genesis.createdMs;
+    for (const { name, members } of genesis.orgs) this.#addMembers(name, members, 0);
     this.#params = genesis.params;
     this.#configPolicy = genesis.configPolicy;
     for (const { name, spec } of genesis.policies)
@@ -85,43 +96,72 @@ export class Configuration {
     for (const cluster of genesis.clusters) this.clusters.put(cluster.name, 0, cluster);
     for (const binding of genesis.bindings) this.#apply({ type: 'binding-put', binding, replaces: null }, 0, 0);
     const lastBallot = ({ votes }: Proposal): number => Math.max(0, ...votes.map(({ leaf }) => leaf));
-    const executed = proposals
-      .filter((proposal) => proposal.state === 'EXECUTED' && inForceMs(proposal) <= scope.head.header.timeMs)
-      .toSorted((a, b) => inForceMs(a) - inForceMs(b) || lastBallot(a) - lastBallot(b));
-    for (const proposal of executed)
-      for (const change of proposal.config) {
-        const timeMs = inForceMs(proposal);
-        const effect = this.#apply(change, timeMs, proposal.id);
-        // A brake that was extended before the period may still hold in it.
-        const isBraking = change.type === 'brake-set' && overlapsPeriod(scope, timeMs, change.untilMs);
-        if (isInPeriod(scope, timeMs) || isBraking) this.rows.push(rowOf(proposal, change, effect));
-      }
+    for (const proposal of executed.toSorted((a, b) => inForceMs(a) - inForceMs(b) || lastBallot(a) - lastBallot(b)))
+      for (const change of proposal.config)
+        this.changes.push({
+          change,
+          row: rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id)),
+        });
   }
 
-  /** ORG/MEMBER; undefined if the Kubernetes user was not bound to a person then. */
-  memberAt(cluster: string, user: string, timeMs: number): string | undefined {
-    return this.#members.at(`${cluster}/${user}`, timeMs);
+  /** ORG/MEMBER if the Kubernetes user was bound to a person then, and otherwise the user. */
+  personAt(cluster: string, user: string, timeMs: number): string {
+    const { org, member = null } = this.#bindings.at(`${cluster}/${user}`, timeMs) ?? {};
+    return member === null ? user : `${org}/${member}`;
   }
 
+  /** Who observed the cluster then, and how many of them had to agree. */
+  observersAt(cluster: string, timeMs: number): Pick<ClusterRecord, 'observers'> & { readonly needed: number } {
+    const observers = this.clusters.at(cluster, timeMs)?.observers ?? [];
+    return { observers, needed: observersNeeded(this.#validatorsAt(timeMs).length, { observers }) };
+  }
+
+  #validatorsAt(timeMs: number): readonly Validator[] {
+    return this.sets.findLast(({ fromMs }) => fromMs <= timeMs)?.validators ?? [];
+  }
+
+  #addMembers(org: string, members: readonly Member[], timeMs: number): void {
+    for (const member of members) this.#members.put(`${org}/${member.name}`, timeMs, member);
+  }
+
+  #putMember({ org, member, replaces }: ChangeOf<'member-put'>, timeMs: number): Effect {
+    const who = `${org}/${member.name}`;
+    const voted = this.#members.put(who, timeMs, member);
+    // Keys are rotated and frozen without a vote: only `replaces` tells what the voters compared with.
+    const versions =
+      voted === undefined || replaces === null
+        ? []
+        : [voted, { ...voted, key: member.key }].flatMap((one) => [one, { ...one, frozen: true as const }]);
+    const before = versions.find((one) => versionOf(one) === replaces) ?? versions[0];
+    return { ...memberEffects(who, before, member), diff: yamlDiff(undefined, member) };
+  }
+
+  /** The weakenings come from the code of the voters' reviews. There is no default: a new kind does not compile without its case. */
   #apply(change: ConfigChange, timeMs: number, proposal: number): Effect {
     switch (change.type) {
       case 'policy-put':
       case 'policy-delete': {
         const { name } = change;
         const [spec] = change.type === 'policy-put' ? canonical(change.spec) : [];
-        const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec) };
+        const vote = { since: timeOf(Math.max(timeMs, this.#createdMs)), proposal: proposal === 0 ? null : proposal };
+        const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec), ...vote };
+        const isSole = this.#validatorsAt(timeMs).length === 1;
         const before = this.policies.put(name, timeMs, policy)?.spec;
         return {
           title: `${spec === undefined ? 'remove' : before === undefined ? 'add' : 'change'} policy ${name}`,
-          weakenings: before === undefined ? [] : policyWeakenings(before, spec),
+          weakenings:
+            before === undefined ? [] : policyChangeWeakenings(before, spec, this.clusters.allAt(timeMs), isSole),
+          notes: when(adopts(before, spec), 'it adopts existing objects as baselines, without a vote on their content'),
           diff: yamlDiff(before, spec),
         };
       }
       case 'exemption-put': {
         const before = this.policies.at(change.policy, timeMs);
         if (before === undefined) return {};
-        const spec = withExemptions(before.spec, parseExemptions(change));
-        return this.#apply({ type: 'policy-put', name: before.name, spec, replaces: before.digest }, timeMs, proposal);
+        const exemptions = parseExemptions(change);
+        const spec = withExemptions(before.spec, exemptions);
+        const put = { type: 'policy-put', name: before.name, spec, replaces: before.digest } as const;
+        return { ...this.#apply(put, timeMs, proposal), weakenings: exemptionWeakenings(exemptions) };
       }
       case 'cluster-put': {
         const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
@@ -143,19 +183,46 @@ export class Configuration {
         return {
           weakenings: when(change.votesRequired < change.from, `${change.org} needs fewer members for its vote`),
         };
-      case 'binding-put': {
-        const { cluster, user, org, member } = change.binding;
-        this.#members.put(`${cluster}/${user}`, timeMs, member === null ? undefined : `${org}/${member}`);
-        return { diff: yamlDiff(undefined, change.binding) };
+      case 'binding-put':
+      case 'binding-delete': {
+        const after = change.type === 'binding-put' ? change.binding : undefined;
+        const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
+        const before = this.#bindings.put(`${cluster}/${user}`, timeMs, after);
+        return { weakenings: bindingWeakenings(before, after), diff: yamlDiff(before, after) };
       }
-      case 'binding-delete':
-        this.#members.put(`${change.cluster}/${change.user}`, timeMs, undefined);
-        return {};
       case 'member-put':
-        return { diff: yamlDiff(undefined, change.member) };
+        return this.#putMember(change, timeMs);
+      case 'validator-join':
+      case 'validator-replace': {
+        const descriptor = descriptorIn(change.descriptor);
+        if (descriptor === undefined) return {};
+        if (change.type === 'validator-join') {
+          this.#addMembers(descriptor.org, descriptor.members, timeMs);
+          return { weakenings: joinWeakenings(descriptor) };
+        }
+        const before = this.#validatorsAt(timeMs - 1).find(({ org }) => org === descriptor.org);
+        return { weakenings: replacementWeakenings(before, descriptor.validator) };
+      }
+      case 'validator-remove': {
+        const before = this.#validatorsAt(timeMs - 1);
+        const shrinks = before.some(({ org }) => org === change.org);
+        return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
+      }
+      case 'guard-put':
+        return { weakenings: hookWeakenings(change.announced), diff: yamlDiff(undefined, change.announced) };
+      case 'finding-ratify': {
+        const finding = this.#findings.find(({ cluster, id }) => cluster === change.cluster && id === change.finding);
+        const { observers, needed } = this.observersAt(change.cluster, timeMs);
+        const isConfirmed = finding !== undefined && finding.confirmedMs !== null;
+        return { weakenings: findingWeakenings(isConfirmed ? factsOf(finding, observers, needed) : undefined) };
+      }
+      case 'tariff-put': {
+        const before = this.#tariffs.put(change.cluster, timeMs, change.tariff ?? undefined);
+        return { weakenings: tariffWeakenings(before, change.tariff) };
+      }
       case 'tombstone':
         this.erased.add(change.body);
-        return {};
+        return versionActivatedBy(change.body) === undefined ? { weakenings: ERASURE_WEAKENINGS } : {};
       case 'amendment-put':
         this.amendments.set(change.record, { action: change.action, text: change.text, proposal });
         return { notes: [change.text] };
@@ -166,8 +233,10 @@ export class Configuration {
       case 'store-put':
         return { weakenings: reviewStore(change).weakenings ?? [] };
       case 'tickets-put':
-        return { notes: reviewTickets(change).weakenings ?? [] };
-      default:
+        return { weakenings: reviewTickets(change).weakenings ?? [] };
+      case 'member-delete':
+      case 'breakglass-ratify':
+      case 'correction-put':
         return {};
     }
   }
@@ -175,8 +244,10 @@ export class Configuration {
 
 function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
   const { title = configTitle(change), weakenings = [], notes = [], diff = [] } = effect;
+  const own = selfApprovals(proposal);
+  const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
   return newRow('configuration', inForceMs(proposal), {
-    exception: change.type === 'brake-set' ? 'brake' : weakenings.length > 0 ? 'weakened' : null,
+    exception: change.type === 'brake-set' ? 'brake' : exception,
     operation: 'CONFIGURE',
     object: title,
     author: authorOf(proposal),
@@ -184,7 +255,7 @@ function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
     reason: proposal.reason,
     policies: proposal.requirements.map(({ policy }) => policy),
     proposal: proposal.id,
-    notes: [...weakenings, ...notes],
+    notes: [...weakenings, ...own, ...notes],
     diff,
   });
 }

@@ -1,18 +1,13 @@
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
-import type { ChainReader } from '../../../src/client/reader.ts';
+import { configTitle } from '../../../src/client/config-title.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
-import type { OpenFindings } from '../../../src/modules/findings/finding.ts';
-import { findingKey, openFindingsKey } from '../../../src/modules/findings/state-keys.ts';
-import type { Finding, FindingPayload } from '../../../src/modules/findings/types.ts';
-import { FINDING_OBJECTS_MAX } from '../../../src/schema/limits.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { unusedCount } from '../../../src/governance/transitions.ts';
+import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import { scopeText } from '../cluster/scope.ts';
-import { counted } from '../config/change-review.ts';
-import { resourceCell } from '../records/record.ts';
+import { counted, when } from '../config/change-review.ts';
+import { approversOf, authorOf } from './approvals.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
-
-const FINDINGS_PER_REQUEST = 50;
 
 /** The exceptions that one record shows, and that are not changes. They are about whole clusters, so `--namespace` hides none. */
 export function eventsIn(
@@ -42,6 +37,7 @@ export function eventsIn(
       const { cluster, match, incident, forMs, uses } = payload.open;
       return event(coversCluster(scope, cluster) && overlapsPeriod(scope, timeMs, timeMs + forMs), {
         exception: 'break-glass',
+        incident: record,
         cluster,
         object: `break-glass opened for ${scopeText(match)}`,
         reason: incident,
@@ -63,53 +59,71 @@ export function eventsIn(
   }
 }
 
-/** Findings that were open at any time in the period. */
-export class Findings {
-  /** Objects that the reports in the log name. The state also has those of later reports. */
-  readonly #objects = new Map<string, Set<string>>();
+/** The proposal that an accepted record rejects or withdraws. */
+export function opposedBy({ leaf, transaction: { payload } }: LoggedRecord): number | undefined {
+  const isAgainst = payload.kind === 'withdrawal' || (payload.kind === 'ballot' && payload.choice === 'reject');
+  return isAgainst && leaf.result.decision === 'DONE' ? payload.proposal : undefined;
+}
 
-  add({ cluster, finding, subject, episode, objects }: FindingPayload): void {
-    const key = JSON.stringify([cluster, finding, subject, episode]);
-    const named = this.#objects.get(key) ?? new Set();
-    this.#objects.set(key, named);
-    for (const { group, resource, namespace, name, reason } of objects) {
-      const object = `${resourceCell({ group, resource, subresource: '' })}/${name}`;
-      if (named.size < FINDING_OBJECTS_MAX)
-        named.add(`${object}${namespace === '' ? '' : ` in ${namespace}`}: ${reason}`);
-    }
-  }
+/** For a record that has an `opposedBy`. */
+export function oppositionOf(
+  { index, transaction: { payload } }: LoggedRecord,
+  timeMs: number,
+  proposal: Proposal | undefined,
+): Row {
+  if (payload.kind !== 'ballot' && payload.kind !== 'withdrawal') throw new Error(`record ${index} opposes nothing`);
+  const author = `${payload.org}/${payload.member}`;
+  const fields = { record: index, author, proposal: payload.proposal };
+  if (payload.kind === 'withdrawal')
+    return eventOf(proposal, timeMs, { ...fields, operation: 'WITHDRAW', notes: ['withdrawn'] });
+  const { state, endCode, votes = [] } = proposal ?? {};
+  const isLost =
+    endCode === 'GOVERNANCE_APPROVAL_IMPOSSIBLE' || (state === 'REJECTED' && endCode !== 'GOVERNANCE_VOTING_OVER');
+  const notes = [
+    `${author} rejected it`,
+    ...when(isLost && votes.every(({ leaf }) => leaf <= index), 'this ballot ended the proposal'),
+  ];
+  return eventOf(proposal, timeMs, { ...fields, operation: 'REJECT', reason: payload.reason, notes });
+}
 
-  /** The state keeps every finding, and their ids have no gaps. */
-  async *rows(reader: ChainReader, cluster: string, scope: Scope): AsyncGenerator<Row> {
-    const list = openFindingsKey(cluster);
-    const last = documentOf<OpenFindings>((await reader.state([list])).values, list)?.last ?? 0;
-    for (let first = 1; first <= last; first += FINDINGS_PER_REQUEST) {
-      const length = Math.min(FINDINGS_PER_REQUEST, last - first + 1);
-      const keys = Array.from({ length }, (_, i) => findingKey(cluster, first + i));
-      const { values } = await reader.state(keys);
-      for (const finding of keys.flatMap((key) => documentOf<Finding>(values, key) ?? [])) {
-        const isKnown = finding.openedMs <= scope.head.header.timeMs;
-        if (isKnown && overlapsPeriod(scope, finding.openedMs, finding.closedMs ?? Infinity))
-          yield this.#rowOf(finding, scope.head.header.timeMs);
-      }
-    }
-  }
+const ENDS: Readonly<Record<string, string>> = {
+  '': 'it was not used in time',
+  GOVERNANCE_VOTING_OVER: 'it did not get its votes in time',
+  GOVERNANCE_UNCLAIMED_TOO_LONG: 'nobody signed as its author',
+  GOVERNANCE_OBJECT_CHANGED: 'it was overtaken by another change of its objects',
+  GOVERNANCE_CONFIG_CONFLICT: 'it was overtaken by another change of the configuration',
+  GOVERNANCE_RELEASE_REPLACED: 'it was overtaken by a later release',
+  GOVERNANCE_POLICY_CHANGED: 'its policy changed',
+  GOVERNANCE_APPROVAL_IMPOSSIBLE: 'it lost its approvals',
+};
 
-  #rowOf(finding: Finding, knownMs: number): Row {
-    const { id, cluster, kind, subject, episode, state, detail, openedMs, openedLeaf, confirmedMs, closedMs } = finding;
-    const isConfirmed = confirmedMs !== null && confirmedMs <= knownMs;
-    const isClosed = closedMs !== null && closedMs <= knownMs;
-    return newRow('event', openedMs, {
-      exception: 'finding',
-      record: openedLeaf,
-      cluster,
-      object: `finding/${id}: ${kind} ${subject}`,
-      reason: detail,
-      notes: [
-        isClosed ? `${state.toLowerCase()} on ${timeText(closedMs)}` : 'still open',
-        isConfirmed ? 'confirmed by enough observers' : 'not confirmed by enough observers',
-        ...(this.#objects.get(JSON.stringify([cluster, kind, subject, episode])) ?? []),
-      ],
-    });
-  }
+/** For a proposal that ended without its full effect, unless a record says so. The chain does not keep when that was, so the row has the time of its deadline. */
+export function lapseOf(proposal: Proposal): Row | undefined {
+  const { id, kind, origin, state, unused, endCode, votes, reason } = proposal;
+  const isUnused = state === 'APPROVED' && kind === 'change' && unused !== 'READY' && unusedCount(proposal) > 0;
+  const hasEnded = ['EXPIRED', 'SUPERSEDED', 'FAILED'].includes(state) || endCode === 'GOVERNANCE_VOTING_OVER';
+  const isMereRefusal = kind === 'change' && origin === 'refusal' && votes.length === 0;
+  const deadlineMs = proposal.deadlineExecutionMs ?? proposal.deadlineVotingMs;
+  if (!(isUnused || hasEnded) || isMereRefusal || deadlineMs === null) return undefined;
+  const effect = isUnused
+    ? `approved, but ${counted(unusedCount(proposal), 'change')} of it never got in`
+    : 'ended without effect';
+  return eventOf(proposal, deadlineMs, {
+    operation: 'LAPSE',
+    proposal: id,
+    author: authorOf(proposal),
+    approvers: approversOf(proposal),
+    reason,
+    notes: [`${effect}: ${ENDS[endCode] ?? endCode}`],
+  });
+}
+
+function eventOf(proposal: Proposal | undefined, timeMs: number, fields: Partial<Row>): Row {
+  const { cluster = '', title = '', config = [], changeCount = 0, requirements = [] } = proposal ?? {};
+  const about = `${title}${changeCount > 1 ? ` and ${changeCount - 1} more` : ''}${config.map(configTitle).join(', ')}`;
+  const object = `proposal/${fields.proposal}${about === '' ? '' : `: ${about}`}`;
+  // The log names only the first change of a proposal.
+  const namespace = changeCount === 1 ? (/^\S+ \S+ ([^/]+)\//.exec(title)?.[1] ?? '') : '';
+  const policies = requirements.map(({ policy }) => policy);
+  return newRow('event', timeMs, { cluster, namespace, object, policies, ...fields });
 }

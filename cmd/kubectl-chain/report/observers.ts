@@ -1,10 +1,8 @@
-import { observersNeeded } from '../../../src/machine/active-config.ts';
 import { OBSERVER_HEARTBEAT_MS } from '../../../src/modules/admission/observation.ts';
 import { LEASE_MS } from '../../../src/modules/admission/reservation.ts';
 import type { ObservationPayload } from '../../../src/modules/admission/types.ts';
-import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { counted } from '../config/change-review.ts';
-import type { Change } from './changes.ts';
+import type { Change } from './admissions.ts';
 import { newRow, timeText, type Row } from './row.ts';
 import { overlapsPeriod, type Scope } from './scope.ts';
 import { TemporaryFile } from './spool.ts';
@@ -12,6 +10,8 @@ import { TemporaryFile } from './spool.ts';
 const HEARTBEAT_VALID_MS = 2.5 * OBSERVER_HEARTBEAT_MS;
 /** For each record, two sets of observers with one bit each: those that saw it stored, and those that did not. */
 const REPORT_BYTES = 8;
+
+const recordsOf = ({ record, retries = [] }: Row): readonly number[] => [record ?? 0, ...retries];
 
 /** What the observers of one cluster reported: which changes were stored, and when they did not see the cluster. */
 export class Observers {
@@ -51,16 +51,23 @@ export class Observers {
   }
 
   /** By the rule of `audit`: `no` needs so many observers that one of them is honest. */
-  stored(record: number, validators: number, cluster: ClusterRecord | undefined): Row['stored'] {
-    const [yes, no] = this.#reportsOn(record);
-    const needed = cluster === undefined ? Infinity : observersNeeded(validators, cluster);
-    return no >= needed && yes < needed ? 'no' : yes > 0 ? 'yes' : 'unknown';
+  stored(row: Row, needed: number): Row['stored'] {
+    const verdicts = recordsOf(row).map((record) => {
+      const [yes, no] = this.#reportsOn(record);
+      return no > 0 && no >= needed && yes < needed ? 'no' : yes > 0 ? 'yes' : 'unknown';
+    });
+    return verdicts.includes('yes') ? 'yes' : (verdicts.at(-1) ?? 'unknown');
   }
 
   /** Observers must report on each approved change. Call this for those in order, after all reports were added. */
   expectReport({ row, isUncertain }: Change): void {
     const timeMs = Date.parse(row.time);
-    if (this.#reportsOn(row.record ?? 0).some((count) => count > 0)) return this.#endUnreported();
+    if (
+      recordsOf(row)
+        .flatMap((record) => this.#reportsOn(record))
+        .some((count) => count > 0)
+    )
+      return this.#endUnreported();
     if (isUncertain !== true || timeMs + LEASE_MS > this.#scope.head.header.timeMs) return;
     const { first = row, count = 0 } = this.#unreported ?? {};
     this.#unreported = { first, lastMs: timeMs, count: count + 1 };

@@ -38,6 +38,9 @@ const EXPLAINED: Readonly<Record<Exception, readonly [title: string, meaning: st
     'Only warned',
     'A policy asked for approval, but was set to warn only, so the change went through without it.',
   ],
+  'self-approved': ['Self-approved', 'An author of the change was also one of its approvers.'],
+  exempt: ['Exempt', 'A user or program that is exempt from a policy made changes without approval.'],
+  'gate-open': ['Gate open', 'A policy was in force, but the gate was not yet installed for all that it covers.'],
   weakened: ['Weakened policy', 'A vote changed the rules so that they demand less than before.'],
   gap: [
     'Gap',

@@ -13,6 +13,7 @@ import { diffLine, pagePieces, type Piece } from './page.ts';
 import { Progress } from './progress.ts';
 import type { Row } from './row.ts';
 import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';
+import { NodeSource } from './source/node-source.ts';
 import { csvLines, jsonLines, tableLines } from './text-formats.ts';
 import { compareReport } from './verify-report.ts';
 
@@ -46,7 +47,7 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
     await followCommittee(session);
     const identity = output === 'html' && Number(maxDiffs) > 0 ? await identityIfAny(session, options) : undefined;
     const progress = new Progress(terminal);
-    return Report.with(session.reader, scope, progress, async (made) => {
+    return Report.with(new NodeSource(session.reader, scope.head, progress), scope, progress, async (made) => {
       const pieces = format(made, options.headers !== false);
       if (file === undefined) {
         await print(session, identity, pieces, identity ? rowsWithDiff(made, Number(maxDiffs)) : new Set(), progress);

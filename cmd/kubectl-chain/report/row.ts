@@ -7,12 +7,33 @@ export const EXCEPTIONS = [
   'brake',
   'finding',
   'warned',
+  'self-approved',
+  'exempt',
   'weakened',
+  'gate-open',
   'gap',
   'unobserved',
   'frozen-key',
 ] as const;
 export type Exception = (typeof EXCEPTIONS)[number];
+
+/** Why a change got into the cluster. */
+export const BASIS_TEXT = {
+  approval: 'first use of an approval',
+  repetition: 'repetition of an approved change',
+  rollback: 'rollback without a new vote',
+  baseline: 'leaves an adopted object as it was',
+  exemption: 'its user is exempt from the policy',
+  emergency: 'emergency, without votes',
+  warning: 'the policy only warns',
+  'no-quorum': 'admitted while the chain could not decide',
+  'no-policy': 'no policy covers it',
+  observed: 'only observed: the gate did not decide on it',
+} as const;
+export type Basis = keyof typeof BASIS_TEXT;
+
+/** Stands for a person or user whom the log does not know. */
+export const UNKNOWN_AUTHOR = 'unknown';
 
 export interface Approver {
   /** ORG/MEMBER. */
@@ -36,14 +57,24 @@ export interface Ratification {
 
 /** A row of the report, and its JSON for scripts; fields may be added, never removed. Strings are empty if there is no value. */
 export interface Row {
-  /** A change of a cluster, a change of the configuration of the chain, or an exception that is not a change. */
+  /** A change of a cluster, a change of the configuration of the chain, or anything else. */
   readonly type: 'change' | 'configuration' | 'event';
   readonly exception: Exception | null;
+  /** Empty unless it is a change, or a finding that names objects. */
+  readonly basis: Basis | '';
+  /** It was still open at the end of the period, even if it has been settled since. */
+  readonly unresolved: boolean;
   /** Block time, RFC 3339. */
   readonly time: string;
-  /** Only of a gap, which begins at `time`; null if it has not ended. Both are by the observers' clocks. */
+  /** Only of a gap, a finding or an open gate, which begins at `time`; null if it has not ended. Gaps go by the observers' clocks. */
   readonly until?: string | null;
   readonly record: number | null;
+  /** Further records of the same request, which the API server had reviewed again. */
+  readonly retries?: readonly number[];
+  /** The writes that an `exempt` row sums up. */
+  readonly count?: number;
+  /** The record that opened the break-glass, or the first one of a change with a ticket. */
+  readonly incident?: number;
   /** Position in a record with several entries. */
   readonly entry: number | null;
   readonly cluster: string;
@@ -51,7 +82,7 @@ export interface Row {
   readonly operation: string;
   /** RESOURCE/NAME, or what a row of another type is about. */
   readonly object: string;
-  /** Who signed or requested the proposal; without one, the member to whom `appliedBy` was bound then, or else that user. */
+  /** For the first use of an approval, who signed or requested the proposal; otherwise the member to whom `appliedBy` was bound then, or else that user. */
   readonly author: string;
   readonly approvers: readonly Approver[];
   /** Of the proposal, or the incident. */
@@ -67,9 +98,17 @@ export interface Row {
   readonly bodyHash: string;
   /** The committee voted to erase the content. */
   readonly erased: boolean;
+  /** The committee voted to retract the record. */
+  readonly retracted: boolean;
   readonly notes: readonly string[];
   /** Of a change of the configuration, which anybody may read. */
   readonly diff: readonly string[];
+}
+
+/** Rows from a search of the log, and why some may be missing. */
+export interface SearchedRows {
+  readonly rows: readonly Row[];
+  readonly problems: readonly string[];
 }
 
 export const timeOf = (ms: number): string => new Date(ms).toISOString();
@@ -81,9 +120,9 @@ export const timeText = (ms: number): string => `${shortTime(timeOf(ms))} UTC`;
 
 export function newRow(type: Row['type'], timeMs: number, fields: Partial<Row>): Row {
   return {
-    type, exception: null, time: timeOf(timeMs), record: null, entry: null, cluster: '', namespace: '', operation: '', object: '', author: '',
+    type, exception: null, basis: '', unresolved: false, time: timeOf(timeMs), record: null, entry: null, cluster: '', namespace: '', operation: '', object: '', author: '',
     approvers: [], reason: '', policies: [], proposal: null, appliedBy: '', stored: '', ratification: null, paths: [], bodyHash: '', erased: false,
-    notes: [], diff: [], ...fields,
+    retracted: false, notes: [], diff: [], ...fields,
   }; // prettier-ignore
 }
 

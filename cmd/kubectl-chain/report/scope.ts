@@ -23,15 +23,23 @@ export interface Scope {
   readonly untilMs: number;
   /** Up to this time, the log is proven to have no block after `head`. */
   readonly asOfMs: number;
-  readonly head: CertifiedHead;
+  readonly head: {
+    readonly header: { readonly height: number; readonly timeMs: number };
+    readonly state: { readonly logSize: number; readonly logRoot: string };
+  };
   /** Null for all. */
   readonly cluster: string | null;
   readonly namespace: string | null;
   readonly withControlPlane: boolean;
 }
 
+export const ALL_CHANGES = { cluster: null, namespace: null, withControlPlane: false } as const;
+
 /** Throws CLI_USAGE, CLI_CLUSTER. */
-export async function scopeOf(session: Session, options: ScopeOptions): Promise<Scope> {
+export async function scopeOf(
+  session: Session,
+  options: ScopeOptions,
+): Promise<Scope & { readonly head: CertifiedHead }> {
   const { reader, terminal } = session;
   const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
   const nowMs = terminal.nowMs();

@@ -75,3 +75,25 @@ export class Spool<T> {
     this.#unwritten = '';
   }
 }
+
+/** A map that has only its keys in memory. */
+export class DiskMap<K> {
+  readonly #file = new TemporaryFile();
+  readonly #places = new Map<K, readonly [length: number, position: number]>();
+  #size = 0;
+
+  set(key: K, value: Uint8Array): void {
+    this.#file.write(Buffer.from(value), this.#size);
+    this.#places.set(key, [value.length, this.#size]);
+    this.#size += value.length;
+  }
+
+  get(key: K): Uint8Array | undefined {
+    const place = this.#places.get(key);
+    return place && this.#file.read(...place);
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+}

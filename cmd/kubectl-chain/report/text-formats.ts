@@ -8,6 +8,7 @@ import { approverText, ratificationText, referenceOf, shortTime, type Row } from
 type Column = readonly [header: string, cell: (row: Row) => string];
 
 const numberCell = (value: number | null): string => (value === null ? '' : String(value));
+const unresolvedCell = ({ unresolved }: Row): string => (unresolved ? 'UNRESOLVED' : '');
 const approversCell = ({ approvers }: Row): string => approvers.map(approverText).join(', ');
 
 export function* jsonLines(report: Report): Generator<string> {
@@ -28,7 +29,12 @@ const TABLE: readonly Column[] = [
   ['POLICY', ({ policies }) => policies.join(',')],
   ['APPLIED-BY', ({ appliedBy }) => appliedBy],
   ['STORED', ({ stored }) => stored],
-  ['REASON', (row) => [row.reason, ratificationText(row), ...row.notes].filter((text) => text !== '').join('; ')],
+  ['BASIS', ({ basis }) => basis],
+  [
+    'REASON',
+    (row) =>
+      [unresolvedCell(row), row.reason, ratificationText(row), ...row.notes].filter((text) => text !== '').join('; '),
+  ],
 ];
 /** A longer cell moves the rest of its line, and does not widen all others. */
 const COLUMN_WIDTH_MAX = 80;
@@ -82,6 +88,8 @@ const CSV: readonly Column[] = [
   ['Proposal', ({ proposal }) => numberCell(proposal)],
   ['Record', ({ record }) => numberCell(record)],
   ['Entry', ({ entry }) => numberCell(entry)],
+  ['Basis', ({ basis }) => basis],
+  ['Unresolved', unresolvedCell],
 ];
 
 /** RFC 4180. Without the byte order mark, Excel does not read it as UTF-8. */

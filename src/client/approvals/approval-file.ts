@@ -47,11 +47,20 @@ export function approvalFileOf(record: Subject): string | undefined {
     : undefined;
 }
 
+export const provenLeafSchema = z.strictObject({ index: count, leaf: z.string(), proof: z.array(hash) });
+
+/** Returns the bytes of the leaf. Throws the errors of an invalid proof. */
+export function verifyProvenLeaf({ index, leaf, proof }: z.infer<typeof provenLeafSchema>, log: SignedLog): Uint8Array {
+  const content = fromBase64(leaf);
+  verifyInclusion(sha256, index, log.size, leafHash(sha256, content), proof.map(fromHex), fromHex(log.root));
+  return content;
+}
+
 const fileSchema = z.strictObject({
   v: z.literal(1),
   details: z.string().nullable(),
   keys: z.array(hash),
-  leaves: z.array(z.strictObject({ index: count, leaf: z.string(), proof: z.array(hash) })),
+  leaves: z.array(provenLeafSchema),
   policies: z.array(z.strictObject({ name: z.string(), spec: z.unknown() })),
   states: z.array(z.unknown()).min(1),
 });
@@ -82,9 +91,7 @@ export function openApprovalFile(name: string, bytes: Uint8Array, log: SignedLog
   const leaves = new Map<number, DecodedLeaf>();
   for (const [i, { index, leaf, proof }] of file.leaves.entries()) {
     if (index <= (file.leaves[i - 1]?.index ?? -1)) throw wrong(name, 'its leaves are not in order');
-    const content = fromBase64(leaf);
-    verifyInclusion(sha256, index, log.size, leafHash(sha256, content), proof.map(fromHex), fromHex(log.root));
-    leaves.set(index, decodeLeaf(content));
+    leaves.set(index, decodeLeaf(verifyProvenLeaf({ index, leaf, proof }, log)));
   }
   const entries = new Map<string, ProvenEntry>();
   for (const state of file.states.map((one) => decodeArchived(one as Json))) {

@@ -72,7 +72,7 @@ export class ApprovalExporter {
     if (!isEmergency(record)) return this.#draftOf(record.leaf.result.proposal ?? 0);
     const found = await findRatification(this.#reader, record);
     if (found?.ratification === undefined) {
-      const { archived } = await this.#state([found?.org === undefined ? KEY.meta : breakGlassKey(found.org)]);
+      const { archived } = await this.state([found?.org === undefined ? KEY.meta : breakGlassKey(found.org)]);
       return { states: [archived], proposal: null, records: [] };
     }
     const uses = usesOf(record);
@@ -140,20 +140,19 @@ export class ApprovalExporter {
   }
 
   async #draftOf(id: number): Promise<Draft> {
-    const live = await this.#state([proposalKey(id), proposalDigestsKey(id)]);
+    const live = await this.state([proposalKey(id), proposalDigestsKey(id)]);
     const [found] = live.values.get(proposalKey(id)) === undefined ? await this.#reader.archived([id]) : [live];
     const proposal = found && documentOf<Proposal>(found.values, proposalKey(id));
     if (found === undefined || proposal === undefined) throw unavailable(`the last state of proposal/${id}`);
     const { orgs } = (await this.#heads.genesis()).genesis;
     const states = [found.archived];
     for (const org of new Set(proposal.thresholds === undefined ? proposal.votes.map((vote) => vote.org) : []))
-      if (!orgs.some(({ name }) => name === org)) states.push((await this.#state([orgKey(org)])).archived);
+      if (!orgs.some(({ name }) => name === org)) states.push((await this.state([orgKey(org)])).archived);
     return { states, proposal, records: [] };
   }
 
-  #state(
-    keys: readonly string[],
-  ): Promise<{ archived: Archived; values: ReadonlyMap<string, Uint8Array | undefined> }> {
+  /** At most a hundred entries of the newest state, with their proofs. */
+  state(keys: readonly string[]): Promise<{ archived: Archived; values: ReadonlyMap<string, Uint8Array | undefined> }> {
     const path = statePath(keys);
     return this.#pool.ask(path, async (answer, endpoint) => {
       const json = objectOf(answer, path);

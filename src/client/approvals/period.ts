@@ -15,14 +15,27 @@ import {
 } from '../bundle.ts';
 import type { RawLeaf } from '../log-range.ts';
 import type { Hash } from '../../types/brand.ts';
+import type { Validator } from '../../types/chain.ts';
 import type { SignedLog } from './approval-file.ts';
 
 const { sha256 } = nativeBackend;
 
 /** The files of a period, beside the genesis, the handovers and the approvals. docs/audit/evidence-approvals.md describes them. */
-export const PERIOD = { first: 'first.tlog-proof', last: 'last.tlog-proof', log: 'log.jsonl' } as const;
+export const PERIOD = {
+  first: 'first.tlog-proof',
+  last: 'last.tlog-proof',
+  log: 'log.jsonl',
+  account: 'account.jsonl',
+} as const;
+
+/** `fromMs`: the time of the block that chose the set; 0 for the first. */
+export interface TimedSet {
+  readonly fromMs: number;
+  readonly validators: readonly Validator[];
+}
 
 export interface Period {
+  readonly sets: readonly TimedSet[];
   readonly genesis: LoadedGenesis;
   readonly log: SignedLog;
   readonly first: Included;
@@ -32,7 +45,7 @@ export interface Period {
   readonly untilMs: number;
 }
 
-/** The two ends of a period. `files`: all but the log and the approvals. Throws CLIENT_BUNDLE. */
+/** The two ends of a period. `files`: all but the log, the account and the approvals. Throws CLIENT_BUNDLE. */
 export function periodIn(files: BundleFiles, trusted: Hash): Period {
   const genesis = genesisIn(files, trusted);
   const sets = setsIn(files, genesis);
@@ -54,7 +67,12 @@ export function periodIn(files: BundleFiles, trusted: Hash): Period {
   const sinceMs = first.leaf.kind === 'block' && first.index > 0 ? first.leaf.leaf.block.timeMs + 1 : 0;
   // Validators sign only their newest log, so on an idle chain their signatures reach further than the last block.
   const untilMs = last.index === last.size - 1 ? Math.max(timeMs, last.signedMs) : timeMs;
-  return { genesis, log: last, first, last, sinceMs, untilMs };
+  const timed = sets.map((set, i) => {
+    const before = sets[i - 1];
+    const handover = before && proofIn(files, handoverFile(i), genesis, before.validators).leaf;
+    return { validators: set.validators, fromMs: handover?.kind === 'block' ? handover.leaf.block.timeMs : 0 };
+  });
+  return { sets: timed, genesis, log: last, first, last, sinceMs, untilMs };
 }
 
 /**

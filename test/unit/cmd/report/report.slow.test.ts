@@ -51,6 +51,7 @@ describe('a change', () => {
     expect(audited.chain.vote('beta', proposal, { member: 'bob', choice: 'reject', sequence: 2 })).toBe('DONE OK');
     expect((await audited.report()).rows).toMatchObject([
       { stored: 'no', approvers: [{ member: 'beta/bob' }, { member: 'gamma/ann' }] },
+      { operation: 'REJECT', author: 'beta/bob' },
     ]);
   });
 
@@ -67,7 +68,7 @@ describe('a change', () => {
       (await audited.world.run('report', '-o=html', '--key', keyFile(audited.world, 'ann of beta'))).out;
     expect(await page()).toContain('web:2');
     decide(audited.chain, [{ type: 'tombstone', body: bodyHash as Hash, replaces: null }]);
-    expect((await audited.report()).rows).toMatchObject([{ erased: true }, { type: 'configuration' }]);
+    expect((await audited.report()).rows).toMatchObject([{ exception: 'weakened' }, { erased: true }]);
     expect(await page()).not.toContain('web:2');
   });
 

@@ -1,0 +1,179 @@
+import { isObservedOnly, LAST_APPLIED_PATH } from '../../../src/change/index.ts';
+import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import { isAbout, matchedPolicies, warningPolicies } from '../../../src/governance/match.ts';
+import type { Policy } from '../../../src/governance/policy.ts';
+import type { MutationPayload, RecordedChange } from '../../../src/modules/admission/types.ts';
+import { ticketName } from '../../../src/modules/emergency/tickets.ts';
+import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
+import { when } from '../config/change-review.ts';
+import { resourceCell } from '../records/record.ts';
+import { approversOf, authorOf, selfApprovals, votesBefore } from './approvals.ts';
+import type { Decisions } from './decisions.ts';
+import { isNoOp, ObjectHistory } from './object-history.ts';
+import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
+import type { Source } from './source/source.ts';
+
+/** A row before the reports of the observers, which come later in the log. */
+export interface Change {
+  readonly row: Row;
+  /** The chain waited in vain for a report about a change of its proposal. */
+  readonly isUncertain?: boolean;
+}
+
+const namesOf = (policies: readonly Policy[]): readonly string[] => policies.map(({ name }) => name);
+
+/** Says why a change got in, and who made it, from what was known at its time. */
+export class Admissions {
+  /** Callers must add each record to it before they ask about that record. */
+  readonly history: ObjectHistory;
+  readonly #source: Source;
+  readonly #decisions: Decisions;
+
+  constructor(source: Source, decisions: Decisions) {
+    this.history = new ObjectHistory(source);
+    this.#source = source;
+    this.#decisions = decisions;
+  }
+
+  /** Undefined if the change did not get in. */
+  async ofMutation(
+    record: LoggedRecord,
+    { attestation, ticket }: MutationPayload,
+    timeMs: number,
+  ): Promise<Change | undefined> {
+    const { decision, code, proposal } = record.leaf.result;
+    // With a ticket, the node admits the change before the chain decides anything.
+    const isTicket =
+      ticket !== undefined && (decision === 'ADMITTED' || decision === 'WAITING' || code === 'GOVERNANCE_TICKET_TWICE');
+    if (!isTicket && decision !== 'ADMITTED') return undefined;
+    const { attributes, bodyHash } = attestation;
+    const row = this.#rowOf(attributes, timeMs, { record: record.index, proposal, stored: 'unknown', bodyHash });
+    const all = this.#decisions.configuration.policies.allAt(timeMs);
+    const withoutVotes = (fields: Partial<Row>): Change => ({
+      row: { ...row, policies: namesOf(matchedPolicies(all, attributes)), ...fields },
+    });
+    if (isTicket) {
+      const notes = [
+        `made at about ${timeText(ticket.timeMs)}, while the chain had no quorum`,
+        ...when(code === 'GOVERNANCE_TICKET_TWICE', 'a node admitted it with a ticket that was already used'),
+      ];
+      return withoutVotes({ basis: 'emergency', exception: 'ticket', reason: `ticket ${ticketName(ticket)}`, notes });
+    }
+    if (code === 'GOVERNANCE_BREAK_GLASS') return withoutVotes({ basis: 'emergency', exception: 'break-glass' });
+    if (code === 'GOVERNANCE_BASELINE')
+      return withoutVotes({
+        basis: isNoOp(attestation) ? 'baseline' : 'rollback',
+        reason: 'leads to the adopted baseline',
+      });
+    if (proposal === null) Object.assign(row, this.#unmatched(attributes, timeMs));
+    if (code === 'GOVERNANCE_VOTES_NOT_ENFORCED') {
+      const policies = [...row.policies, ...namesOf(warningPolicies(all, attributes))];
+      Object.assign(row, {
+        exception: 'warned',
+        basis: row.basis === 'exemption' ? row.basis : 'warning',
+        policies,
+      } satisfies Partial<Row>);
+    }
+    return proposal === null ? { row } : this.#approved(row, record, attestation);
+  }
+
+  /** Has `policies` only if it concerns an auditor: an exempt write, or the end of a governed object that no controller will replace. */
+  ofSpooled({ attributes, owners, undecided }: RecordedChange, record: number, entry: number, timeMs: number): Row {
+    const { policies, clusters } = this.#decisions.configuration;
+    const { cluster, user, operation, paths } = attributes;
+    const isOperator = clusters.at(cluster, timeMs)?.operators?.some((one) => one.user === user) === true;
+    const isNamed =
+      undecided !== undefined || isOperator || (operation === 'DELETE' && !owners.some(({ controller }) => controller));
+    const fields = {
+      record,
+      entry,
+      policies: isNamed ? namesOf(matchedPolicies(policies.allAt(timeMs), attributes)) : [],
+    };
+    if (undecided !== undefined)
+      return this.#rowOf(attributes, timeMs, { ...fields, basis: 'no-quorum', exception: 'no-quorum' });
+    const what = isOperator
+      ? 'an exempt operator'
+      : paths.includes(LAST_APPLIED_PATH)
+        ? "only kubectl's last-applied-configuration"
+        : 'the control plane';
+    const notes = [`a write of ${what}: recorded without a decision and without its content`];
+    return this.#rowOf(attributes, timeMs, { ...fields, basis: isOperator ? 'exemption' : 'observed', notes });
+  }
+
+  #rowOf(attributes: ChangeAttributes, timeMs: number, fields: Partial<Row>): Row {
+    const { cluster, namespace, operation, group, resource, name, user, paths, subresource } = attributes;
+    const object = `${resourceCell({ group, resource, subresource: '' })}/${name}${subresource === '' ? '' : ` (${subresource})`}`;
+    const author = this.#decisions.configuration.personAt(cluster, user, timeMs);
+    return newRow('change', timeMs, {
+      cluster,
+      namespace,
+      operation,
+      object,
+      author,
+      appliedBy: user,
+      paths,
+      ...fields,
+    });
+  }
+
+  #unmatched(attributes: ChangeAttributes, timeMs: number): Partial<Row> {
+    const { policies } = this.#decisions.configuration;
+    const excluding = policies
+      .allAt(timeMs)
+      .filter(
+        ({ spec: { mode, clusters, match } }) =>
+          mode !== 'warn' && isAbout({ clusters, match, exclude: [] }, attributes),
+      )
+      // The chain says that no policy matched. So a version that would match came into force just after the record.
+      .flatMap((one) =>
+        matchedPolicies([one], attributes).length === 0
+          ? one
+          : (policies.at(one.name, Date.parse(one.since) - 1) ?? []),
+      );
+    const forAnybody = excluding.map((one) => {
+      const exclude = one.spec.exclude.filter(({ users, groups }) => users === undefined && groups === undefined);
+      return { ...one, spec: { ...one.spec, exclude } };
+    });
+    const exempting = matchedPolicies(forAnybody, attributes);
+    if (exempting.length > 0) return { basis: 'exemption', policies: namesOf(exempting) };
+    return {
+      basis: 'no-policy',
+      notes: excluding.map(({ name }) => `policy ${name} leaves such changes free for everybody`),
+    };
+  }
+
+  async #approved(row: Row, record: LoggedRecord, attestation: ChangeAttestation): Promise<Change> {
+    const proposal = await this.#decisions.proposal(row.proposal as number);
+    if (proposal === undefined)
+      return {
+        row: {
+          ...row,
+          basis: 'approval',
+          author: UNKNOWN_AUTHOR,
+          notes: ['approved, but its proposal is not available'],
+        },
+      };
+    const votes = await votesBefore(this.#source, proposal, record.index);
+    const own = selfApprovals(proposal, votes);
+    const { basis, earlier } = await this.history.useOf(record, attestation, proposal);
+    // Observers attest such a change under the name in its proposal.
+    const isObserved = isObservedOnly(attestation.attributes.group);
+    const again = `${basis === 'rollback' ? 'a rollback to' : 'a repetition of'} record ${earlier}, which ${authorOf(proposal)} proposed`;
+    const approved: Row = {
+      ...row,
+      basis,
+      exception: own.length > 0 ? 'self-approved' : row.exception,
+      author: basis === 'approval' ? authorOf(proposal) : row.author,
+      approvers: approversOf(proposal, votes),
+      reason: proposal.reason,
+      policies: [...new Set([...proposal.requirements.map(({ policy }) => policy), ...row.policies])],
+      ...(isObserved && { basis: 'observed', appliedBy: UNKNOWN_AUTHOR }),
+      notes: [
+        ...when(earlier !== undefined, `${again}; the votes and the reason are from then`),
+        ...when(isObserved, 'observers found the approved change in the cluster; nobody knows who made it'),
+        ...own,
+      ],
+    };
+    return { row: approved, isUncertain: proposal.uncertain > 0 };
+  }
+}

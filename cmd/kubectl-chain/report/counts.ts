@@ -1,0 +1,55 @@
+import { BASIS_TEXT, EXCEPTIONS, type Basis, type Exception, type Row } from './row.ts';
+
+export interface Counts {
+  readonly changes: number;
+  /** Of the changes, those that had the votes of a proposal. */
+  readonly approved: number;
+  /** Of the changes, those that are exceptions. */
+  readonly exceptional: number;
+  readonly notStored: number;
+  readonly configurationChanges: number;
+  /** Rows that change neither a cluster nor the configuration. */
+  readonly events: number;
+  /** Rows of each kind. */
+  readonly exceptions: Readonly<Record<Exception, number>>;
+  /** The changes by why they got in. */
+  readonly bases: Readonly<Record<Basis, number>>;
+  /** Openings of break-glass, and uses of tickets. */
+  readonly incidents: number;
+  /** Rejecting ballots. */
+  readonly rejections: number;
+  /** The rows of what was still open at the end of the period, also from before it. */
+  readonly unresolved: readonly Row[];
+}
+
+const zeros = <K extends string>(keys: readonly K[]): Record<K, number> =>
+  Object.fromEntries(keys.map((key) => [key, 0])) as Record<K, number>;
+
+export function countsOf(rows: Iterable<Row>): Counts {
+  const counts = zeros([
+    'changes',
+    'approved',
+    'exceptional',
+    'notStored',
+    'configurationChanges',
+    'events',
+    'rejections',
+  ]);
+  const [exceptions, bases] = [zeros(EXCEPTIONS), zeros(Object.keys(BASIS_TEXT) as Basis[])];
+  const incidents = new Set<number>();
+  const unresolved: Row[] = [];
+  for (const row of rows) {
+    const { type, exception, basis, operation, proposal, stored, incident } = row;
+    counts[type === 'change' ? 'changes' : type === 'event' ? 'events' : 'configurationChanges'] += 1;
+    if (exception !== null) exceptions[exception] += 1;
+    if (operation === 'REJECT') counts.rejections += 1;
+    if (incident !== undefined) incidents.add(incident);
+    if (row.unresolved) unresolved.push(row);
+    if (type !== 'change') continue;
+    if (basis !== '') bases[basis] += 1;
+    if (exception !== null) counts.exceptional += 1;
+    else if (proposal !== null) counts.approved += 1;
+    if (stored === 'no') counts.notStored += 1;
+  }
+  return { ...counts, exceptions, bases, incidents: incidents.size, unresolved };
+}
