@@ -32,10 +32,14 @@ export const governCommands: readonly CommandDefinition[] = [
       ['Enforce it, and keep an autoscaler working', 'propose govern shop --exempt keda:keda-operator'],
     ],
     flags: (command) =>
-      governFlags(proposalFlags(command)).option(
-        '--replace',
-        "start again from the standard policy, in place of the one that has the namespace's name",
-      ),
+      governFlags(proposalFlags(command))
+        .option('--replace', "start again from the standard policy, in place of the one that has the namespace's name")
+        .addOption(
+          new Option(
+            '--templates <mode>',
+            'enforce: the store refuses Pods that follow no approved template (default for a new policy in the store)',
+          ).choices(['enforce', 'observe']),
+        ),
     run: async (terminal, words, options) =>
       (await import('./propose-govern.ts')).proposeGovern(terminal, words, options),
   },

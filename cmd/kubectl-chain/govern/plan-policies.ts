@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isChainError } from '../../../src/errors/chain-error.ts';
+import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import { POLICIES_MAX, type Policy, type Selector } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
@@ -18,12 +19,14 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from './required-votes.ts';
+import { withTemplates, type TemplateMode } from './store-templates.ts';
 import { freeLines, inventoryLines, warnModeLines } from './summary.ts';
 
 export interface GovernOptions extends SigningOptions {
   readonly mode?: 'enforce' | 'warn';
   readonly exempt?: readonly string[];
   readonly cover?: readonly string[];
+  readonly templates?: TemplateMode;
 }
 
 /** A policy that has the name of its namespace. */
@@ -36,6 +39,10 @@ interface Plan {
   readonly cluster: ClusterRecord;
   /** The policies that stay in force beside the drafts. */
   readonly others: readonly Named[];
+  /** The cluster that is in the store, if there is one. */
+  readonly storeCluster?: string | undefined;
+  /** The drafts that continue a policy in force. */
+  readonly continued?: readonly string[];
   /** Absent before the chain exists. */
   readonly session?: Session;
 }
@@ -73,6 +80,17 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     ),
     ...freeLines(policies),
   ]);
+  policies = policies.map(({ name, spec: draft }, i) => {
+    const { spec, lines } = withTemplates(name, draft, {
+      flag: options.templates,
+      isInStore: plan.storeCluster !== undefined && matchesAnyGlob(draft.clusters, plan.storeCluster),
+      isNew: plan.continued?.includes(name) !== true,
+      governsMutators: plan.cluster.namespaces === undefined,
+      inventory: inventories?.[i],
+    });
+    say(terminal, lines);
+    return { name, spec };
+  });
   if (inventories !== undefined) {
     const surveys: Survey[] = [];
     for (const inventory of inventories) surveys.push(await surveyOf(kube, inventory, plan.session));

@@ -6,6 +6,8 @@ import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../src/governance/zone.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { STORE_KEY } from '../../../src/modules/store/state-keys.ts';
+import type { StoreRecord } from '../../../src/modules/store/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -13,7 +15,7 @@ import { appVersionInForce } from '../chain/app-version.ts';
 import { organisations } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../chain/session.ts';
-import { listedDocuments } from '../chain/state-documents.ts';
+import { documentOf, listedDocuments } from '../chain/state-documents.ts';
 import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
 import { missingIn } from '../config/change-review.ts';
 import { proposeConfig, putIfChanged } from '../config/propose-config.ts';
@@ -60,6 +62,8 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       orgs,
       cluster: withNamespaces(cluster, drafts),
       others,
+      storeCluster: documentOf<StoreRecord>((await session.reader.state([STORE_KEY])).values, STORE_KEY)?.cluster,
+      continued: options.replace === true ? [] : inForce.map(({ name }) => name),
       session: { ...session, options: { ...session.options, clusterName: cluster.name } },
     });
     return [

@@ -46,7 +46,7 @@ export function expectedPod(source: PodSource, pod: JsonObject): Draft {
   return {
     metadata: expectedMetadata(template, pod, {
       labels: [...(CONTROLLER_LABELS[textAt(owner, 'kind')] ?? []), ...TOPOLOGY],
-      annotations: ANNOTATIONS,
+      annotations: [...ANNOTATIONS, ...appArmorAnnotations(asked, pod)],
       finalizers: ['batch.kubernetes.io/job-tracking'],
     }),
     spec: {
@@ -130,8 +130,18 @@ function resourcesOf(asked: JsonObject, made: JsonObject): Draft {
   return { ...fieldsAt(asked, 'resources'), requests: merged('requests'), limits: merged('limits') };
 }
 
+/** Older API servers also copy the field into the annotation. */
+function appArmorAnnotations(asked: JsonObject, pod: JsonObject): readonly string[] {
+  const profileIn = (spec: Json): Json | undefined => at(spec, 'securityContext', 'appArmorProfile');
+  return [...listAt(asked, 'initContainers'), ...listAt(asked, 'containers')].flatMap((container) => {
+    const key = APP_ARMOR + textAt(container, 'name');
+    const stated = appArmorProfileOf(textAt(pod, 'metadata', 'annotations', key));
+    return stated !== undefined && jsonEqual(stated, profileIn(container) ?? profileIn(asked)) ? [key] : [];
+  });
+}
+
 /** The API server copies the deprecated annotation into the field. */
-function appArmorProfileOf(annotation: string): Draft | undefined {
+function appArmorProfileOf(annotation: string): JsonObject | undefined {
   if (annotation === 'unconfined') return { type: 'Unconfined' };
   if (annotation === 'runtime/default') return { type: 'RuntimeDefault' };
   const [, localhostProfile] = /^localhost\/(.+)$/.exec(annotation) ?? [];

@@ -51,6 +51,18 @@ test('one proposal governs each namespace by a policy with its name, and says wh
   expect((await world.run('policies')).out).toMatch(/^shop .* shop /m);
 });
 
+test('a new policy enforces templates only in the store, and a repetition keeps the choice', async () => {
+  const onEtcd = begin();
+  expect(await onEtcd.decide('shop')).not.toContain('template');
+  const { chain, decide } = begin({ hooks: 2 }, () => ({ store: { cluster: 'prod' } }));
+  const chosen = () => chain.policies()[0]?.spec.templates;
+  expect(await decide('shop')).toContain('The store refuses a Pod in shop');
+  expect(chosen()).toBe('enforce');
+  expect(await decide('shop --templates observe')).toContain('templates are no longer enforced');
+  expect(await decide('shop --mode warn')).toContain('--templates enforce refuses it');
+  expect(chosen()).toBeUndefined();
+});
+
 test.each([
   [['alpha'], 1],
   [['alpha'], 2],
