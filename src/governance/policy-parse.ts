@@ -220,10 +220,9 @@ function baseline(spec: Fields): Pick<PolicySpec, 'baseline'> {
 }
 
 function templates(spec: Fields, match: readonly Selector[]): Pick<PolicySpec, 'templates' | 'mutations'> {
-  if (oneOf(spec['templates'] ?? 'observe', 'spec.templates', ['observe', 'enforce']) === 'observe') {
-    if (spec['mutations'] !== undefined) throw badValue('spec.templates', 'enforce in a policy with mutations');
-    return {};
-  }
+  // Mutations alone would silently do nothing.
+  const mode = spec['mutations'] === undefined ? (spec['templates'] ?? 'observe') : needed(spec, 'templates', 'spec');
+  if (oneOf(mode, 'spec.templates', ['observe', 'enforce']) === 'observe') return {};
   if (!match.some(matchesWholeNamespaces))
     throw badValue(
       'spec.match',

@@ -4,20 +4,30 @@ import type { Json, JsonObject } from '../../../types/json.ts';
 import { expectedMetadata, fieldsAt, only, type Draft } from './content.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
+const HASH_LABELS = ['pod-template-hash', 'controller-revision-hash', 'controller.kubernetes.io/hash'];
 
 function withLabels(template: JsonObject, labels: JsonObject): JsonObject {
   const metadata = fieldsAt(template, 'metadata');
   return { ...template, metadata: { ...metadata, labels: { ...fieldsAt(metadata, 'labels'), ...labels } } };
 }
 
-/** The labels and annotations of a ReplicaSet or ControllerRevision reach no Pod. */
-const ownMetadata = (made: JsonObject): Draft => only(fieldsAt(made, 'metadata'), ['labels', 'annotations']);
+/**
+ * Of a ReplicaSet or ControllerRevision. With other labels its owner would release it, and it would outlive its approval. Its annotations reach
+ * no Pod.
+ */
+const copiedMetadata = (owner: JsonObject, made: JsonObject): Draft => ({
+  labels: {
+    ...fieldsAt(owner, 'spec', 'template', 'metadata', 'labels'),
+    ...only(fieldsAt(made, 'metadata', 'labels'), HASH_LABELS),
+  },
+  annotations: at(made, 'metadata', 'annotations'),
+});
 
 export function expectedReplicaSet(deployment: JsonObject, made: JsonObject): Draft {
   const hash = only(fieldsAt(made, 'spec', 'template', 'metadata', 'labels'), ['pod-template-hash']);
   const selector = fieldsAt(deployment, 'spec', 'selector');
   return {
-    metadata: ownMetadata(made),
+    metadata: copiedMetadata(deployment, made),
     spec: {
       ...only(fieldsAt(made, 'spec'), ['replicas', 'minReadySeconds']),
       selector: { ...selector, matchLabels: { ...fieldsAt(selector, 'matchLabels'), ...hash } },
@@ -28,7 +38,7 @@ export function expectedReplicaSet(deployment: JsonObject, made: JsonObject): Dr
 
 export function expectedRevision(owner: JsonObject, made: JsonObject): Draft {
   const template = { ...fieldsAt(owner, 'spec', 'template'), $patch: 'replace' };
-  return { metadata: ownMetadata(made), data: { spec: { template } } };
+  return { metadata: copiedMetadata(owner, made), data: { spec: { template } } };
 }
 
 export function expectedJob(cronJob: JsonObject, made: JsonObject): Draft {

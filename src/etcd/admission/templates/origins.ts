@@ -1,5 +1,5 @@
 /** Follows the owners of a created object, and says what they ask for. */
-import { at, listAt, ownersOf, textAt } from '../../../change/index.ts';
+import { at, isTerminating, listAt, ownersOf, textAt } from '../../../change/index.ts';
 import type { Owner } from '../../../modules/admission/types.ts';
 import type { JsonObject } from '../../../types/json.ts';
 import { folderOf, pluralOf } from '../keys.ts';
@@ -96,7 +96,7 @@ function* podsOf(owner: JsonObject, pod: JsonObject, recent: RecentObjects): Gen
     ? hasOrdinal(owner, ordinalIn(pod, nameOf(owner)))
     : nameOf(pod).startsWith(`${nameOf(owner)}-`.slice(0, PREFIX_CHARS_MIN));
   const hasStopped = owner['kind'] === 'Job' && (isSuspended(owner) || isFinished(owner));
-  if (!isNamed || !hasReplicas(owner) || hasStopped) return;
+  if (!isNamed || !hasReplicas(owner) || hasStopped || isTerminating(owner)) return;
   const mountsToken = (name: string): boolean =>
     recent
       .named('serviceaccounts', namespaceOf(pod), name)

@@ -117,6 +117,7 @@ function otherValues(value: unknown): unknown[] {
     'embedded',
     'all',
     'none',
+    'observe',
   ];
   return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
 }

@@ -97,7 +97,7 @@ const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['requ
   mode: 'warn',
   baseline: 'adopt',
   templates: 'enforce',
-  mutations: { paths: ['/spec/volumes/**'], images: ['proxy:*'] },
+  mutations: { paths: ['/spec/schedulerName'], images: ['proxy:*'] },
   deadlines: { voting: '48h', execution: '1h' },
 };
 

@@ -95,6 +95,12 @@ test('P1 nobody rolls a Deployment back through its old ReplicaSet', async () =>
   expect(await verdict(old)).toBe('free');
 });
 
+test('P1 a new ReplicaSet has the labels by which its Deployment keeps it', async () => {
+  const { verdict } = await signerWith([web]);
+  expect(await verdict(withMetadata(set, { labels }))).toBe('free');
+  expect(await verdict(set)).toContain('/metadata/labels/app');
+});
+
 test('P1 a StatefulSet has Pods of its template and of its current revision, which only moves forward', async () => {
   const db = (currentRevision: string): Plain => ({ ...workload('StatefulSet', 'db'), status: { currentRevision } });
   const revisions = ['v0', 'v1', 'v2'].map((image) => {
@@ -152,7 +158,7 @@ describe('the policy', () => {
   test('needs version 8 of the rules, and whole namespaces', () => {
     expect(() => parsed({}, 7)).toThrow('spec.templates');
     expect(() => parsed({ match: [{ ...SHOP, operations: ['CREATE'] }] })).toThrow('whole namespaces');
-    expect(() => parsed({ templates: 'observe', mutations: {} })).toThrow('spec.templates');
+    expect(() => parsed({ templates: undefined, mutations: {} })).toThrow('spec.templates');
   });
 
   test.each([
