@@ -140,7 +140,8 @@ export function redactedObject(request: Json, context: AttestContext): JsonObjec
   return redactedPair(decodeRequest(request), context)[1];
 }
 
-function redactedPair(
+/** Both objects of a review as its body shows them. */
+export function redactedPair(
   review: Review,
   context: AttestContext,
 ): readonly [old: JsonObject | null, changed: JsonObject | null] {

@@ -1,11 +1,18 @@
 /** The public interface: turns a review into a canonical, redacted change with digests; verifies and shows a body. */
-export { attest, attestRequest, redactedObject, type AttestContext, type AttestedChange } from './attest.ts';
+export {
+  attest,
+  attestRequest,
+  redactedObject,
+  redactedPair,
+  type AttestContext,
+  type AttestedChange,
+} from './attest.ts';
 export { openBody, verifyBody, type Attested, type VerifiedBody } from './body.ts';
 export { checkCondition } from './cel/evaluator.ts';
 export { CLUSTER_KEY_BYTES, clusterKeyId, deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 export type { WholeChange } from './canonical/canonical-change.ts';
 export { LAST_APPLIED_PATH, normalise, withoutLastApplied } from './canonical/normalise.ts';
-export { comparable, withoutNullTimestamps } from './compare/comparable.ts';
+export { comparable, comparableSides, withoutNullTimestamps } from './compare/comparable.ts';
 export {
   requestedReplicas,
   type PartialWrites,
@@ -14,9 +21,9 @@ export {
 } from './compare/partial-writes.ts';
 export { excludedWrites, isExcludedWrite } from './exclusions/excluded-writes.ts';
 export { isGuardPolicy } from './gate/guard-policy.ts';
-export { isTerminating } from './metadata.ts';
+export { isTerminating, versionOf } from './metadata.ts';
 export { keepsWorkload } from './workloads/keeps-workload.ts';
-export { CustomResource } from './compare/custom-resource.ts';
+export { CustomResource, DEFINITIONS } from './compare/custom-resource.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';

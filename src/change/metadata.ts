@@ -5,3 +5,5 @@ import { textAt } from './json.ts';
 export function isTerminating(object: JsonObject): boolean {
   return textAt(object, 'metadata', 'deletionTimestamp') !== '';
 }
+
+export const versionOf = (object: JsonObject): string => textAt(object, 'apiVersion').split('/').at(-1) ?? '';

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
 import type { NodeConfig, StoreSettings } from '../config/config.ts';
+import type { Bodies } from '../replica/bodies.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
@@ -186,6 +187,8 @@ export interface StoreRules {
   createCheck(store: CheckedStore): WriteCheck;
 }
 
+export type FindBody = Bodies['find'];
+
 /** `admission/rules.ts` exports it as `createStoreRules`. The main height is `host.app.info().height`; `host.allowedAreRecorded()` waits for records. */
 export type CreateStoreRules = (deps: {
   readonly config: NodeConfig;
@@ -194,6 +197,7 @@ export type CreateStoreRules = (deps: {
   readonly own: OwnTransactions;
   /** Undefined until this node has K_cluster. The store starts only then. */
   readonly clusterKey: () => Uint8Array | undefined;
+  readonly findBody: FindBody;
   readonly log: Logger;
 }) => StoreRules;
 

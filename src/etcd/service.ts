@@ -14,7 +14,7 @@ import { databaseFolder, looksCut, requireReadable } from '../store/index.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { createStoreRules } from './admission/rules.ts';
-import type { CreateStoreRules, Dump, StoreRules } from './ports.ts';
+import type { CreateStoreRules, FindBody, Dump, StoreRules } from './ports.ts';
 import type { MainChain, ReplicaOptions } from './replica/options.ts';
 import { StoreReplica } from './replica/replica.ts';
 import { serveEtcd } from './server/server.ts';
@@ -40,6 +40,7 @@ interface Deps {
   readonly host: ConsensusHost;
   readonly own: OwnTransactions;
   readonly clusterKey: () => Uint8Array | undefined;
+  readonly findBody: FindBody;
   readonly metrics: NodeMetrics;
   readonly log: Logger;
   readonly fatal: (error: unknown) => void;

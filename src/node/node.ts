@@ -290,6 +290,7 @@ export class ChainNode {
       clusterKey: () => this.#offChain.clusterKeys.get(cluster)?.key,
       metrics: this.#metrics,
       fatal,
+      findBody: (hash, likely) => this.#offChain.bodies.find(hash, likely),
       wrap: ports.wrapStore,
     });
     this.#store.start();

@@ -1,4 +1,9 @@
 import {
+  comparable,
+  comparableSides,
+  CustomResource,
+  DEFINITIONS,
+  jsonEqual,
   hasAllocations,
   isRedacted,
   mapAt,
@@ -6,9 +11,11 @@ import {
   TOKEN_ACCOUNT,
   type WholeChange,
 } from '../../../src/change/index.ts';
+import { pathOf } from '../../../src/codec/object-path.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
-import type { ServedResource } from '../cluster/kube-api.ts';
+import type { KubeApi, ServedResource } from '../cluster/kube-api.ts';
 import { reviewRequest } from '../prediction/canonical.ts';
 
 /** Annotations that controllers of the control plane write without a record. */
@@ -47,7 +54,25 @@ export function withAccountAsRecorded(
   return mapAt(canonical, path, () => (isRedacted(then) ? then : textAt(live, ...path)));
 }
 
-export function withoutControllers(object: JsonObject | null): JsonObject | null {
+/** Both in the form in which they are compared. If they differ, the CRD may explain it, for a user who may read it. */
+export async function comparedWithRecord(
+  kube: KubeApi,
+  { group, resource }: ChangeAttributes,
+  live: JsonObject | null,
+  recorded: JsonObject | null,
+): Promise<readonly [live: JsonObject, recorded: JsonObject]> {
+  const sides = [comparedForm(live), comparedForm(recorded)] as const;
+  if (jsonEqual(...sides) || !group.includes('.')) return sides;
+  const definition = await kube.get(pathOf(DEFINITIONS, '', `${resource}.${group}`)).catch((error: unknown) => {
+    if (isChainError(error, 'CLI_KUBECTL') && error.message.includes('(Forbidden)')) return undefined;
+    throw error;
+  });
+  return comparableSides(...sides, definition && new CustomResource(definition));
+}
+
+export const comparedForm = (object: JsonObject | null): JsonObject => comparable(withoutControllers(object) ?? {});
+
+function withoutControllers(object: JsonObject | null): JsonObject | null {
   const metadata = object?.['metadata'] as JsonObject | undefined;
   const annotations = metadata?.['annotations'] as JsonObject | undefined;
   if (object === null || metadata === undefined || annotations === undefined) return object;

@@ -35,7 +35,7 @@ import { approvalText } from './approval-text.ts';
 import { RECORD_FOLDER } from './export.ts';
 import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
 import { Approvals, verifyPeriod } from './verify-approvals.ts';
-import { hasHiddenValues, reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
+import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts';
 import { withAmendment, type Verification } from './verification.ts';
 import { counted } from '../config/change-review.ts';
 import type { GlobalOptions } from '../output/options.ts';
@@ -232,8 +232,8 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
   const served = { group, version, resource, kind: object['kind'], isNamespaced: namespace !== '' };
   const { whole } = canonicaliseLocally(cluster, reviewOf(object, attributes, served, recorded));
   return equalIgnoringRedacted(
-    withoutControllers(withAccountAsRecorded(whole.new, object, recorded.new)),
-    withoutControllers(recorded.new),
+    comparedForm(withAccountAsRecorded(whole.new, object, recorded.new)),
+    comparedForm(recorded.new),
   );
 }
 

@@ -21,7 +21,7 @@ import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace, resourceType, typeAndName, withScope } from '../cluster/resource-types.ts';
 import { approvalOf } from './approval.ts';
-import { hasHiddenValues, reviewOf, withAccountAsRecorded, withoutControllers } from './as-recorded.ts';
+import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedWithRecord } from './as-recorded.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
@@ -250,9 +250,15 @@ async function verifyObject(
   const apiVersion = attributes.group === '' ? attributes.version : `${attributes.group}/${attributes.version}`;
   const request = reviewOf({ ...live, apiVersion }, attributes, resource, change);
   const { now, isExact } = await canonicalNow(session, identity, attributes.cluster, request, subject);
+  const [read, admitted] = await comparedWithRecord(
+    kube,
+    attributes,
+    withAccountAsRecorded(now, live, recorded),
+    recorded,
+  );
   const { unexplained, paths, users } = explainDifference(
-    withoutControllers(recorded) ?? {},
-    withoutControllers(withAccountAsRecorded(now, live, recorded)) ?? {},
+    admitted,
+    read,
     writesAfter(records, record.index, attributes),
     isExact,
   );

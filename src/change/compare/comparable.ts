@@ -1,28 +1,25 @@
-import { isList, isObject } from '../json.ts';
-import { canonicalText } from '../../codec/index.ts';
+/** The one comparison of an admitted, a stored and a read object. Observers, `verify` and the store must agree on it. */
 import type { Json, JsonObject } from '../../types/json.ts';
+import { isList, isObject, jsonEqual } from '../json.ts';
+import { versionOf } from '../metadata.ts';
+import type { CustomResource } from './custom-resource.ts';
+import { withUniformDefaults } from './read-defaults.ts';
 
-/** autoscaling/v1 shows these as annotations, because it has no fields for them. Both are status. */
-const STATUS_ANNOTATIONS = [
-  'autoscaling.alpha.kubernetes.io/conditions',
-  'autoscaling.alpha.kubernetes.io/current-metrics',
-];
+export type Sides = readonly [later: JsonObject, earlier: JsonObject];
 
-/** A normalised object without the parts that differ between its review and later reads although nobody changed it. */
-export function comparable(object: Json): Json {
-  const { kind, apiVersion, metadata } = (object ?? {}) as { kind?: Json; apiVersion?: Json; metadata?: Json };
-  if (metadata === null || typeof metadata !== 'object') return object;
-  const shown = withoutNullTimestamps(object as JsonObject);
-  const { annotations, labels, ...kept } = metadata as Record<string, Json>;
-  // Which annotations of a Secret are redacted depends on its values before and after a review, and here only one side
-  // is known. So they are left out, and the rest of the Secret is compared.
-  const keptAnnotations = kind === 'Secret' ? undefined : withoutStatus(apiVersion, annotations);
-  const keptLabels = isTemplateLabels(shown, labels) ? undefined : labels;
-  const rest = {
-    ...(keptAnnotations === undefined ? {} : { annotations: keptAnnotations }),
-    ...(keptLabels === undefined ? {} : { labels: keptLabels }),
-  };
-  return { ...shown, metadata: { ...kept, ...rest } };
+/** The same form for an object in its review, in storage, and in every later read. */
+export function comparable(object: JsonObject): JsonObject {
+  return withUniformDefaults(withoutNullTimestamps(object));
+}
+
+/**
+ * Two states of an object in forms that differ only where somebody changed it. `custom`: its present CRD. The later state is never pruned: a field
+ * that the schema hides today would take effect as soon as the schema gains it.
+ */
+export function comparableSides(later: JsonObject, earlier: JsonObject, custom?: CustomResource): Sides {
+  if (custom === undefined || jsonEqual(later, earlier)) return [comparable(later), comparable(earlier)];
+  const read = custom.asRead(custom.asStored(earlier), versionOf(later));
+  return [comparable(custom.withDefaults(later)), comparable(custom.withDefaults(read))];
 }
 
 /** Until 1.33, Kubernetes shows `creationTimestamp: null` in the metadata of every template; later versions show the same object without it. */
@@ -37,20 +34,4 @@ export function withoutNullTimestamps(object: JsonObject): JsonObject {
     );
   };
   return strip(object) as JsonObject;
-}
-
-/**
- * The API server gives objects without labels those of their template; for some kinds (Job) only when it reads them
- * from its store.
- */
-function isTemplateLabels(object: JsonObject, labels: Json | undefined): boolean {
-  const template = ((object['spec'] as JsonObject | null | undefined)?.['template'] ?? null) as JsonObject | null;
-  const given = (template?.['metadata'] as JsonObject | null | undefined)?.['labels'];
-  return labels !== undefined && given !== undefined && canonicalText(labels) === canonicalText(given);
-}
-
-function withoutStatus(apiVersion: Json | undefined, annotations: Json | undefined): Json | undefined {
-  if (apiVersion !== 'autoscaling/v1' || annotations === undefined) return annotations;
-  const kept = Object.entries(annotations as JsonObject).filter(([key]) => !STATUS_ANNOTATIONS.includes(key));
-  return kept.length === 0 ? undefined : Object.fromEntries(kept);
 }

@@ -1,11 +1,18 @@
-import { at, isList, isObject, textAt } from '../json.ts';
-import { isTerminating } from '../metadata.ts';
+import { at, isList, textAt } from '../json.ts';
+import { isTerminating, versionOf } from '../metadata.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ApiResource } from '../../types/api-resource.ts';
+import { defaulted, pruned } from './structural-schema.ts';
 
-const OBJECT_FIELDS = ['apiVersion', 'kind', 'metadata'];
+export const DEFINITIONS: ApiResource = {
+  group: 'apiextensions.k8s.io',
+  resource: 'customresourcedefinitions',
+  kind: 'CustomResourceDefinition',
+  version: 'v1',
+  namespaced: false,
+};
 
-/** A CRD as the API server stores it: in the form of v1beta1, which has at the top of `spec` what all versions share. */
+/** A CRD as the API server serves it (v1) or stores it (v1beta1), which has at the top of `spec` what all versions share. */
 export class CustomResource {
   readonly resource: Omit<ApiResource, 'version'>;
   readonly isTerminating: boolean;
@@ -26,10 +33,10 @@ export class CustomResource {
     };
   }
 
-  /** Whether an object differs between these two versions in more than `apiVersion`. */
+  /** Whether a webhook converts between these two versions. Nobody else knows its result. */
   converts(from: string, to: string): boolean {
     if (from === to || this.#version(from) === undefined || this.#version(to) === undefined) return false;
-    return textAt(this.#spec, 'conversion', 'strategy') === 'Webhook' || this.#schema(from) !== this.#schema(to);
+    return textAt(this.#spec, 'conversion', 'strategy') === 'Webhook';
   }
 
   isStoredIn(version: string): boolean {
@@ -46,9 +53,32 @@ export class CustomResource {
     return path === '' ? undefined : path.split('.').slice(1);
   }
 
-  /** With the present defaults of the schema, and without the fields that it no longer has. */
-  asRead(object: JsonObject, version: string): JsonObject {
-    return conformed(object, this.#schema(version), true) as JsonObject;
+  withDefaults(object: JsonObject): JsonObject {
+    return defaulted(object, this.#schema(versionOf(object))) as JsonObject;
+  }
+
+  /** A stored object as it is read in `version`: with the present defaults, and without the fields that either schema lacks. */
+  asRead(object: JsonObject, version = versionOf(object)): JsonObject {
+    const decoded = this.withDefaults(this.#convert(object, versionOf(object)));
+    return version === versionOf(object) ? decoded : this.#convert(decoded, version);
+  }
+
+  /** An admitted object in the storage version. */
+  asStored(object: JsonObject): JsonObject {
+    const storage = this.#versions.find((version) => at(version, 'storage') === true);
+    return this.#convert(object, textAt(storage, 'name'));
+  }
+
+  get versions(): readonly string[] {
+    return this.#versions.map((version) => textAt(version, 'name'));
+  }
+
+  #convert(object: JsonObject, version: string): JsonObject {
+    if (this.#version(version) === undefined || this.converts(versionOf(object), version)) return object;
+    const schema = this.#schema(version);
+    const renamed = { ...object, apiVersion: `${this.resource.group}/${version}` };
+    const keepsAll = schema === undefined || at(this.#spec, 'preserveUnknownFields') === true;
+    return keepsAll ? renamed : (pruned(renamed, schema, { isRoot: true }) as JsonObject);
   }
 
   #version(name: string): Json | undefined {
@@ -62,24 +92,4 @@ export class CustomResource {
   #subresources(version: string): Json | undefined {
     return at(this.#version(version), 'subresources') ?? at(this.#spec, 'subresources');
   }
-}
-
-/** k8s.io/apiextensions-apiserver, pkg/apiserver/schema: pruning and defaulting. */
-function conformed(value: Json, schema: Json | undefined, isRoot = false): Json {
-  if (!isObject(schema)) return value;
-  if (isList(value)) return value.map((element) => conformed(element, at(schema, 'items')));
-  if (!isObject(value)) return value;
-  const [properties = {}, others] = [at(schema, 'properties'), at(schema, 'additionalProperties')];
-  const isResource = isRoot || at(schema, 'x-kubernetes-embedded-resource') === true;
-  const keepsUnknown = others !== undefined || at(schema, 'x-kubernetes-preserve-unknown-fields') === true;
-  const keys = new Set([...Object.keys(value), ...Object.keys(isObject(properties) ? properties : {})]);
-  const fields = [...keys].flatMap((key): [string, Json][] => {
-    const [given, field] = [at(value, key), at(properties, key)];
-    if (isResource && OBJECT_FIELDS.includes(key)) return given === undefined ? [] : [[key, given]];
-    const found = given === undefined ? at(field, 'default') : given;
-    return found === undefined || (field === undefined && !keepsUnknown)
-      ? []
-      : [[key, conformed(found, field ?? others)]];
-  });
-  return Object.fromEntries(fields);
 }

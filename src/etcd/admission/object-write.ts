@@ -5,7 +5,7 @@ import {
   normalise,
   textAt,
   withMember,
-  withoutNullTimestamps,
+  comparableSides,
   type Review,
   type CustomResource,
 } from '../../change/index.ts';
@@ -13,7 +13,7 @@ import type { ApiResource } from '../../kube/discovery.ts';
 import type { ObjectPlace, Operation } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ObjectKey } from './keys.ts';
-import { inVersion, versionOf } from './stored-object.ts';
+import { inVersion } from './stored-object.ts';
 
 /** A write to a governed object, in the terms of Kubernetes. */
 export interface ObjectWrite {
@@ -23,7 +23,7 @@ export interface ObjectWrite {
   readonly custom: CustomResource | undefined;
   /** `DELETE` also for the write that begins a deletion by setting its marks. */
   readonly operation: Exclude<Operation, 'CONNECT'>;
-  /** As the API server reads it, which is how a review shows it. Null for a creation. */
+  /** As it is stored; a custom resource as its CRD makes the API server read it. Null for a creation. */
   readonly before: JsonObject | null;
   /** Null if the key is deleted. */
   readonly after: JsonObject | null;
@@ -39,14 +39,6 @@ export function placeOf(
   { namespace, name }: ObjectKey,
 ): Omit<ObjectPlace, 'cluster'> {
   return { group, resource, namespace: group === '' && resource === 'namespaces' ? name : namespace, name };
-}
-
-/** With the defaults that the API server adds when it reads the object, and stores with the next write. */
-export function asRead(object: JsonObject, custom: CustomResource | undefined): JsonObject {
-  if (custom !== undefined) return custom.asRead(object, versionOf(object));
-  const labels = at(object, 'spec', 'template', 'metadata', 'labels');
-  if (object['kind'] !== 'Job' || labels === undefined || at(object, 'metadata', 'labels') !== undefined) return object;
-  return withMember(object, 'metadata', withMember(object['metadata'] as JsonObject, 'labels', labels));
 }
 
 /** The review that the API server would have sent for this write, if it was asked for in this version. */
@@ -74,7 +66,12 @@ export function normalSides(write: ObjectWrite): readonly [after: JsonObject, be
   const review = { ...reviewOf(write, resource.version), operation: 'UPDATE' as const };
   const normal = (object: JsonObject): JsonObject =>
     withMember(normalise(inVersion(object, resource.group, resource.version), review), 'status', object['status']);
-  return [withoutNullTimestamps(normal(asRead(after ?? {}, custom))), withoutNullTimestamps(normal(before ?? {}))];
+  const sidesFrom = (earlier: JsonObject) => comparableSides(normal(after ?? {}), normal(earlier), custom);
+  const sides = sidesFrom(before ?? {});
+  if (custom === undefined || before === null || write.operation !== 'DELETE') return sides;
+  // A deletion through another version marks the object as that version shows it.
+  const candidates = [sides, ...custom.versions.map((version) => sidesFrom(custom.asRead(before, version)))];
+  return candidates.find((pair) => differOnlyIn(...pair, ['metadata'])) ?? sides;
 }
 
 /** Whether two objects are equal but for these paths. */

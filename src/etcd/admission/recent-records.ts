@@ -6,6 +6,7 @@ import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import type { Store } from '../../store/index.ts';
+import type { ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { RecordUse } from '../ports.ts';
 
@@ -19,6 +20,8 @@ export type MainLeaves = Pick<Store, 'readLeaf' | 'state'>;
 export interface RecentRecord {
   readonly use: RecordUse;
   readonly attestation: ChangeAttestation;
+  /** It attested the change, and has its body. */
+  readonly node: ValidatorId;
   readonly isBreakGlass: boolean;
 }
 
@@ -40,6 +43,7 @@ export function* recentRecords(
       yield {
         use: { id: String(leaf), notAfterMs: timeMs + RECORD_VALID_MS },
         attestation: payload.attestation,
+        node: payload.node,
         isBreakGlass: record.result.code === 'GOVERNANCE_BREAK_GLASS',
       };
     leaf = previousLeaf(payload, record.prev, 'object', auditKey.object(place));

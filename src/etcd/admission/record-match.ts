@@ -1,4 +1,16 @@
-import { at, attest, hasStatedTraits, jsonEqual, textAt, type AttestContext, type Review } from '../../change/index.ts';
+import {
+  comparableSides,
+  redactedPair,
+  withMember,
+  at,
+  attest,
+  hasStatedTraits,
+  jsonEqual,
+  textAt,
+  type WholeChange,
+  type AttestContext,
+  type Review,
+} from '../../change/index.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -10,6 +22,9 @@ import {
   reviewOf,
   type ObjectWrite,
 } from './object-write.ts';
+import type { RecentRecord } from './recent-records.ts';
+import type { RecordBodies } from './record-bodies.ts';
+import { inVersion } from './stored-object.ts';
 
 type Paths = readonly (readonly string[])[];
 
@@ -25,16 +40,24 @@ const WRITABLE: ReadonlyMap<string, Paths> = new Map<string, Paths>([
 ]);
 
 /**
- * Whether the record admitted exactly this write. Any organisation's API server may have made up the review, its old object too. So the commitment is
- * computed again from the two stored values, and a subresource counts only for the fields that it can write.
+ * Whether the record admitted exactly this write: its uid, its revision and its result. Any organisation's API server may have made up the review, and
+ * policies go by what a review says has changed. So its old object must be the stored one too, and a subresource counts only for its own fields.
  */
-export function admits(record: ChangeAttestation, write: ObjectWrite, context: AttestContext): boolean {
-  const { attributes } = record;
+export function admits(
+  record: RecentRecord,
+  stored: ObjectWrite,
+  { context, bodies }: { readonly context: AttestContext; readonly bodies: RecordBodies },
+): boolean {
+  const { attributes, commitment } = record.attestation;
   const { operation, subresource, version, options } = attributes;
+  const write = {
+    ...stored,
+    before: stored.before && (stored.custom?.asRead(stored.before, version) ?? stored.before),
+  };
   if (subresource === 'binding') return isBinding(attributes, write);
   if (operation !== write.operation || attributes.uid !== uidOf(write)) return false;
   if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;
-  if (operation === 'UPDATE' && subresource === 'scale') return isScale(record, write, context);
+  if (operation === 'UPDATE' && subresource === 'scale') return isScale(record.attestation, write, context);
   if (operation === 'UPDATE' ? !keepsToFields(subresource, write) : subresource !== '') return false;
   if (isConverted(version, write))
     return hasStatedTraits(attributes, [write.before, write.after]) && fitsConverted(attributes, write);
@@ -43,12 +66,32 @@ export function admits(record: ChangeAttestation, write: ObjectWrite, context: A
     subresource,
     options: options === '' ? null : (JSON.parse(options) as JsonObject),
   };
-  const isCommitted = (rules: AttestContext): boolean =>
-    attest(review, rules).attestation.commitment.strict === record.commitment.strict;
-  // The redaction of a token Secret depends on the rules of its record.
+  // The redaction of a Secret depends on the rules of its record.
+  const rules = [
+    context,
+    ...(write.resource.kind === 'Secret' ? [{ ...context, appVersion: SINCE_VERSION.governedNamespaces }] : []),
+  ];
+  // Nearly every review shows exactly the two stored values. Its commitment proves that without the body.
+  if (rules.some((one) => attest(review, one).attestation.commitment.strict === commitment.strict)) return true;
+  const body = bodies.get(record);
+  return body !== undefined && rules.some((one) => showsSame(body, redactedPair(review, one), write));
+}
+
+/** The review may have defaults that the stored value lacks, another version of a custom resource, or fields of a newer Kubernetes. */
+function showsSame(
+  body: WholeChange,
+  [before, after]: ReturnType<typeof redactedPair>,
+  { resource, custom }: ObjectWrite,
+): boolean {
+  // As in the commitment, a deletion is not bound to the status.
+  const base = (object: JsonObject | null): JsonObject =>
+    after === null ? withMember(object ?? {}, 'status', undefined) : (object ?? {});
   return (
-    isCommitted(context) ||
-    (write.resource.kind === 'Secret' && isCommitted({ ...context, appVersion: SINCE_VERSION.governedNamespaces }))
+    jsonEqual(...comparableSides(base(body.old), base(before), custom)) &&
+    (after === null ||
+      jsonEqual(
+        ...comparableSides(custom ? inVersion(after, resource.group, resource.version) : after, body.new ?? {}, custom),
+      ))
   );
 }
 

@@ -9,6 +9,7 @@ import { FINDING_DETAIL_MAX } from '../../schema/limits.ts';
 import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { CreateStoreRules } from '../ports.ts';
 import { governanceOf } from './governance.ts';
+import { RecordBodies } from './record-bodies.ts';
 import { createWriteCheck } from './write-check.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
@@ -19,7 +20,7 @@ const REPORTS_MAX = 3;
 /** After the rules have changed, an honest sender may have signed by the old ones. */
 const SETTLED_AFTER_MS = 15_000;
 
-export const createStoreRules: CreateStoreRules = ({ config, cluster: name, host, own, clusterKey, log }) => {
+export const createStoreRules: CreateStoreRules = ({ config, cluster: name, host, own, clusterKey, findBody, log }) => {
   const cluster = name as ClusterId;
   const governance = governanceOf(host.app, cluster, config.webhook?.nodeAgents ?? []);
   const reported = new Map<OrgId, { readonly minute: number; readonly count: number }>();
@@ -64,6 +65,7 @@ export const createStoreRules: CreateStoreRules = ({ config, cluster: name, host
         store,
         main: host.app,
         leaves: host.store,
+        bodies: new RecordBodies(findBody),
         governance,
         context: { cluster, keys: deriveClusterKeys(key, sha256, hmacSha256), sha256, hmacSha256 },
         hurry: () => void host.allowedAreRecorded(),

@@ -1,4 +1,4 @@
-import { isObject, textAt } from '../../change/index.ts';
+import { versionOf, isObject, textAt } from '../../change/index.ts';
 import { parseJson } from '../../codec/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -35,7 +35,7 @@ export function isInPlace(object: JsonObject, { namespace, name }: ObjectKey, re
 
 export const groupOf = (apiVersion: string): string => apiVersion.slice(0, Math.max(0, apiVersion.lastIndexOf('/')));
 
-export const versionOf = (object: JsonObject): string => textAt(object, 'apiVersion').split('/').at(-1) ?? '';
+export { versionOf };
 
 export function inVersion(object: JsonObject, group: string, version: string): JsonObject {
   return { ...object, apiVersion: group === '' ? version : `${group}/${version}` };

@@ -15,8 +15,9 @@ import { COMPACTION_KEY, type CheckedStore, type ProposedWrite, type Verdict, ty
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
-import { approvesCertificate, asRead, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
+import { approvesCertificate, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
 import { recentRecords, type MainLeaves } from './recent-records.ts';
+import type { RecordBodies } from './record-bodies.ts';
 import { admits } from './record-match.ts';
 import { foreignUserReason } from './sender-users.ts';
 import { StoredCluster, type StoreReads } from './stored-cluster.ts';
@@ -35,6 +36,7 @@ export interface CheckDeps {
   readonly store: StoreReads & Pick<CheckedStore, 'barrier' | 'isUsed' | 'replaced'>;
   readonly main: MainState;
   readonly leaves: MainLeaves;
+  readonly bodies: RecordBodies;
   readonly governance: () => Governance;
   /** Without policies: a commitment of the strict binding depends on none. */
   readonly context: AttestContext;
@@ -72,7 +74,7 @@ export function createWriteCheck(deps: CheckDeps): WriteCheck {
   async function wait(write: ProposedWrite): Promise<Verdict> {
     await deps.store.barrier();
     const untilMs = performance.now() + deps.waitMs;
-    const progress = (): number => deps.main.info().height + deps.store.revision;
+    const progress = (): number => deps.main.info().height + deps.store.revision + deps.bodies.progress;
     let found = decide(write, true);
     for (let round = 0, seen = progress(); 'pending' in found; round += 1) {
       for (const precondition of found.preconditions ?? [])
@@ -122,7 +124,7 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   if (!isGoverned && !mayBeGate && !claims) return ACCEPTED;
   const stored = previous();
   if (typeof stored === 'string') return refused(`it replaces something that cannot be compared: ${stored}`);
-  const before = stored && asRead(stored, custom);
+  const before = stored && (custom?.asRead(stored) ?? stored);
   const version = versionOf(after ?? before ?? {});
   const sides = { before, after, operation: operationOf(before, after), revision: write.compare.equals };
   const change: ObjectWrite = { key, resource: { ...resource, version }, custom, ...sides };
@@ -222,8 +224,8 @@ function findRecord(
   const place = { cluster: context.cluster, ...placeOf(change.resource, change.key) };
   let pending = 'a policy governs this object, and the last minute has no admitted record of exactly this change';
   for (const record of recentRecords(main, leaves, place, deps.now())) {
-    const { use, attestation } = record;
-    if ((write.claimed && write.claimed.id !== use.id) || !admits(attestation, change, context)) continue;
+    const { use } = record;
+    if ((write.claimed && write.claimed.id !== use.id) || !admits(record, change, deps)) continue;
     const foreignUser = foreignUserReason(record, write.sender, main, governance);
     if (store.isUsed(use.id)) pending = `record ${use.id} was used before`;
     else if (foreignUser !== undefined) pending = foreignUser;

@@ -1,4 +1,11 @@
-import { referencesOf, textAt, isExcludedWrite, isTerminating, type Exclusion } from '../../change/index.ts';
+import {
+  DEFINITIONS,
+  referencesOf,
+  textAt,
+  isExcludedWrite,
+  isTerminating,
+  type Exclusion,
+} from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { isBefore, type AdmittedRecord } from './admitted-record.ts';
 import { NAMESPACES, type ControllerWriteCheck } from '../../kube/controller-write-check.ts';
@@ -12,13 +19,6 @@ export interface DeletionDeps extends Pick<TraceDeps, 'records' | 'exclusions' |
 }
 
 type Deletion = 'recorded' | 'uncompared' | 'deleted';
-
-const DEFINITIONS: ApiResource = {
-  ...NAMESPACES,
-  group: 'apiextensions.k8s.io',
-  resource: 'customresourcedefinitions',
-  kind: 'CustomResourceDefinition',
-};
 
 /**
  * Looks for a DELETE of the object, of its namespace, of its kind, or of its owner, or a finished eviction. `previous`: the version right before the

@@ -186,7 +186,7 @@ function textWith(
   isDeleting: boolean,
 ): (object: WatchedObject | JsonObject | null | undefined) => string {
   const textOf = (normal: JsonObject): string =>
-    canonicalText(comparable(approvedContent(isDeleting ? withoutDeletionMarks(normal) : normal, authorities)));
+    canonicalText(comparable(approvedContent(isDeleting ? withoutDeletionMarks(normal) : normal, authorities) ?? {}));
   return (given) => {
     if (given === null || given === undefined) return '';
     if (!isWatchedObject(given)) return textOf(given);

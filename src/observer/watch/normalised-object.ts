@@ -1,5 +1,5 @@
+import { mapAt, withMember, redactedObject, comparable, type AttestContext } from '../../change/index.ts';
 import { canonicalText, parseJson, toHex, utf8Encode } from '../../codec/index.ts';
-import { redactedObject, comparable, type AttestContext } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
@@ -77,7 +77,13 @@ export function objectPairOf(body: Uint8Array): { readonly old: JsonObject | nul
 
 /** Equal for two normalised objects without a difference that needs a record. */
 export function contentText(normal: JsonObject | null): string {
-  return canonicalText(comparable(normal));
+  if (normal === null) return 'null';
+  const content = comparable(normal);
+  if (content['kind'] !== 'Secret' || content['apiVersion'] !== 'v1') return canonicalText(content);
+  // Which annotations of a Secret are redacted depends on its values before and after a review, and an observer knows only one side.
+  return canonicalText(
+    mapAt(content, ['metadata'], (metadata) => withMember(metadata as JsonObject, 'annotations', undefined)),
+  );
 }
 
 export function contentHash(normal: JsonObject | null, { sha256 }: AttestContext): string {

@@ -1,34 +1,62 @@
 import { expect, test } from 'vitest';
-import { comparable } from '../../../../src/change/compare/comparable.ts';
-import type { Json } from '../../../../src/types/json.ts';
+import { comparableSides, CustomResource, jsonEqual } from '../../../../src/change/index.ts';
+import type { Plain } from '../reviews.ts';
 
-const same = (a: Json, b: Json): boolean => JSON.stringify(comparable(a)) === JSON.stringify(comparable(b));
-const job = (labels: Json | undefined, template: Json = { app: 'x' }): Json => ({
-  kind: 'Job',
-  metadata: { name: 'j', ...(labels === undefined ? {} : { labels }) },
-  spec: { template: { metadata: { labels: template } } },
-});
-const scaler = (apiVersion: string, annotations: Json | undefined): Json => ({
-  apiVersion,
-  kind: 'HorizontalPodAutoscaler',
-  metadata: { name: 'h', ...(annotations === undefined ? {} : { annotations }) },
-  spec: {},
-});
+const of =
+  (apiVersion: string, kind: string) =>
+  (spec: Plain, metadata: Plain = {}): Plain => ({ apiVersion, kind, metadata, spec });
+const [job, deployment, service] = [of('batch/v1', 'Job'), of('apps/v1', 'Deployment'), of('v1', 'Service')];
+const labelled = { template: { metadata: { labels: { app: 'x' } } } };
+const scaler = (version: string, note?: string) =>
+  of(`autoscaling/${version}`, 'HorizontalPodAutoscaler')(
+    {},
+    note === undefined ? {} : { annotations: { [`autoscaling.alpha.kubernetes.io/${note}`]: '[]' } },
+  );
+const set = (rollingUpdate: Plain) => of('apps/v1', 'StatefulSet')({ updateStrategy: { rollingUpdate } });
+const using = (memory: string, more = {}) => ({ resources: { requests: { memory } }, ...more });
+const pod = (requests: Plain) =>
+  of(
+    'v1',
+    'Pod',
+  )({
+    resources: { limits: { cpu: '1' }, requests: { cpu: '1', ...requests } },
+    initContainers: [using('256Mi', { restartPolicy: 'Always' }), using('768Mi')],
+    containers: [using('512Mi')],
+  });
 
-test.each<[string, boolean, Json, Json]>([
-  ['a Job gets the labels of its template when it is read', true, job(undefined), job({ app: 'x' })],
-  ['but no others', false, job(undefined), job({ app: 'y' })],
-  ['and none is taken away', false, job({ app: 'y' }), job(undefined)],
-  [
-    'autoscaling/v1 shows conditions as an annotation',
-    true,
-    scaler('autoscaling/v1', undefined),
-    scaler('autoscaling/v1', { 'autoscaling.alpha.kubernetes.io/conditions': '[]' }),
-  ],
-  ['but its metrics are what was asked for', false, scaler('autoscaling/v1', undefined), scaler('autoscaling/v1', { 'autoscaling.alpha.kubernetes.io/metrics': '[]' })],
-  ['in another version an annotation is one', false, scaler('autoscaling/v2', undefined), scaler('autoscaling/v2', { 'autoscaling.alpha.kubernetes.io/conditions': '[]' })],
-  ['annotations of a Secret are not compared', true, { kind: 'Secret', metadata: { name: 's', annotations: { a: 'b' } } }, { kind: 'Secret', metadata: { name: 's' } }],
-  ['those of everything else are', false, { kind: 'ConfigMap', metadata: { annotations: { a: 'b' } } }, { kind: 'ConfigMap', metadata: {} }],
-])('%s', (_what, expected, a, b) => {
-  expect(same(a, b)).toBe(expected);
+test.each<[string, boolean, read: Plain, admitted: Plain]>([
+  ['a Job gets the labels of its template', true, job(labelled, { labels: { app: 'x' } }), job(labelled)],
+  ['a Job gets no other labels', false, job(labelled, { labels: { app: 'y' } }), job(labelled)],
+  ['a Job loses no label', false, job(labelled), job(labelled, { labels: { app: 'y' } })],
+  ['a Deployment gets no labels', false, deployment(labelled, { labels: { app: 'x' } }), deployment(labelled)],
+  ['autoscaling/v1 shows conditions as an annotation', true, scaler('v1', 'conditions'), scaler('v1')],
+  ['the metrics of autoscaling/v1 are content', false, scaler('v1', 'metrics'), scaler('v1')],
+  ['every annotation of autoscaling/v2 is content', false, scaler('v2', 'conditions'), scaler('v2')],
+  ['an ExternalName has no traffic policy', true, service({ type: 'ExternalName' }), service({ type: 'ExternalName', internalTrafficPolicy: 'Local' })],
+  ['any other Service keeps its traffic policy', false, service({ type: 'ClusterIP' }), service({ type: 'ClusterIP', internalTrafficPolicy: 'Local' })],
+  ['an upgrade adds a default', true, set({ maxUnavailable: 1 }), set({})],
+  ['an upgrade adds no other value', false, set({ maxUnavailable: 2 }), set({})],
+  ['a Pod requests the peak of its containers', true, pod({ memory: '1Gi' }), pod({})],
+  ['a Pod requests no other amount', false, pod({ memory: '768Mi' }), pod({})],
+])('on read, %s', (_what, isSame, read, admitted) => {
+  expect(jsonEqual(...comparableSides(read, admitted))).toBe(isSame);
+}); // prettier-ignore
+
+const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
+
+test.each<[string, boolean, properties: Plain, later: Plain, earlier: Plain]>([
+  ['gets a new default', true, { a: { default: {}, properties: { b: { default: 1 } } } }, { a: { b: 1 } }, {}],
+  ['gets no other value', false, { a: { default: 1 } }, { a: 2 }, {}],
+  ['loses a field with its schema', true, {}, {}, { a: 1 }],
+  ['cannot gain a field that pruning hides', false, {}, { a: 1 }, {}],
+  ['loses a null that is no longer allowed', true, { a: {}, b: { default: 1 } }, { b: 1 }, { a: null, b: null }],
+  ['keeps an allowed null', false, { a: { nullable: true, default: 1 } }, { a: 1 }, { a: null }],
+  ['keeps the items of an open list', false, { a: { ...OPEN, items: { items: {} } } }, { a: [[{}]] }, { a: [[{ b: 1 }]] }],
+  ['is pruned again below a known field', true, { a: { ...OPEN, properties: { b: {} } } }, { a: { b: {}, c: 1 } }, { a: { b: { x: 1 }, c: 1 } }],
+  ['keeps the metadata of an embedded resource', false, { a: { 'x-kubernetes-embedded-resource': true } }, { a: {} }, { a: { metadata: {} } }],
+])('a custom resource %s', (_what, isSame, properties, later, earlier) => {
+  const versions = [{ name: 'v1', storage: true, schema: { openAPIV3Schema: { properties: { spec: { properties } } } } }];
+  const custom = new CustomResource({ spec: { group: 'example.com', versions } });
+  const widget = of('example.com/v1', 'Widget');
+  expect(jsonEqual(...comparableSides(widget(later), widget(earlier), custom))).toBe(isSame);
 }); // prettier-ignore

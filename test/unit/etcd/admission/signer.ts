@@ -1,5 +1,6 @@
 import { attest, hookEntryHash, webhookConfiguration, type Review } from '../../../../src/change/index.ts';
 import { governanceOf } from '../../../../src/etcd/admission/governance.ts';
+import { RecordBodies } from '../../../../src/etcd/admission/record-bodies.ts';
 import { createWriteCheck } from '../../../../src/etcd/admission/write-check.ts';
 import type { KeyRange, KeyValue, ProposedWrite, Verdict, WriteCheck } from '../../../../src/etcd/ports.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
@@ -25,6 +26,7 @@ export class Signer {
   catchUp = (): unknown => undefined;
   readonly #objects = new Map<string, KeyValue>();
   readonly #replaced: (KeyValue & { readonly ageMs: number })[] = [];
+  readonly #bodies = new Map<string, Uint8Array>();
   readonly #decided: DecidedChain;
   #node!: Node;
   #check!: WriteCheck;
@@ -71,6 +73,7 @@ export class Signer {
       },
       main,
       leaves,
+      bodies: new RecordBodies(async (hash) => this.#bodies.get(hash)),
       governance: governanceOf(main, CLUSTER, []),
       context,
       hurry: () => undefined,
@@ -106,7 +109,9 @@ export class Signer {
       ...more,
     };
     const rules = { ...context, appVersion: this.#node.app.info().appVersion, policies: this.chain.policies() };
-    const { admissionUid: _uid, ...change } = attest(review, rules).attestation;
+    const { attestation, body } = attest(review, rules);
+    const { admissionUid: _uid, ...change } = attestation;
+    this.#bodies.set(change.bodyHash, body);
     return { ...change, keyId: hashOf('cluster key') };
   }
 
