@@ -22,6 +22,7 @@ export {
 export { excludedWrites, isExcludedWrite } from './exclusions/excluded-writes.ts';
 export { isGuardPolicy } from './gate/guard-policy.ts';
 export { isTerminating, versionOf } from './metadata.ts';
+export { mayScale, type Scaling } from './workloads/autoscalers.ts';
 export { keepsWorkload } from './workloads/keeps-workload.ts';
 export { CustomResource, DEFINITIONS } from './compare/custom-resource.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';

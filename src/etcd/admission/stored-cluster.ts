@@ -1,4 +1,4 @@
-import { at, textAt, CustomResource, type ControllerPrecondition } from '../../change/index.ts';
+import { mayScale, CustomResource, type ControllerPrecondition } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -37,12 +37,9 @@ export class StoredCluster {
 
   /** Whether an autoscaler of the object may ask for this number. */
   isAutoscaled(kind: string, { namespace, name }: ObjectKey, replicas: number): boolean {
-    return this.#list(`horizontalpodautoscalers/${namespace}`).some((stored) => {
-      const autoscaler = objectOf(stored);
-      const target = (field: string): string => textAt(autoscaler, 'spec', 'scaleTargetRef', field);
-      const [min, max] = [at(autoscaler, 'spec', 'minReplicas') ?? 1, at(autoscaler, 'spec', 'maxReplicas')];
-      return target('kind') === kind && target('name') === name && replicas >= Number(min) && replicas <= Number(max);
-    });
+    return this.#list(`horizontalpodautoscalers/${namespace}`).some((stored) =>
+      mayScale(objectOf(stored), { kind, name, replicas }),
+    );
   }
 
   /** True if the store proves that no controller can have seen this. */
