@@ -15,8 +15,14 @@ interface Name {
   readonly name: string;
 }
 
-export async function readObject(http: KubeHttp, resource: ApiResource, name: Name): Promise<JsonObject | undefined> {
-  const list = await listOne(http, resource, name);
+/** With `revision`: the object as it was stored then, which the API server can read for about five minutes. */
+export async function readObject(
+  http: KubeHttp,
+  resource: ApiResource,
+  name: Name,
+  revision?: bigint,
+): Promise<JsonObject | undefined> {
+  const list = await listOne(http, resource, name, revision);
   const [found] = (list?.['items'] ?? []) as JsonObject[];
   return found === undefined ? undefined : withType(resource, found);
 }
@@ -30,9 +36,11 @@ async function listOne(
   http: KubeHttp,
   resource: ApiResource,
   { namespace, name }: Name,
+  revision?: bigint,
 ): Promise<JsonObject | undefined> {
   const path = pathOf(resource, resource.namespaced ? namespace : '', '');
-  return (await http.get(`${path}?fieldSelector=metadata.name%3D${encodeURIComponent(name)}`)) as
+  const exact = revision === undefined ? '' : `&resourceVersion=${revision}&resourceVersionMatch=Exact`;
+  return (await http.get(`${path}?fieldSelector=metadata.name%3D${encodeURIComponent(name)}${exact}`)) as
     JsonObject | undefined;
 }
 

@@ -23,6 +23,7 @@ const MIRRORS = {
 const OUTSIDE = [
   { apiGroups: [''], resources: ['namespaces', 'nodes'], verbs: READ },
   { apiGroups: ['admissionregistration.k8s.io'], resources: ['*'], verbs: READ },
+  { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: READ },
   { apiGroups: ['apiregistration.k8s.io'], resources: ['apiservices'], verbs: READ },
   { apiGroups: ['certificates.k8s.io'], resources: ['certificatesigningrequests'], verbs: READ },
 ];

@@ -1,10 +1,22 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Store } from '../../store/index.ts';
 import { contentHash, normalisedStored, type NormaliseDeps } from '../watch/normalised-object.ts';
 import type { ObjectVersion } from './tracked-object.ts';
 
+/** After a restart an observer reads the last minutes again, with the objects that were deleted in them. */
+const DELETED_KEPT_MS = 600_000;
+
+/** The last judged version of an object. */
+interface Judged {
+  readonly revision: string;
+  readonly hashes: readonly string[];
+  /** The version at which its problem was found, if it has one. */
+  readonly foundAt?: string;
+}
+
 /**
- * The content of objects that were accepted without a record: they are older than the gate or than their policy. A status update gives such an object
- * a newer resourceVersion, so after a restart only its content shows that nobody has changed it.
+ * Remembers objects whose content the log does not explain: they are older than the gate or than their policy, or a vote may ratify them. A status update
+ * gives such an object a newer resourceVersion, so after a restart only its content shows that nobody has changed it.
  */
 export class AcceptedContents {
   readonly #local: Store['local'];
@@ -15,22 +27,34 @@ export class AcceptedContents {
     this.#deps = deps;
   }
 
-  matches(uid: string, version: ObjectVersion): boolean {
-    const accepted = this.#local.json<readonly string[]>(keyOf(uid));
-    return accepted !== undefined && this.#hashesOf(version).some((hash) => accepted.includes(hash));
+  /** Whether this version was accepted before. A revision that was judged stays so, however the API server reads it today. */
+  matches(uid: string, version: ObjectVersion, acceptedThrough = 0n): boolean {
+    const judged = this.#local.json<Judged>(keyOf(uid));
+    if (judged === undefined) return false;
+    if (BigInt(judged.foundAt ?? 0) > acceptedThrough) return false;
+    return (
+      version.resourceVersion <= BigInt(judged.revision) ||
+      this.#hashesOf(version).some((hash) => judged.hashes.includes(hash))
+    );
   }
 
-  save(uid: string, version: ObjectVersion): void {
-    const text = JSON.stringify(this.#hashesOf(version));
+  save(uid: string, version: ObjectVersion, foundAt?: bigint): void {
+    const text = JSON.stringify({
+      revision: String(version.resourceVersion),
+      hashes: this.#hashesOf(version),
+      foundAt: foundAt?.toString(),
+    });
     if (this.#local.text(keyOf(uid)) !== text) this.#local.save(keyOf(uid), text);
   }
 
-  /** Follows what controllers make of an accepted object. Any other change ends its acceptance. */
-  update(uid: string, version: ObjectVersion, isDerived: boolean): void {
-    if (this.#local.text(keyOf(uid)) === undefined) return;
-    if (isDerived && !version.isDeleted) this.save(uid, version);
-    // This fails only while the node stops, and the next process then judges the version again.
-    else this.#local.delete(keyOf(uid)).catch(() => undefined);
+  /** For each judged version. */
+  update(uid: string, version: ObjectVersion, foundAt: bigint | undefined): void {
+    if (foundAt === undefined && this.#local.text(keyOf(uid)) === undefined) return;
+    if (!version.isDeleted) return this.save(uid, version, foundAt);
+    // This fails only while the node stops.
+    sleep(DELETED_KEPT_MS, undefined, { ref: false })
+      .then(() => this.#local.delete(keyOf(uid)))
+      .catch(() => undefined);
   }
 
   /** One for each served version. Values of Secrets enter only as keyed hashes. */

@@ -1,20 +1,13 @@
-import { isGated, isObservedOnly, operatorExclusion, textAt } from '../../change/index.ts';
-import { isChainError } from '../../errors/chain-error.ts';
-import type { OperatorWrites } from '../../types/chain.ts';
+import { isGated, isObservedOnly, textAt } from '../../change/index.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
-import type { AcceptedContents } from './accepted-contents.ts';
 import type { StartVerdict } from './api-server-starts.ts';
 import { isBootstrapVersion } from './bootstrap-versions.ts';
 import { FoundObjects } from './found-objects.ts';
-import { findingAfter, judge, type JudgeDeps, type Judgement } from './judge.ts';
-import { judgeObserved, type ObservedDeps } from './observed-only.ts';
-import type { OlderObjects } from './older-objects.ts';
-import { possibleWrites } from './open-writes.ts';
+import { isSound } from './judge.ts';
 import { ReadProgress } from './read-progress.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
-import type { ClusterScopes } from '../../views/cluster-scopes.ts';
 import type { ObjectSink } from '../watch/resource-watch.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import {
@@ -25,45 +18,23 @@ import {
   type ObjectVersion,
   type WatchedObject,
 } from './tracked-object.ts';
+import { VersionJudge, type Settled, type VersionDeps } from './version-judge.ts';
 
-/** A record nearly always arrives before the object is seen. Only after this time is it worth searching the whole log for a missing one. */
-const graceMs = 1_000;
-/** How long an approved version waits for its record after another one has replaced it. */
-const replacedMs = 30_000;
 /** How long deleted objects are remembered: longer than objects that were made from them wait. */
 const rememberedMs = 600_000;
 const judgeConcurrency = 16;
 
-interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
-  /** Data for kinds for which the API server calls no webhook. */
-  readonly observed: ObservedDeps;
-  /** The writes that the committee currently exempts for operators. */
-  readonly operators: () => readonly OperatorWrites[];
+interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
   /** The only ones that the gate covers; undefined: the whole cluster. */
   readonly namespaces: () => readonly string[] | undefined;
   /**
    * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no hook.
    */
   readonly acceptedThrough: (uid?: string) => bigint | undefined;
-  readonly contents?: AcceptedContents;
-  readonly older?: OlderObjects;
-  readonly scopes?: Pick<ClusterScopes, 'predatesScope' | 'isReported'>;
-  /**
-   * True once this node has executed everything that was decided before the call; false if the log is unavailable now.
-   * Whatever the API server stored was decided before it was seen here. So a version that still has no record then has
-   * none.
-   */
-  readonly caughtUp: () => Promise<boolean>;
-  /** Whether the record of a version that was seen at this time may still come, because a ticket admitted it without a quorum. */
-  readonly isLate?: (name: ObjectName, seenMs: number) => boolean;
-  /** How long after a change was stored its record usually arrives; 0 unless given. */
-  readonly recordedAfterMs?: () => number;
   /** Whether the start of an API server explains a write of its built-in objects; never, unless given. */
   readonly startVerdict?: (found: FoundAt) => StartVerdict;
   /** There is something to report. */
   readonly onFound?: () => void;
-  /** Milliseconds of a clock that never jumps. */
-  readonly now: () => number;
 }
 
 /**
@@ -73,7 +44,8 @@ interface Deps extends Omit<JudgeDeps, 'known' | 'operators' | 'lastJudged'> {
  * observer that is behind the log reports nothing: it first executes everything that was decided when it saw the object.
  */
 export class Attribution implements ObjectSink {
-  readonly #deps: Deps & Omit<JudgeDeps, 'operators'>;
+  readonly #deps: Deps;
+  readonly #judge: VersionJudge;
   /** Uids of objects that were judged and have gone. */
   readonly #gone = new RecentKeys(rememberedMs);
   readonly #uids = new Map<string, TrackedObject>();
@@ -91,14 +63,11 @@ export class Attribution implements ObjectSink {
   #defect = '';
   #working = false;
   #again = false;
-  /** Everything that was decided before this time is executed here. */
-  #caughtUpMs = -Infinity;
-  #isBehind = false;
-  #catchingUp = false;
 
   constructor(deps: Deps) {
     const lastJudged = (uid: string): WatchedObject | undefined => this.#uids.get(uid)?.base?.values().next().value;
-    this.#deps = { ...deps, known: (uid) => this.#known(uid), lastJudged };
+    this.#deps = deps;
+    this.#judge = new VersionJudge({ ...deps, known: (uid) => this.#known(uid), lastJudged }, this.#progress);
     this.#found = new FoundObjects((uid) => deps.acceptedThrough(uid) ?? 0n, deps.startVerdict);
   }
 
@@ -281,12 +250,13 @@ export class Attribution implements ObjectSink {
     } finally {
       this.#working = false;
     }
-    if (this.#isBehind) void this.#catchUp();
+    // The next call reports an error.
+    void this.#judge.catchUp(() => this.evaluate().catch(() => undefined));
   }
 
   async #round(): Promise<void> {
     if (this.#deps.acceptedThrough() === undefined || this.#deps.context() === undefined) return;
-    this.#isBehind = false;
+    this.#judge.beginRound();
     const queue = [...this.#busy];
     let defect = '';
     const work = async (): Promise<void> => {
@@ -305,8 +275,8 @@ export class Attribution implements ObjectSink {
     for (let version = tracked.waiting[0]; version !== undefined; version = tracked.waiting[0]) {
       const judgement =
         version.resourceVersion <= accepted
-          ? this.#withoutRecord(tracked, version)
-          : await this.#judge(tracked, version);
+          ? this.#judge.accept(tracked, version)
+          : await this.#judge.verdict(tracked, version);
       if (judgement === 'wait' || this.#objects.get(key) !== tracked) return;
       tracked.waiting = tracked.waiting.filter((other) => other !== version);
       this.#settle(key, tracked, version, judgement);
@@ -314,75 +284,10 @@ export class Attribution implements ObjectSink {
     if (this.#busy.get(key) === tracked && tracked.waiting.length === 0) this.#busy.delete(key);
   }
 
-  /**
-   * Judges one version. It reports a problem only after everything that was decided when the version was seen has been executed
-   * here.
-   */
-  async #judge(tracked: TrackedObject, version: ObjectVersion): Promise<'wait' | Settled> {
-    // Its record comes with the next block: until then, judging it would only cost time.
-    if (this.#deps.now() - version.seenMs < (this.#deps.recordedAfterMs?.() ?? 0)) return 'wait';
-    // Another served version may still show a difference.
-    if (!this.#progress.isReadTo(tracked.name, version.resourceVersion)) return 'wait';
-    const isFirstSight = tracked.base === undefined && !version.isDeleted;
-    if (isFirstSight && this.#deps.contents?.matches(tracked.uid, version) === true) return 'derived';
-    // Read before the log, because later arrivals were not checked.
-    const caughtUpMs = this.#caughtUpMs;
-    const operators = this.#deps.operators().map(operatorExclusion);
-    const deps = { ...this.#deps, exclusions: [...this.#deps.exclusions, ...operators], operators };
-    const judging = isObservedOnly(tracked.name.group) ? judgeObserved : judge;
-    const judgement = await judging(deps, tracked, version).catch((error: unknown) => {
-      // The API server or another node did not answer: the next round asks again.
-      if (isChainError(error)) return 'wait' as const;
-      throw error;
-    });
-    if (judgement === 'wait' || judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared')
-      return judgement;
-    if (judgement === 'waiting') return 'wait';
-    if (version.isOld && typeof judgement !== 'object') return 'recorded';
-    const waitedMs = this.#deps.now() - version.seenMs;
-    if (waitedMs < graceMs) return 'wait';
-    if (caughtUpMs <= version.seenMs) {
-      this.#isBehind = true;
-      version.behindMs ??= this.#deps.now();
-      return 'wait';
-    }
-    if (typeof judgement === 'object') {
-      this.#deps.observed.attest(judgement.approved);
-      return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
-    }
-    const { scopes, observed, older, needsNoRecord } = this.#deps;
-    const isUnrecorded = judgement === 'no-record' || judgement === 'unjustified' || judgement === 'absent';
-    if (isFirstSight && isUnrecorded && older?.has(version)) return this.#withoutRecord(tracked, version);
-    const writes = possibleWrites(tracked, version);
-    if (writes.every((write) => needsNoRecord?.(write))) return this.#withoutRecord(tracked, version);
-    if (writes.some((write) => scopes?.predatesScope(write, version.resourceVersion)) && !observed.isFound(tracked.uid))
-      return scopes?.isReported() === true ? this.#withoutRecord(tracked, version) : 'wait';
-    if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
-    return findingAfter(waitedMs, judgement) ?? 'wait';
-  }
-
-  /** For a version that needs no record. */
-  #withoutRecord({ uid }: TrackedObject, version: ObjectVersion): 'derived' {
-    this.#deps.contents?.save(uid, version);
-    return 'derived';
-  }
-
-  async #catchUp(): Promise<void> {
-    if (this.#catchingUp) return;
-    this.#catchingUp = true;
-    const askedMs = this.#deps.now();
-    const isDone = await this.#deps.caughtUp().catch(() => false);
-    this.#catchingUp = false;
-    if (!isDone) return;
-    this.#caughtUpMs = askedMs;
-    // The next call reports the error.
-    await this.evaluate().catch(() => undefined);
-  }
-
   #settle(key: string, tracked: TrackedObject, version: ObjectVersion, judgement: Settled): void {
     this.#compared += 1;
     if (judgement === 'uncompared') this.#uncompared += 1;
-    const isFound = judgement !== 'recorded' && judgement !== 'derived' && judgement !== 'uncompared';
+    const isFound = !isSound(judgement);
     // A version that follows from a wrong one is wrong too, but is not reported again.
     const stays = judgement === 'derived' && !version.isDeleted && !this.#isAccepted(tracked.problem, version);
     const kept = stays ? tracked.problem : undefined;
@@ -391,7 +296,7 @@ export class Attribution implements ObjectSink {
       : kept;
     if (tracked.problem !== undefined && tracked.problem !== found) this.#found.keepPast(tracked.problem);
     tracked.problem = found;
-    this.#deps.contents?.update(tracked.uid, version, judgement === 'derived' && found === undefined);
+    this.#deps.contents?.update(tracked.uid, version, found?.at);
     this.#found.setPresent(key, found);
     if (isFound) {
       this.#named.add(nameKey(tracked.name), this.#deps.now());
@@ -424,8 +329,6 @@ export class Attribution implements ObjectSink {
     return problem === undefined || problem.at <= accepted || resourceVersion <= accepted;
   }
 }
-
-type Settled = Exclude<Judgement, 'unreachable' | 'waiting' | 'absent'>;
 
 function isOf({ group, resource }: ApiResource, name: ObjectName): boolean {
   return name.group === group && name.resource === resource;

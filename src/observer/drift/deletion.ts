@@ -75,7 +75,7 @@ async function deletionOfContainer(
 }
 
 /** An observer of some namespaces may not read cluster-scoped objects. */
-function unlessForbidden(error: unknown): undefined {
+export function unlessForbidden(error: unknown): undefined {
   if (isChainError(error, 'CLUSTER_REQUEST') && error.payload.reason === 'HTTP 403') return undefined;
   throw error;
 }

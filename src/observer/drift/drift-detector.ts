@@ -1,8 +1,7 @@
-import { textAt, type AttestContext } from '../../change/index.ts';
+import type { AttestContext } from '../../change/index.ts';
 import { holdsForAnybody } from '../../governance/match.ts';
 import { apiServerProcess } from '../../kube/api-server-process.ts';
 import { readObject } from '../../kube/consistent-read.ts';
-import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { FoundObject } from '../../modules/findings/types.ts';
 import { batchDelayMs } from '../../replica/pool/mempool.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -17,6 +16,7 @@ import type { AdmittedRecord } from './admitted-record.ts';
 import { ApiServerStarts } from './api-server-starts.ts';
 import { Attribution } from './attribution.ts';
 import type { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
+import { isScaled, wasScaled } from './autoscalers.ts';
 import { LateTickets } from './late-tickets.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
 import { OlderObjects } from './older-objects.ts';
@@ -167,7 +167,12 @@ function attributionOf(
         { ...name, cluster: log.cluster },
         object,
       ),
-    isScaled: (namespace, kind, name) => isScaled(http, namespace, kind, name),
+    isScaled: (namespace, scaling) => isScaled(http, namespace, scaling),
+    recheck: {
+      readAt: (resource, name, revision) => readObject(http, resource, name, revision),
+      wasScaled: (tracked, version, scaling) =>
+        wasScaled(records, tracked, version, scaling, Date.now() - (now() - version.seenMs)),
+    },
     isExcused: async (mutated) => settings.podsRewritten === true || mutators.isExcused(mutated),
     verdicts: mutators.verdicts,
     caughtUp,
@@ -178,15 +183,4 @@ function attributionOf(
     onFound,
     now,
   });
-}
-
-/** Whether an autoscaler of the namespace sets the replicas of this object. */
-async function isScaled(http: KubeHttp, namespace: string, kind: string, name: string): Promise<boolean> {
-  const path = `/apis/autoscaling/v2/namespaces/${encodeURIComponent(namespace)}/horizontalpodautoscalers`;
-  const list = (await http.get(path)) as JsonObject | undefined;
-  return ((list?.['items'] ?? []) as JsonObject[]).some(
-    (item) =>
-      textAt(item, 'spec', 'scaleTargetRef', 'kind') === kind &&
-      textAt(item, 'spec', 'scaleTargetRef', 'name') === name,
-  );
 }

@@ -1,20 +1,16 @@
-import { canonicalText } from '../../codec/index.ts';
 import {
   keepsWorkload,
-  textAt,
-  withoutLastApplied,
   excludedWrites,
   isExcludedWrite,
-  withoutNullTimestamps,
   withoutPartialWrites,
   isTerminating,
-  type Exclusion,
   type PartialWrites,
 } from '../../change/index.ts';
 import type { FoundReason } from '../../modules/findings/types.ts';
-import type { Json, JsonObject } from '../../types/json.ts';
+import type { JsonObject } from '../../types/json.ts';
 import type { AdmittedRecord } from './admitted-record.ts';
 import { isBootstrapRole } from './bootstrap-versions.ts';
+import { canFollow, canFollowInSteps, type UpdateDeps } from './controller-updates.ts';
 import { deletionOf, type DeletionDeps } from './deletion.ts';
 import type { Verdicts } from '../mutators/verdicts.ts';
 import { contentText } from '../watch/normalised-object.ts';
@@ -30,16 +26,9 @@ import {
   type TrackedObject,
 } from './tracked-object.ts';
 
-export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, RecordDeps {
-  /**
-   * The exclusions that a vote has added for operators. Operators may write what they like, so it is not compared with
-   * an owner or its template.
-   */
-  readonly operators: readonly Exclusion[];
+export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, RecordDeps, UpdateDeps {
   readonly verdicts?: Pick<Verdicts, 'unexcusedAt' | 'forget'>;
   readonly isUnvotedEviction?: (name: ObjectName, object: JsonObject) => Promise<boolean>;
-  /** Whether an autoscaler sets the replicas of this object. */
-  readonly isScaled: (namespace: string, kind: string, name: string) => Promise<boolean>;
 }
 
 /**
@@ -49,6 +38,9 @@ export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, Record
  * unless more of the log changes that.
  */
 export type Judgement = 'recorded' | 'derived' | 'uncompared' | 'unreachable' | 'waiting' | 'absent' | FoundReason;
+
+export const isSound = (judgement: Judgement): judgement is 'recorded' | 'derived' | 'uncompared' =>
+  judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared';
 
 /** How long to wait for a body from a connected node that attested it. A loaded machine needs seconds to send one. */
 const withheldMs = 20_000;
@@ -72,8 +64,12 @@ export async function judge(deps: JudgeDeps, tracked: TrackedObject, version: Ob
   const judgement = await judgeWrite(deps, tracked, version);
   const [shown] = version.objects.values();
   const foundAt = deps.verdicts?.unexcusedAt(tracked.uid) ?? 0n;
-  const isSound = judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared';
-  if (!isSound || version.isDeleted || shown === undefined || foundAt <= (deps.acceptedThrough(tracked.uid) ?? 0n))
+  if (
+    !isSound(judgement) ||
+    version.isDeleted ||
+    shown === undefined ||
+    foundAt <= (deps.acceptedThrough(tracked.uid) ?? 0n)
+  )
     return judgement;
   // An admitted write of a label does not repair a Pod that still runs something else than its template.
   const isOwned = controllerOf(shown.resource, tracked.name.name, shown.object) !== undefined;
@@ -155,7 +151,10 @@ async function followsFrom(
     const before = base?.get(served)?.object;
     if (before === undefined) continue;
     if (await canFollow(deps, name, resource, object, before)) return true;
-    if (partial.hasGap && (await canFollow(deps, name, resource, ...withoutPartialWrites(partial, object, before))))
+    if (
+      partial.hasGap &&
+      (await canFollowInSteps(deps, name, resource, ...withoutPartialWrites(partial, object, before)))
+    )
       return true;
   }
   return false;
@@ -173,7 +172,7 @@ async function followsFromRecord(
 ): Promise<boolean> {
   for await (const { resource, ...sides } of recordedObjects(deps, whole, version)) {
     const [after, before] = withoutPartialWrites(partial, sides.after, sides.before);
-    if (contentText(after) === contentText(before) || (await canFollow(deps, name, resource, after, before)))
+    if (contentText(after) === contentText(before) || (await canFollowInSteps(deps, name, resource, after, before)))
       return true;
   }
   return false;
@@ -210,47 +209,4 @@ async function adoptionOf(
   if (controllerOf(resource, name.name, before)?.uid === controller.uid) return 'derived';
   const found = await trace(deps, name, resource, object);
   return found === 'traced' ? 'derived' : found === 'untraced' ? 'unjustified' : found;
-}
-
-async function canFollow(
-  { exclusions, operators, isScaled }: JudgeDeps,
-  { namespace, name }: ObjectName,
-  resource: ApiResource,
-  object: JsonObject,
-  oldObject: JsonObject,
-): Promise<boolean> {
-  // A version that changed only last-applied-configuration is not judged, so the old object may be from before it.
-  const after = withoutLastApplied(withoutNullTimestamps(object));
-  const before = withoutLastApplied(withoutNullTimestamps(oldObject));
-  if (isExcludedWrite(operators, 'UPDATE', resource, after, before)) return true;
-  if (!keepsWorkload(resource, after, before)) return false;
-  if (isExcludedWrite(exclusions, 'UPDATE', resource, after, before)) return true;
-  const scaled = withReplicasOf(after, before);
-  if (scaled === undefined) return false;
-  // An autoscaler and a controller's bookkeeping may both have come since.
-  const isRest =
-    canonicalText(stable(scaled)) === canonicalText(stable(before)) ||
-    isExcludedWrite(exclusions, 'UPDATE', resource, scaled, before);
-  if (isRest && isExcludedWrite(operators, 'UPDATE', resource, scaled, before, ['scale'])) return true;
-  return isRest && (await isScaled(namespace, textAt(after, 'kind'), name));
-}
-
-/** The object with the number of replicas of another one; undefined if they are equal. */
-function withReplicasOf(object: JsonObject, other: JsonObject): JsonObject | undefined {
-  const replicas = replicasOf(other);
-  const spec = object['spec'];
-  if (replicas === undefined || replicas === replicasOf(object) || spec === null || typeof spec !== 'object')
-    return undefined;
-  return { ...object, spec: { ...(spec as JsonObject), replicas } };
-}
-
-function replicasOf(object: JsonObject): Json | undefined {
-  const spec = object['spec'];
-  return spec !== null && typeof spec === 'object' ? (spec as JsonObject)['replicas'] : undefined;
-}
-
-function stable(object: JsonObject): Json {
-  const { metadata, status: _status, ...rest } = object as Record<string, Json>;
-  const { resourceVersion: _v, generation: _g, managedFields: _m, ...kept } = (metadata ?? {}) as Record<string, Json>;
-  return { ...rest, metadata: kept };
 }

@@ -1,4 +1,11 @@
-import { at, requestedReplicas, withoutPartialWrites, type PartialWrites } from '../../change/index.ts';
+import {
+  comparableSides,
+  at,
+  requestedReplicas,
+  withoutPartialWrites,
+  type CustomResource,
+  type PartialWrites,
+} from '../../change/index.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { isBefore, type AdmittedRecord, type BodyAnswer } from './admitted-record.ts';
@@ -14,6 +21,8 @@ import type { TraceDeps } from './owner-chain.ts';
 import type { ObjectVersion, WatchedObject, TrackedObject } from './tracked-object.ts';
 
 export interface RecordDeps extends NormaliseDeps, Pick<TraceDeps, 'records'> {
+  /** The object's CRD, if it has been read. */
+  readonly custom?: CustomResource | undefined;
   readonly body: (record: AdmittedRecord) => Promise<BodyAnswer>;
   /** Called when a version is exactly what a record admitted. `isNext`: it is known to follow directly on the reviewed version. */
   readonly stored?: ((record: AdmittedRecord, isNext: boolean) => void) | undefined;
@@ -124,7 +133,7 @@ function isNeeded(
 
 /** An object of the cluster, and the one in a record of the whole object, in the same form. That of a DELETE is the one before it. */
 export function comparablePair(
-  deps: NormaliseDeps,
+  deps: RecordDeps,
   { attestation }: AdmittedRecord,
   body: Uint8Array,
   seen: WatchedObject,
@@ -132,9 +141,14 @@ export function comparablePair(
   const { operation, subresource } = attestation.attributes;
   const { old, new: changed } = objectPairOf(body);
   const stored = normalisedStored(deps, seen, operation === 'CREATE' ? 'CREATE' : 'UPDATE', old);
-  if (subresource === '' || changed === null) return { stored, recorded: changed ?? old };
-  // This body also has a status that the form of a stored object leaves out.
-  return { stored, recorded: normalisedStored(deps, { resource: seen.resource, object: changed }, 'UPDATE', old) };
+  // The body of a subresource also has a status that the form of a stored object leaves out.
+  const recorded =
+    subresource === '' || changed === null
+      ? (changed ?? old)
+      : normalisedStored(deps, { resource: seen.resource, object: changed }, 'UPDATE', old);
+  if (stored === null || recorded === null) return { stored, recorded };
+  const sides = comparableSides(stored, recorded, deps.custom);
+  return { stored: sides[0], recorded: sides[1] };
 }
 
 /** Whether the version differs from the last judged one only in bookkeeping, and in what these writes explain. */

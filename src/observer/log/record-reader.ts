@@ -3,7 +3,7 @@ import type { AdmittedRecord, BodyAnswer } from '../drift/admitted-record.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
-import { previousLeaf } from '../../ledger/audit-index.ts';
+import { changesOf, previousLeaf } from '../../ledger/audit-index.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { Store } from '../../store/index.ts';
@@ -26,6 +26,14 @@ export interface RecordSources {
   readonly findBody: (hash: Hash, likely?: readonly ValidatorId[]) => Promise<Uint8Array | undefined>;
   readonly keepBody: (hash: Hash, bytes: Uint8Array, orgs: readonly OrgId[]) => Promise<void>;
   readonly bodyOrgs: () => readonly OrgId[];
+}
+
+interface LoggedWrite {
+  readonly leaf: number;
+  readonly timeMs: number;
+  readonly attributes: ChangeAttributes;
+  /** Otherwise one node has recorded it, without its content. */
+  readonly isAdmitted: boolean;
 }
 
 /** The changes that the log admitted for an object of the cluster, with their bodies. */
@@ -69,6 +77,23 @@ export class RecordReader {
       }
       leaf = previousLeaf(payload, prev, 'object', wanted);
     }
+  }
+
+  /** The writes in the leaves about an object or its namespace, newest first, down to the leaf `from`; ends with null if there are too many. */
+  async *writes(by: 'object' | 'namespace', name: ObjectName, from = 0): AsyncGenerator<LoggedWrite | null, void> {
+    const { cluster, store } = this.#deps;
+    const key = by === 'object' ? auditKey.object({ cluster, ...name }) : auditKey.namespace(cluster, name.namespace);
+    const leaves = store.index(by, key, { from, limit: leavesMax });
+    for (const [i, leaf] of leaves.entries()) {
+      if (i % leavesPerBatch === 0) await new Promise(setImmediate);
+      const read = recordAt(store, leaf);
+      if (read === undefined || !['ADMITTED', 'RECORDED'].includes(read.result.decision)) continue;
+      const timeMs = blockTimeMs(store, store.state(read.height)?.logSize ?? 0) ?? 0;
+      for (const attributes of changesOf(payloadOf(read)).toReversed())
+        if (attributes.namespace === name.namespace)
+          yield { leaf, timeMs, attributes, isAdmitted: read.result.decision === 'ADMITTED' };
+    }
+    if (leaves.length === leavesMax) yield null;
   }
 
   /** Keeps a compared body: the nodes that attested it may be away when it is compared again. */

@@ -189,6 +189,9 @@ test('P4 an object that was accepted without a record stays accepted after a res
   expect(await afterRestart(configMap(12))).toEqual([]);
   expect(await afterRestart(configMap(13, { data: { key: 'b' } }))).toEqual(['x no-record 13']);
   expect(await afterRestart(configMap(14))).toEqual(['x no-record 14']);
+  accepted = 14n;
+  expect(await afterRestart(configMap(15)), 'ratified').toEqual([]);
+  expect(await afterRestart(configMap(15, { data: { key: 'a', newDefault: '' } })), 'same revision').toEqual([]);
 });
 
 test('P4 an object that is older than the gate needs no record, but only when its namespace is first compared', async () => {

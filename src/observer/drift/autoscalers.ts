@@ -1,0 +1,85 @@
+import { listAt } from '../../change/json.ts';
+import { mayScale, type Scaling } from '../../change/index.ts';
+import { pathOf } from '../../codec/object-path.ts';
+import type { KubeHttp } from '../../kube/kube-http.ts';
+import { revisionOf } from '../../kube/resource-version.ts';
+import type { RecordReader } from '../log/record-reader.ts';
+import { objectPairOf } from '../watch/normalised-object.ts';
+import type { ObjectName, ObjectVersion, TrackedObject } from './tracked-object.ts';
+
+const AUTOSCALERS = { group: 'autoscaling', resource: 'horizontalpodautoscalers' };
+const CONTROLLER = 'system:serviceaccount:kube-system:horizontal-pod-autoscaler';
+/** The controller may still act on an autoscaler that has just changed, and the record of its write comes later still. */
+const IN_FLIGHT_MS = 15_000;
+
+/** Whether a present autoscaler of the namespace may ask for this. */
+export async function isScaled(http: KubeHttp, namespace: string, scaling: Scaling): Promise<boolean> {
+  const list = await http.get(pathOf({ ...AUTOSCALERS, version: 'v2' }, namespace, ''));
+  return listAt(list, 'items').some((autoscaler) => mayScale(autoscaler, scaling));
+}
+
+/**
+ * The same for autoscalers that were changed or deleted after the object's last admitted change. The record of the controller's write is one node's
+ * word. It says when the write was made, but does not overrule the target and the bounds that were admitted. `seenAtMs`: by the wall clock.
+ */
+export async function wasScaled(
+  records: RecordReader,
+  tracked: TrackedObject,
+  version: ObjectVersion,
+  scaling: Scaling,
+  seenAtMs: number,
+): Promise<boolean> {
+  const { since, isRecorded } = await lastWrites(records, tracked, version);
+  const fromMs = isRecorded || version.previous === null ? 0 : seenAtMs - IN_FLIGHT_MS;
+  const { namespace } = tracked.name;
+  const checked = new Set<string>();
+  for await (const write of records.writes('namespace', tracked.name, since)) {
+    if (write === null) return isRecorded;
+    if (write.timeMs < fromMs) break;
+    const { group, resource, subresource, operation, name } = write.attributes;
+    if (group !== AUTOSCALERS.group || resource !== AUTOSCALERS.resource || subresource !== '') continue;
+    // The log has no content of what an exempt operator or an open zone let through.
+    if (!write.isAdmitted && operation === 'UPDATE' && isRecorded) return true;
+    if (checked.has(name)) continue;
+    checked.add(name);
+    if ((await hadBounds(records, { ...AUTOSCALERS, namespace, name }, scaling, since)) ?? isRecorded) return true;
+  }
+  return false;
+}
+
+/** The leaf of the last admitted change before this version, and whether a scaling by the controller is recorded after it. */
+async function lastWrites(
+  records: RecordReader,
+  { name, uid }: TrackedObject,
+  version: ObjectVersion,
+): Promise<{ readonly since: number; readonly isRecorded: boolean }> {
+  let isRecorded = false;
+  for await (const write of records.writes('object', name)) {
+    if (write?.attributes.uid !== uid) continue;
+    const { operation, subresource, user, resourceVersion } = write.attributes;
+    if (operation === 'DELETE' || (revisionOf(resourceVersion) ?? 0n) >= version.resourceVersion) continue;
+    if (write.isAdmitted && ['', 'scale'].includes(subresource)) return { since: write.leaf, isRecorded };
+    isRecorded ||= subresource === 'scale' && user === CONTROLLER && [null, resourceVersion].includes(version.previous);
+  }
+  return { since: 0, isRecorded };
+}
+
+/** Whether the autoscaler permitted the scaling at some time after this leaf; undefined if its content is not in the log. */
+async function hadBounds(
+  records: RecordReader,
+  name: ObjectName,
+  scaling: Scaling,
+  since: number,
+): Promise<boolean | undefined> {
+  let answer: false | undefined;
+  for await (const record of records.of(name)) {
+    const body = record === null ? 'gone' : await records.body(record);
+    if (record === null || typeof body === 'string') return undefined;
+    const change = objectPairOf(body);
+    if (mayScale(change.new, scaling)) return true;
+    if (record.leaf < since) return false;
+    if (mayScale(change.old, scaling)) return true;
+    answer = false;
+  }
+  return answer;
+}

@@ -1,0 +1,50 @@
+import { CustomResource, DEFINITIONS, textAt, type Scaling } from '../../change/index.ts';
+import { isChainError } from '../../errors/chain-error.ts';
+import type { ApiResource } from '../../kube/discovery.ts';
+import type { JsonObject } from '../../types/json.ts';
+import { unlessForbidden } from './deletion.ts';
+import { judge, type JudgeDeps, type Judgement } from './judge.ts';
+import type { ObjectName, ObjectVersion, TrackedObject, WatchedObject } from './tracked-object.ts';
+
+export interface RecheckDeps {
+  readonly readAt: (resource: ApiResource, name: ObjectName, revision: bigint) => Promise<JsonObject | undefined>;
+  readonly wasScaled: (tracked: TrackedObject, version: ObjectVersion, scaling: Scaling) => Promise<boolean>;
+}
+
+/**
+ * Judges a version again before it becomes a finding, with what costs too much for every version: its CRD, former autoscalers, and a new read of the
+ * revision before it. An upgrade or a changed CRD changes how a stored object is read, and no watch shows that until the object's next write.
+ */
+export async function recheck(
+  deps: JudgeDeps & RecheckDeps,
+  tracked: TrackedObject,
+  version: ObjectVersion,
+): Promise<Judgement> {
+  const { group, resource } = tracked.name;
+  const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
+  const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;
+  const custom = definition && new CustomResource(definition);
+  const reread = async ([served, shown]: [string, WatchedObject]): Promise<[string, WatchedObject]> => {
+    const object = (await readPrevious(deps, shown.resource, tracked.name, version)) ?? custom?.asRead(shown.object);
+    return [served, { ...shown, object: object ?? shown.object }];
+  };
+  if (tracked.base !== undefined) tracked.base = new Map(await Promise.all([...tracked.base].map(reread)));
+  const isScaled: JudgeDeps['isScaled'] = async (namespace, scaling) =>
+    (await deps.isScaled(namespace, scaling)) || deps.wasScaled(tracked, version, scaling);
+  return judge({ ...deps, custom, isScaled }, tracked, version);
+}
+
+/** Only if it is the revision that was judged. A failed read must not hold back a finding. */
+async function readPrevious(
+  { readAt }: RecheckDeps,
+  resource: ApiResource,
+  name: ObjectName,
+  { previous, resourceVersion }: ObjectVersion,
+): Promise<JsonObject | undefined> {
+  if (previous === null) return undefined;
+  const object = await readAt(resource, name, resourceVersion - 1n).catch((error: unknown) => {
+    if (!isChainError(error)) throw error;
+    return undefined;
+  });
+  return textAt(object, 'metadata', 'resourceVersion') === previous ? object : undefined;
+}
