@@ -18,6 +18,7 @@ import {
 import { conditionEvaluator } from './cel/evaluator.ts';
 import type { ClusterKeys } from './cluster-key.ts';
 import { GROUPS_BYTES_MAX, OPTIONS_CHARS_MAX } from './limits.ts';
+import { withGeneratedNamespace } from './canonical/generated-namespace.ts';
 import { changesLastApplied, isDryRun, normalise, normaliseDeleteOptions } from './canonical/normalise.ts';
 import { recreationHint } from './canonical/recreated-objects.ts';
 import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical/redact.ts';
@@ -60,8 +61,9 @@ export function attestRequest(request: Json, context: AttestContext): AttestedCh
 }
 
 /** Normalises, replaces server-made values, redacts, digests. The order matters: the commitment is over the redacted bytes. Throws CODEC_ and CHANGE_ codes only. */
-export function attest(review: Review, context: AttestContext): AttestedChange {
+export function attest(sent: Review, context: AttestContext): AttestedChange {
   const { keys, sha256, appVersion = 1 } = context;
+  const review = appVersion < SINCE_VERSION.governedNamespaces ? sent : withGeneratedNamespace(sent);
   const [redactedOld, redactedNew] = redactedPair(review, context);
   const unknown = redactUnknown(review, macOf(context));
   const whole: WholeChange = {

@@ -1,5 +1,5 @@
+import { generatedPlaces, type WholeChange } from '../../../src/change/index.ts';
 import { basename } from 'node:path';
-import type { WholeChange } from '../../../src/change/index.ts';
 import { textAt } from '../../../src/change/json.ts';
 import { amendmentsOf } from '../../../src/client/amendments.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
@@ -177,7 +177,11 @@ async function verifyLive(
   const { isFresh, reason } = await session.reader.freshness();
   if (!isFresh) return { subject, outcome: 'STALE', record: null, reason };
   const object = await objectNamed(session, words, options);
-  const verified = await verifyObject(session, object, subject, options);
+  let verified = await verifyObject(session, object, subject, options);
+  for (const place of verified.outcome === 'NOT_LOGGED' ? generatedPlaces(object) : []) {
+    const created = await verifyObject(session, place, subject, options);
+    if (created.outcome !== 'NOT_LOGGED') verified = created;
+  }
   return verified.outcome === 'MATCH' ? withPods(session, object, verified) : verified;
 }
 

@@ -1,3 +1,4 @@
+import { generatedPlaces } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { previousLeaf } from '../../ledger/audit-index.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
@@ -32,6 +33,12 @@ export function* recentRecords(
   place: ObjectPlace,
   nowMs: number,
 ): Generator<RecentRecord> {
+  yield* recordsAt(state, leaves, place, nowMs);
+  for (const other of generatedPlaces(place))
+    yield* recordsAt(state, leaves, other, nowMs).filter(({ attestation }) => attestation.attributes.generatedName);
+}
+
+function* recordsAt(...[state, leaves, place, nowMs]: Parameters<typeof recentRecords>): Generator<RecentRecord> {
   const newest = objectKey(nativeBackend.sha256, place as ChangeAttributes);
   let leaf = stateDocument<{ readonly leaf: number }>(state, newest)?.leaf ?? null;
   for (let i = 0; leaf !== null && i < LEAVES_MAX; i += 1) {

@@ -1,4 +1,4 @@
-import { verifyBody } from '../../change/index.ts';
+import { generatedPlaces, verifyBody } from '../../change/index.ts';
 import type { AdmittedRecord, BodyAnswer } from '../drift/admitted-record.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
@@ -48,6 +48,12 @@ export class RecordReader {
 
   /** Newest first; ends with null if there are too many to search. */
   async *of(name: ObjectName): AsyncGenerator<AdmittedRecord | null, void> {
+    yield* this.#at(name);
+    for (const other of generatedPlaces(name))
+      for await (const record of this.#at(other)) if (record?.attestation.attributes.generatedName) yield record;
+  }
+
+  async *#at(name: ObjectName): AsyncGenerator<AdmittedRecord | null, void> {
     const { cluster, reader, store } = this.#deps;
     const key = objectKey(sha256, { cluster, ...name } as ChangeAttributes);
     let leaf = stateDocument<{ readonly leaf: number }>(reader, key)?.leaf ?? null;
