@@ -247,6 +247,13 @@ test('with every object governed, no write of an honest API server is refused', 
   await kubectl('patch configmap/held --type=merge -p {"metadata":{"finalizers":null}}');
   await kubectl('delete crd/widgets.example.com namespace/busy pv/disk');
   await playground.installHooks();
+  const bootstrapped = 'clusterrole/system:heapster clusterrolebinding/system:kube-dns flowschema/probes';
+  await kubectl(`delete ${bootstrapped} --wait=false`);
+  await kubectl('patch clusterrole/system:kube-dns --type=merge -p {"rules":null}');
+  await playground.cluster.kill('kube-apiserver');
+  await playground.cluster.startAll();
+  await kubectl(`get ${bootstrapped}`);
+  expect(await kubectl('get clusterrole/system:kube-dns -o jsonpath={.rules}')).toContain('services');
 
   const metrics = await (await fetch(`http://127.0.0.1:${node(ALICES).ports.metrics}/metrics`)).text();
   const codes = metrics.matchAll(/^kubectl_chain_store_api_requests_total\{method="Txn",code="(\w+)"/gm);
@@ -289,6 +296,18 @@ test('P1 each write around the gate is refused by the own node, and by the other
   const evil: Plain = JSON.parse(JSON.stringify(web).replace('main:1', 'evil'));
   await review('deployments', web, evil, { subResource: 'status' });
   await isRefused('a status that changes the spec', 'deployments/shop/web', evil);
+
+  const edits: [path: string, edit: (object: Plain) => unknown][] = [
+    ['deployments/shop/web', (object) => (object['metadata'].generation = 'x')],
+    ['services/specs/default/kubernetes', (object) => (object['spec'].externalIPs = ['192.0.2.1'])],
+    ['flowschemas/service-accounts', (object) => (object['spec'].priorityLevelConfiguration.name = 'exempt')],
+    ['clusterroles/view', (object) => object['rules'].push({ apiGroups: ['*'], resources: ['*'], verbs: ['*'] })],
+  ];
+  for (const [path, edit] of edits) {
+    const object = await honest.read(path);
+    edit(object);
+    await isRefused('not what a controller would write', path, object);
+  }
 
   await review('configmaps', null, mapOf('only-alice', 'x'));
   await isRefused('a borrowed user', 'configmaps/shop/only-alice', mapOf('only-alice', 'x'));

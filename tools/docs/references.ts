@@ -9,6 +9,7 @@ import { createMetrics } from '../../src/replica/metrics.ts';
 import { ROOT } from '../playground/paths.ts';
 import { commandsPage } from './commands.ts';
 import { code, page, table } from './markdown.ts';
+import { storeWritesPage } from './store-writes.ts';
 
 /** Stands for a field of a payload, whatever a message does with it: its members and the results of its methods are the same placeholder. */
 function placeholder(name: string): unknown {
@@ -73,4 +74,5 @@ export const REFERENCES: Readonly<Record<string, () => string>> = {
   'docs/reference/commands.md': commandsPage,
   'docs/reference/errors.md': errorsPage,
   'docs/reference/metrics.md': metricsPage,
+  'docs/reference/store-writes.md': storeWritesPage,
 };

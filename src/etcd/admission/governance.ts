@@ -1,5 +1,4 @@
 import {
-  exclusionsFor,
   isGated,
   operatorExclusion,
   reachOf,
@@ -35,7 +34,6 @@ export interface Governance {
   readonly hookNames: readonly string[];
   readonly scopes: GateScopes;
   readonly settings: ExclusionSettings;
-  readonly controlPlane: readonly Exclusion[];
   readonly operatorWrites: readonly OperatorWrites[];
   readonly operators: readonly Exclusion[];
   /** Whether a policy can hold for any write to this object, or to these of its subresources. */
@@ -87,7 +85,6 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
       hookNames,
       scopes,
       settings: { nodeAgents, namespaces: scopes.first.namespaces },
-      controlPlane: exclusionsFor({ nodeAgents }),
       operatorWrites: known,
       operators: known.map(operatorExclusion),
       governs: (place, subresources = SUBRESOURCES) =>

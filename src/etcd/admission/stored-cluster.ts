@@ -1,13 +1,13 @@
-import { mayScale, CustomResource, type ControllerPrecondition } from '../../change/index.ts';
+import { CustomResource, type ControllerPrecondition } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { KeyValue, StoreView } from '../ports.ts';
-import { BUILT_IN, folderOf, keyOf, REGISTRY, type ObjectKey } from './keys.ts';
+import { BUILT_IN, folderOf, keyOf, REGISTRY } from './keys.ts';
 import { groupOf, readObject } from './stored-object.ts';
 
 const DEFINITIONS = 'apiextensions.k8s.io/customresourcedefinitions';
-/** CRDs of a cluster, or autoscalers of a namespace. */
+/** CRDs of a cluster. */
 const LISTED_MAX = 10_000;
 
 export type StoreReads = Pick<StoreView, 'revision' | 'get' | 'range'>;
@@ -35,11 +35,8 @@ export class StoredCluster {
     return read?.resource.group === group && read?.resource.resource === plural ? read : undefined;
   }
 
-  /** Whether an autoscaler of the object may ask for this number. */
-  isAutoscaled(kind: string, { namespace, name }: ObjectKey, replicas: number): boolean {
-    return this.#list(`horizontalpodautoscalers/${namespace}`).some((stored) =>
-      mayScale(objectOf(stored), { kind, name, replicas }),
-    );
+  get(folder: string, namespace: string, name: string): JsonObject | undefined {
+    return objectOf(this.#store.get(keyOf({ folder, namespace, name })));
   }
 
   /** True if the store proves that no controller can have seen this. */
@@ -47,8 +44,7 @@ export class StoredCluster {
     // A new one each time, because it remembers what was missing, and this copy may have been behind.
     return new ControllerWriteCheck({
       resourceOf: (apiVersion, kind) => this.#resourceOf(groupOf(apiVersion), kind),
-      live: (resource, name) =>
-        Promise.resolve(objectOf(this.#store.get(keyOf({ ...name, folder: folderOf(resource) })))),
+      live: (resource, { namespace, name }) => Promise.resolve(this.get(folderOf(resource), namespace, name)),
       now: () => 0,
     }).isForged(precondition);
   }

@@ -7,12 +7,12 @@ import {
   withoutDeletionMarks,
   isTerminating,
   type AttestContext,
-  type ControllerPrecondition,
 } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { COMPACTION_KEY, type CheckedStore, type ProposedWrite, type Verdict, type WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
+import { decodingProblem } from './decodable.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
 import { approvesCertificate, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
@@ -24,7 +24,7 @@ import { StoredCluster, type StoreReads } from './stored-cluster.ts';
 import { groupOf, isInPlace, readObject, versionOf } from './stored-object.ts';
 import { RecentObjects } from './templates/recent-objects.ts';
 import { templateProblem } from './templates/template-check.ts';
-import { exemptionOf } from './unrecorded.ts';
+import { exemptionOf } from './unrecorded/list.ts';
 
 /** The API servers' addresses and allocations. They are no objects, and nothing lists them as such. */
 const BOOKKEEPING = /^\/registry\/(?:masterleases|peerserverleases|ranges)\//;
@@ -47,10 +47,11 @@ export interface CheckDeps {
   readonly now: () => number;
 }
 
-/** A refusal that later blocks of the main chain or of the store can overturn, as can one true precondition. */
+/** A refusal that later blocks of the main chain or of the store can overturn. */
 interface Pending {
   readonly pending: string;
-  readonly preconditions?: readonly ControllerPrecondition[];
+  /** Whether other objects make it a write that needs no record. */
+  readonly isExempt?: () => Promise<boolean>;
 }
 
 const ACCEPTED: Verdict = { ok: true, record: null };
@@ -77,8 +78,7 @@ export function createWriteCheck(deps: CheckDeps): WriteCheck {
     const progress = (): number => deps.main.info().height + deps.store.revision + deps.bodies.progress;
     let found = decide(write, true);
     for (let round = 0, seen = progress(); 'pending' in found; round += 1) {
-      for (const precondition of found.preconditions ?? [])
-        if (!(await cluster.isForged(precondition))) return ACCEPTED;
+      if (await found.isExempt?.()) return ACCEPTED;
       if (round === 0) deps.hurry();
       while (seen === progress() && performance.now() < untilMs) await sleep(POLL_MS);
       if (performance.now() >= untilMs) return refused(found.pending);
@@ -115,6 +115,8 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   if (resource === undefined) return after === null ? ACCEPTED : { pending: 'no resource has this key' };
   if (after !== null && !isInPlace(after, key, resource))
     return refused('the kind, namespace or name in its value does not fit the key');
+  const undecodable = write.value && decodingProblem(write.value, { ...resource, version: versionOf(after ?? {}) });
+  if (undecodable) return refused(`no API server could decode its value: ${undecodable}`);
 
   const governance = deps.governance();
   const isGoverned = governance.governs(placeOf(resource, key));
@@ -145,25 +147,21 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
     const found = findRecord(deps, governance, write, change);
     return 'pending' in found ? { pending: `${problem}; ${found.pending}` } : found;
   }
-  const preconditions = exemptionOf(
-    change,
-    governance,
-    (replicas) => isCurrent && cluster.isAutoscaled(resource.kind, key, replicas),
-  );
-  return preconditions === true ? ACCEPTED : checkGoverned(deps, write, change, preconditions);
+  const isExempt = exemptionOf(change, governance, { cluster, recent });
+  return isExempt === true ? ACCEPTED : checkGoverned(deps, write, change, isExempt);
 }
 
 function checkGoverned(
   deps: CheckDeps,
   write: ProposedWrite,
   change: ObjectWrite,
-  preconditions: readonly ControllerPrecondition[],
+  isExempt: () => Promise<boolean>,
 ): Verdict | Pending {
   const governance = deps.governance();
   if (isObservedOnly(change.resource.group) && isPermittedConfiguration(change, governance, deps.main, deps.context))
     return ACCEPTED;
   const found = findRecord(deps, governance, write, change);
-  return 'pending' in found ? { ...found, preconditions } : found;
+  return 'pending' in found ? { ...found, isExempt } : found;
 }
 
 /** The compactors of all API servers read this key: they fail without it, and would ask for the revision that it names. */
@@ -192,6 +190,7 @@ function operationOf(before: JsonObject | null, after: JsonObject | null): Objec
 function flawOf(change: ObjectWrite): string | undefined {
   const { operation, before, after } = change;
   if (after !== null && !isStorageVersion(change)) return 'its value is in another version than the API server stores';
+  if (before === null && isTerminating(after ?? {})) return 'it creates an object that is being deleted';
   if (before === null) return approvesCertificate(change) ? 'it creates a request that is approved already' : undefined;
   if (after === null) {
     const isHeld = !isTerminating(before) && at(withoutDeletionMarks(before), 'metadata', 'finalizers') !== undefined;

@@ -70,16 +70,20 @@ export function* expectedObjects(made: JsonObject, recent: RecentObjects): Gener
  * record, or before the policy. The content of each link was checked when it was created.
  */
 export function* rootedOwners(object: JsonObject, recent: RecentObjects): Generator<JsonObject> {
+  for (const owner of controllerVersions(object, recent))
+    if (builtInController(owner) === undefined || rootedOwners(owner, recent).next().done !== true) yield owner;
+}
+
+export function* controllerVersions(object: JsonObject, recent: RecentObjects): Generator<JsonObject> {
   const controller = builtInController(object);
   if (controller === undefined) return;
   const folder = folderOf({ group: controller.group, resource: pluralOf(controller.kind) });
-  for (const owner of recent.named(folder, namespaceOf(object), controller.name)) {
-    if (textAt(owner, 'metadata', 'uid') !== controller.uid) continue;
-    if (builtInController(owner) === undefined || rootedOwners(owner, recent).next().done !== true) yield owner;
-  }
+  yield* recent
+    .named(folder, namespaceOf(object), controller.name)
+    .filter((owner) => textAt(owner, 'metadata', 'uid') === controller.uid);
 }
 
-function builtInController(object: JsonObject): Owner | undefined {
+export function builtInController(object: JsonObject): Owner | undefined {
   const kinds = ORIGINS[textAt(object, 'kind')]?.owners ?? [];
   return ownersOf({ object, oldObject: null }).find(
     (one) => one.controller && kinds.includes(`${one.group}/${one.kind}`),
@@ -128,12 +132,12 @@ function* resourceClaimsOf(pod: JsonObject, claim: JsonObject, recent: RecentObj
 }
 
 /** The number in the name `STEM-NUMBER`; NaN for any other name. */
-function ordinalIn(object: JsonObject, stem: string): number {
+export function ordinalIn(object: JsonObject, stem: string): number {
   const [, found, ordinal] = /^(.+)-(0|[1-9]\d*)$/.exec(nameOf(object)) ?? [];
   return found === stem ? Number(ordinal) : NaN;
 }
 
-function hasOrdinal(set: JsonObject, ordinal: number): boolean {
+export function hasOrdinal(set: JsonObject, ordinal: number): boolean {
   const start = Number(at(set, 'spec', 'ordinals', 'start') ?? 0);
   return ordinal >= start && ordinal < start + Number(at(set, 'spec', 'replicas') ?? 1);
 }

@@ -214,36 +214,6 @@ describe('P1: a governed object', () => {
     signer.has('namespaces/shop', objectOf('v1', 'Namespace', 'shop', { metadata: DELETING }));
     expect(await signer.verdict(WEB, null)).toBe('free');
   });
-
-  test('takes the writes of controllers at once, but no change of what runs and no approval of a certificate', async () => {
-    const set = objectOf('apps/v1', 'ReplicaSet', 'shop/set', { metadata: ownedBy(web), spec: web['spec'] });
-    const pod = objectOf('v1', 'Pod', 'shop/p', { metadata: ownedBy(set), spec: template('web:1').template.spec });
-    const job = objectOf('batch/v1', 'Job', 'shop/j', { spec: template('job:1') });
-    const request = objectOf('certificates.k8s.io/v1', 'CertificateSigningRequest', 'r', { spec: { signerName: 'x' } });
-    const signer = await Signer.start([policyOf('*', '*')]);
-    signer
-      .has('replicasets/shop/set', set)
-      .has('pods/shop/p', pod)
-      .has('jobs/shop/j', job)
-      .has('certificatesigningrequests/r', request);
-    const honest: [string, Plain][] = [
-      ['pods/shop/q', withMetadata(pod, { name: 'q' })],
-      ['pods/shop/p', { ...withSpec(pod, { nodeName: 'n' }), status: { phase: 'Running' } }],
-      ['replicasets/shop/set', withMetadata(withSpec(set, { replicas: 3 }), { generation: 2 })],
-      ['jobs/shop/j', { ...withMetadata(job, { labels: { app: 'web' } }), status: { active: 1 } }],
-      ['leases/shop/l', objectOf('coordination.k8s.io/v1', 'Lease', 'shop/l')],
-    ];
-    for (const write of honest) expect(signer.ask(...write), write[0]).toEqual({ ok: true, record: null });
-    const dishonest: [string, Plain][] = [
-      ['pods/shop/q', objectOf('v1', 'Pod', 'shop/q')],
-      ['pods/shop/p', withSpec(pod, template('evil').template.spec)],
-      ['replicasets/shop/set', withSpec(set, template('evil'))],
-      ['certificatesigningrequests/r', { ...request, status: { conditions: [{ type: 'Approved' }] } }],
-    ];
-    const approved = { ...withMetadata(request, { name: 'new' }), status: { conditions: [{ type: 'Approved' }] } };
-    expect(await signer.verdict('certificatesigningrequests/new', approved)).toContain('approved already');
-    for (const write of dishonest) expect(await signer.verdict(...write), write[0]).toContain(NO_RECORD);
-  });
 });
 
 test('a custom resource is compared as the API server reads it, and its status is free only as a subresource', async () => {
