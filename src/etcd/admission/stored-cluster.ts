@@ -1,9 +1,9 @@
-import { CustomResource, type ControllerPrecondition } from '../../change/index.ts';
+import { CustomResource, type ControllerPrecondition, type OwnerReference } from '../../change/index.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { ControllerWriteCheck } from '../../kube/controller-write-check.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { KeyValue, StoreView } from '../ports.ts';
-import { BUILT_IN, folderOf, keyOf, REGISTRY } from './keys.ts';
+import { BUILT_IN, folderOf, keyOf, REGISTRY, type ObjectKey } from './keys.ts';
 import { groupOf, readObject } from './stored-object.ts';
 
 const DEFINITIONS = 'apiextensions.k8s.io/customresourcedefinitions';
@@ -37,6 +37,12 @@ export class StoredCluster {
 
   get(folder: string, namespace: string, name: string): JsonObject | undefined {
     return objectOf(this.#store.get(keyOf({ folder, namespace, name })));
+  }
+
+  /** Of the owner of an object in this namespace. Undefined if its kind is not served. */
+  ownerKey({ apiVersion, kind, name }: OwnerReference, namespace: string): ObjectKey | undefined {
+    const resource = this.#resourceOf(groupOf(apiVersion), kind);
+    return resource && { folder: folderOf(resource), namespace: resource.namespaced ? namespace : '', name };
   }
 
   /** True if the store proves that no controller can have seen this. */

@@ -1,4 +1,4 @@
-import { versionOf, isObject, textAt } from '../../change/index.ts';
+import { versionOf, isObject, listAt, textAt } from '../../change/index.ts';
 import { parseJson } from '../../codec/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -32,6 +32,10 @@ export function isInPlace(object: JsonObject, { namespace, name }: ObjectKey, re
     textAt(object, 'metadata', 'name') === name
   );
 }
+
+/** Its deletion leaves its dependents without an owner. */
+export const orphans = (object: JsonObject | null | undefined): boolean =>
+  listAt(object, 'metadata', 'finalizers').includes('orphan');
 
 export const groupOf = (apiVersion: string): string => apiVersion.slice(0, Math.max(0, apiVersion.lastIndexOf('/')));
 

@@ -21,7 +21,7 @@ import type { RecordBodies } from './record-bodies.ts';
 import { admits } from './record-match.ts';
 import { foreignUserReason } from './sender-users.ts';
 import { StoredCluster, type StoreReads } from './stored-cluster.ts';
-import { groupOf, isInPlace, readObject, versionOf } from './stored-object.ts';
+import { groupOf, isInPlace, orphans, readObject, versionOf } from './stored-object.ts';
 import { RecentObjects } from './templates/recent-objects.ts';
 import { templateProblem } from './templates/template-check.ts';
 import { exemptionOf } from './unrecorded/list.ts';
@@ -183,7 +183,9 @@ function laterResource(
 
 function operationOf(before: JsonObject | null, after: JsonObject | null): ObjectWrite['operation'] {
   if (before === null) return 'CREATE';
-  return after === null || (isTerminating(after) && !isTerminating(before)) ? 'DELETE' : 'UPDATE';
+  // A second request can turn a running deletion into one that orphans.
+  const isRequested = !isTerminating(before) || (orphans(after) && !orphans(before));
+  return after === null || (isTerminating(after) && isRequested) ? 'DELETE' : 'UPDATE';
 }
 
 /** What no API server does, whatever a record says. */

@@ -9,8 +9,14 @@ import {
 } from '../../../change/index.ts';
 import { MIRROR_GROUP } from '../../../change/mirror-resources.ts';
 import { approvesCertificate, differOnlyIn, replicasPathOf } from '../object-write.ts';
-import { versionOf } from '../stored-object.ts';
+import { orphans, versionOf } from '../stored-object.ts';
 import { added, keeps, OWNERS, removed, WRITE, type Candidate, type Entry, type Others } from './entry.ts';
+
+export const VOTED: Entry = {
+  operations: WRITE,
+  text: 'the committee has exempted such a write for an operator, or the object mirrors a proposal or finding',
+  when: (candidate) => candidate.write.resource.group === MIRROR_GROUP || isOfOperator(candidate),
+};
 
 export const ALL_OBJECTS: readonly Entry[] = [
   {
@@ -44,31 +50,34 @@ export const ALL_OBJECTS: readonly Entry[] = [
   },
   {
     operations: ['DELETE'],
-    text: 'its namespace or all its owners are terminating or gone',
+    text: 'its namespace or all its owners are terminating or gone, and no owner orphans it',
     given: async (candidate, others) => {
       const { namespace, before } = candidate;
       if (namespace !== '' && !(await others.cluster.isForged({ kind: 'namespace-deletion', namespace }))) return true;
-      return referencesOf(before).length > 0 && areGone(referencesOf(before), candidate, others);
+      const owners = referencesOf(before);
+      return (
+        owners.length > 0 &&
+        !owners.some((owner) => isOrphaning(owner, candidate, others)) &&
+        areGone(owners, candidate, others)
+      );
     },
   },
   {
     operations: ['UPDATE'],
     changes: { fields: ['metadata.ownerReferences'] },
-    text: 'the garbage collector removes owners that are terminating or gone, or stops blocking their deletion',
+    text: 'it is terminating and gains no owner; or it loses owners that are terminating or gone, the last one only if that orphans it',
     when: ({ before, after }) => {
       const identities = (object: Candidate['after']) => ({ owners: referencesOf(object).map((one) => ({ ...one })) });
       return added({ before: identities(before), after: identities(after) }, 'owners').length === 0;
     },
     given: (candidate, others) => {
       const changed = referencesOf({ metadata: { ownerReferences: removed(candidate, ...OWNERS) } });
-      return isTerminating(candidate.before) || (changed.length > 0 && areGone(changed, candidate, others));
+      const mayStay =
+        referencesOf(candidate.after).length > 0 || changed.some((owner) => isOrphaning(owner, candidate, others));
+      return isTerminating(candidate.before) || (changed.length > 0 && mayStay && areGone(changed, candidate, others));
     },
   },
-  {
-    operations: WRITE,
-    text: 'the committee has exempted such a write for an operator, or the object mirrors a proposal or finding',
-    when: (candidate) => candidate.write.resource.group === MIRROR_GROUP || isOfOperator(candidate),
-  },
+  VOTED,
 ];
 
 function isScale({ write, before, after, free }: Candidate): boolean {
@@ -81,6 +90,15 @@ function isAutoscaled({ write, namespace, name, after }: Candidate, { recent }: 
   return recent
     .all('horizontalpodautoscalers', namespace)
     .some((autoscaler) => mayScale(autoscaler, { kind: write.resource.kind, name, replicas }));
+}
+
+/** Once the owner is gone, the collector deletes a dependent that it has not orphaned, so a deletion asks only for the present version. */
+function isOrphaning(owner: OwnerReference, { namespace, write }: Candidate, { cluster, recent }: Others): boolean {
+  const key = cluster.ownerKey(owner, namespace);
+  if (key === undefined) return write.operation !== 'DELETE';
+  const place = [key.folder, key.namespace, key.name] as const;
+  const versions = write.operation === 'DELETE' ? [cluster.get(...place)] : [...recent.named(...place)];
+  return versions.some((one) => at(one, 'metadata', 'uid') === owner.uid && orphans(one));
 }
 
 async function areGone(

@@ -1,6 +1,7 @@
 import { differOnlyIn, approvesCertificate, normalSides, placeOf, type ObjectWrite } from '../object-write.ts';
 import type { Governance } from '../governance.ts';
-import { ALL_OBJECTS } from './all-objects.ts';
+import { orphans } from '../stored-object.ts';
+import { ALL_OBJECTS, VOTED } from './all-objects.ts';
 import { CREDENTIALS } from './credentials.ts';
 import { added, changedKeys, removed, type Candidate, type Changes, type Entry, type Others } from './entry.ts';
 import { NODES } from './nodes.ts';
@@ -33,7 +34,9 @@ export function exemptionOf(
 ): true | (() => Promise<boolean>) {
   const candidate = candidateOf(write, governance);
   const conditions: NonNullable<Entry['given']>[] = [];
-  for (const entry of ENTRIES) {
+  // No built-in controller does this. The dependents would outlive every voted change of their owner.
+  const beginsOrphaning = write.before !== null && orphans(write.after) && !orphans(write.before);
+  for (const entry of beginsOrphaning ? [VOTED] : ENTRIES) {
     if (!fits(entry, candidate)) continue;
     if (entry.given === undefined) return true;
     conditions.push(entry.given);

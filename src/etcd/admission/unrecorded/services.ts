@@ -10,6 +10,7 @@ export const SERVICES: readonly Entry[] = [
   {
     kinds: ['Endpoints'],
     operations: WRITE,
+    changes: { fields: ['subsets'], labels: ['*'], annotations: ['*'] },
     text: 'its Service has a selector, and each new address is that of a selected Pod; or it is deleted after its Service',
     given: (endpoints, others) => {
       const { write, namespace, name } = endpoints;
@@ -25,6 +26,7 @@ export const SERVICES: readonly Entry[] = [
   {
     kinds: ['EndpointSlice'],
     operations: WRITE,
+    changes: { fields: ['endpoints', 'ports'], labels: ['*'], annotations: ['*'] },
     text: 'a built-in controller manages it, and each new address is that of a selected Pod, or is in the mirrored Endpoints',
     when: (slice) =>
       [SLICER, MIRRORER].includes(textAt(slice.write.before ?? slice.after, ...MANAGER)) &&

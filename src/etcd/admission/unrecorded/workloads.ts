@@ -1,4 +1,4 @@
-import { at, followsTemplate, isTerminating, listAt, selectsLabels, textAt } from '../../../change/index.ts';
+import { at, followsTemplate, isTerminating, jsonEqual, listAt, selectsLabels, textAt } from '../../../change/index.ts';
 import type { JsonObject } from '../../../types/json.ts';
 import { fieldsAt } from '../templates/content.ts';
 import { builtInController, controllerVersions, hasReplicas, isFinished } from '../templates/origins.ts';
@@ -71,7 +71,9 @@ export const WORKLOADS: readonly Entry[] = [
 function isRevisionOf(owner: JsonObject, revision: JsonObject): boolean {
   const data = fieldsAt(revision, 'data');
   const fields = [data, fieldsAt(data, 'spec')].flatMap((part) => Object.keys(part));
-  return fields.join() === 'spec,template' && followsTemplate(data, owner);
+  const isCopied = (part: string): boolean =>
+    jsonEqual(at(data, 'spec', 'template', 'metadata', part), at(owner, 'spec', 'template', 'metadata', part));
+  return fields.join() === 'spec,template' && ['labels', 'finalizers'].every(isCopied) && followsTemplate(data, owner);
 }
 
 function followsSelector(candidate: Candidate, { recent }: Others): boolean {

@@ -96,8 +96,16 @@ test('owners change only as selectors and deletions say', async () => {
   await passes(pod);
   store(owned(pod, set));
   await needsRecord(pod);
-  store(withMetadata(set, { deletionTimestamp: '2025-10-09T09:00:00Z' }));
+  const deleted = (finalizer: string) =>
+    withMetadata(set, { deletionTimestamp: '2025-10-09T09:00:00Z', finalizers: [finalizer] });
+  store(deleted('foregroundDeletion'), owned(claim, set));
+  await passes(deletionOf(claim));
+  await needsRecord(pod, deleted('orphan'));
+  await signer.admit('replicasets', deleted('foregroundDeletion'), null, { options: { propagationPolicy: 'Orphan' } });
+  await expecting(/^recorded$/)(deleted('orphan'));
+  store(deleted('orphan'));
   await passes(pod);
+  await needsRecord(deletionOf(claim));
 });
 
 test('a ControllerRevision has the template of its owner, for good', async () => {
