@@ -183,7 +183,17 @@ test('with every object governed, no write of an honest API server is refused', 
     workload('Deployment', 'web', { replicas: 2 }),
     workload('Deployment', 'scaled'),
     workload('DaemonSet', 'agent'),
-    workload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] }),
+    workload('StatefulSet', 'db', {
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
+    }),
+    objectOf('v1', 'Service', 'external', { spec: { ports: [{ port: 80 }] } }),
+    objectOf('v1', 'Endpoints', 'external', { subsets: [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 80 }] }] }),
+    objectOf('rbac.authorization.k8s.io/v1', 'ClusterRole', 'widgets', {
+      metadata: { labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } },
+      rules: [{ apiGroups: ['example.com'], resources: ['widgets'], verbs: ['get'] }],
+    }),
+    objectOf('v1', 'ServiceAccount', 'app'),
     objectOf('v1', 'PersistentVolume', 'disk', {
       spec: { accessModes: claim.accessModes, capacity: claim.resources.requests, hostPath: { path: '/disk' } },
     }),
@@ -213,6 +223,17 @@ test('with every object governed, no write of an honest API server is refused', 
   const more = [
     objectOf('example.com/v2', 'Widget', 'w', { spec: { replicas: 1 } }),
     objectOf('v1', 'Secret', 'secret', { stringData: { password: 'correct horse' } }),
+    objectOf('v1', 'Secret', 'token', {
+      type: 'kubernetes.io/service-account-token',
+      metadata: { annotations: { 'kubernetes.io/service-account.name': 'app' } },
+    }),
+    objectOf('v1', 'Pod', 'scratch', {
+      spec: {
+        ...podOf('scratch')['spec'],
+        serviceAccountName: 'app',
+        volumes: [{ name: 'tmp', ephemeral: { volumeClaimTemplate: { spec: claim } } }],
+      },
+    }),
   ];
   await kubectl('apply -f -', ...more);
   // An observer that first saw the widget with the new default would report it, because its record has none.
@@ -241,6 +262,11 @@ test('with every object governed, no write of an honest API server is refused', 
     `/api/v1/namespaces/busy/pods/${pod}/eviction`,
     objectOf('policy/v1', 'Eviction', pod),
   );
+  const [machine] = (await kubectl('get nodes -o name')).split('\n');
+  await kubectl(`cordon ${machine}`);
+  await expect.poll(() => kubectl(`get ${machine} -o jsonpath={.spec.taints}`), WAIT).toContain('unschedulable');
+  await kubectl(`uncordon ${machine}`);
+  await kubectl('delete serviceaccount/app service/external');
   await kubectl('delete deployment/web --cascade=foreground');
   await kubectl('delete daemonset/agent --cascade=orphan');
   await kubectl('delete configmap/held --wait=false');

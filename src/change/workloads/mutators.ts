@@ -79,7 +79,12 @@ export function mutatorsOf<T extends MutatorObject>(objects: readonly T[]): read
 /** Whether its rules cover the creation of this object; without a name, of any object of the resource. */
 export function coversCreation(
   { matches }: Mutator<MutatorObject>,
-  { group, resource, name }: Pick<Creation, 'group' | 'resource'> & { readonly name?: string },
+  {
+    group,
+    resource,
+    name,
+    namespaced = true,
+  }: Pick<Creation, 'group' | 'resource'> & { readonly name?: string; readonly namespaced?: boolean },
 ): boolean {
   const has = (rule: Json, field: string, ...values: readonly Json[]): boolean =>
     listAt(rule, field).some((one) => one === '*' || values.includes(one));
@@ -88,7 +93,7 @@ export function coversCreation(
     has(rule, 'apiGroups', group) &&
     has(rule, 'apiVersions', 'v1') &&
     has(rule, 'resources', resource, `${resource}/*`, '*/*') &&
-    textAt(rule, 'scope') !== 'Cluster' &&
+    textAt(rule, 'scope') !== (namespaced ? 'Cluster' : 'Namespaced') &&
     (fitsAnyName || listAt(rule, 'resourceNames').length === 0 || listAt(rule, 'resourceNames').includes(name ?? null));
   return matches.every((match) => {
     const rules = listAt(match, 'resourceRules');

@@ -72,3 +72,6 @@ export const changedKeys = (sides: Sides, ...path: readonly string[]): readonly 
     .filter((key) => !keeps(sides, ...path, key));
 
 export const exists = (versions: Generator<JsonObject>): boolean => versions.next().done !== true;
+
+/** A label or annotation in the domains of Kubernetes. */
+export const isReservedKey = (key: string): boolean => /^(?:[^/]+\.)?(?:kubernetes|k8s)\.io\//.test(key);

@@ -4,6 +4,7 @@ import { orphans } from '../stored-object.ts';
 import { ALL_OBJECTS, VOTED } from './all-objects.ts';
 import { CREDENTIALS } from './credentials.ts';
 import { added, changedKeys, removed, type Candidate, type Changes, type Entry, type Others } from './entry.ts';
+import { mutatorMarks } from './mutator-marks.ts';
 import { NODES } from './nodes.ts';
 import { SERVICES } from './services.ts';
 import { START_UP } from './start-up.ts';
@@ -22,6 +23,7 @@ export const UNRECORDED: Readonly<Record<string, readonly Entry[]>> = {
   Nodes: NODES,
   Credentials: CREDENTIALS,
   'Start of an API server': START_UP,
+  Mutators: [mutatorMarks(passesForKind)],
 };
 
 const ENTRIES = Object.values(UNRECORDED).flat();
@@ -33,18 +35,27 @@ export function exemptionOf(
   others: Others,
 ): true | (() => Promise<boolean>) {
   const candidate = candidateOf(write, governance);
-  const conditions: NonNullable<Entry['given']>[] = [];
   // No built-in controller does this. The dependents would outlive every voted change of their owner.
   const beginsOrphaning = write.before !== null && orphans(write.after) && !orphans(write.before);
-  for (const entry of beginsOrphaning ? [VOTED] : ENTRIES) {
-    if (!fits(entry, candidate)) continue;
-    if (entry.given === undefined) return true;
-    conditions.push(entry.given);
-  }
-  return async () => {
-    for (const given of conditions) if (await given(candidate, others)) return true;
-    return false;
-  };
+  const entries = beginsOrphaning ? [VOTED] : ENTRIES;
+  return (
+    entries.some((entry) => entry.given === undefined && fits(entry, candidate)) ||
+    (() => passes(entries, candidate, others))
+  );
+}
+
+async function passes(entries: readonly Entry[], candidate: Candidate, others: Others): Promise<boolean> {
+  for (const entry of entries)
+    if (fits(entry, candidate) && ((await entry.given?.(candidate, others)) ?? true)) return true;
+  return false;
+}
+
+function passesForKind(candidate: Candidate, others: Others): Promise<boolean> {
+  return passes(
+    ENTRIES.filter(({ kinds }) => kinds !== undefined),
+    candidate,
+    others,
+  );
 }
 
 function candidateOf(write: ObjectWrite, governance: Governance): Candidate {

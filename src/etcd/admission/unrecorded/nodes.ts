@@ -1,6 +1,16 @@
 import { at, listAt, textAt } from '../../../change/index.ts';
 import type { Json, JsonObject } from '../../../types/json.ts';
-import { added, changedKeys, keeps, OWNERS, removed, setsOnce, type Candidate, type Entry } from './entry.ts';
+import {
+  added,
+  changedKeys,
+  isReservedKey,
+  keeps,
+  OWNERS,
+  removed,
+  setsOnce,
+  type Candidate,
+  type Entry,
+} from './entry.ts';
 
 /** The taints that controllers derive from a condition, with the states that cause them (kubernetes, pkg/controller/nodelifecycle). */
 const CONDITION_TAINTS: ReadonlyMap<string, readonly [condition: string, ...states: string[]]> = new Map([
@@ -18,7 +28,6 @@ const REMOVABLE_TAINTS = [...CONDITION_TAINTS.keys(), CORDONED, 'node.cloudprovi
 /** What kubelets and cloud controllers keep up to date (k8s.io/kubelet, pkg/apis/well_known_labels.go). */
 const MACHINE_LABEL =
   /^(?:kubernetes\.io\/(?:hostname|os|arch)$|(?:beta|failure-domain\.beta|topology|(?:[^/]+\.)?(?:node|kubelet))\.kubernetes\.io\/|topology\.k8s\.aws\/)/;
-const RESERVED_LABEL = /^(?:[^/]+\.)?(?:kubernetes|k8s)\.io\//;
 
 export const NODES: readonly Entry[] = [
   {
@@ -72,7 +81,7 @@ export const NODES: readonly Entry[] = [
 
 const hasKubeletLabels = (node: Candidate): boolean =>
   changedKeys(node, 'metadata', 'labels').every(
-    (key) => MACHINE_LABEL.test(key) || (!RESERVED_LABEL.test(key) && setsOnce(node, 'metadata', 'labels', key)),
+    (key) => MACHINE_LABEL.test(key) || (!isReservedKey(key) && setsOnce(node, 'metadata', 'labels', key)),
   );
 
 const stateOf = (node: JsonObject, condition: string): string =>
