@@ -9,7 +9,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
 import { openZoneLimit } from './open-zones.ts';
-import { diffLine, pagePieces, type Piece } from './page.ts';
+import { diffLine, pagePieces, type Piece } from './page/page.ts';
 import { Progress } from './progress.ts';
 import type { Row } from './row.ts';
 import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';

@@ -5,7 +5,7 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { diffsOf, hasContent } from './diffs.ts';
-import { diffIn, type Piece } from './page.ts';
+import { diffIn, type Piece } from './page/page.ts';
 import type { Row } from './row.ts';
 
 const DIFFS_AT_ONCE = 50;

@@ -1,6 +1,6 @@
-import type { Report } from './collect.ts';
-import { numberText } from './progress.ts';
-import { timeOf } from './row.ts';
+import type { Report } from '../collect.ts';
+import { numberText } from '../progress.ts';
+import { timeOf } from '../row.ts';
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 const STEPS = [

@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto';
-import { visibleLines } from '../../../src/codec/visible-text.ts';
-import { counted } from '../config/change-review.ts';
-import { jsonText } from '../output/json.ts';
+import { visibleLines } from '../../../../src/codec/visible-text.ts';
+import { counted } from '../../config/change-review.ts';
+import { jsonText } from '../../output/json.ts';
 import { chartOf } from './chart.ts';
-import type { Report, Summary } from './collect.ts';
-import { hasContent } from './diffs.ts';
-import { openZoneLimit } from './open-zones.ts';
-import { SCRIPT } from './page-script.ts';
-import { STYLE } from './page-style.ts';
-import { numberText } from './progress.ts';
-import { approverText, EXCEPTIONS, ratificationText, referenceOf, shortTime, type Exception, type Row } from './row.ts';
-import { flagsOf } from './scope.ts';
+import type { Report, Summary } from '../collect.ts';
+import { hasContent } from '../diffs.ts';
+import { openZoneLimit } from '../open-zones.ts';
+import { SCRIPT } from './script.ts';
+import { STYLE } from './style.ts';
+import { numberText } from '../progress.ts';
+import { approverText, EXCEPTIONS, ratificationText, referenceOf, shortTime, type Exception, type Row } from '../row.ts';
+import { flagsOf } from '../scope.ts';
 
 /** Whole lines of a report. In a page, a line with the diff may follow that of a row. */
 export type Piece = string | { readonly text: string; readonly row: Row };
