@@ -221,7 +221,15 @@ export class Report {
   #addProblems(): readonly string[] {
     const [{ untilMs, asOfMs }, missing] = [this.scope, [...this.decisions.missing]];
     const named = `${missing.slice(0, 10).join(', ')}${missing.length > 10 ? ` and ${missing.length - 10} more` : ''}`;
+    const { namespace, isNamespaceUnseen } = this.scope;
+    const isInPolicy = this.decisions.configuration.policies
+      .allAt(untilMs)
+      .some(({ spec }) => spec.match.some(({ namespaces }) => namespaces?.includes(namespace ?? '')));
     const problems = [
+      ...when(
+        isNamespaceUnseen === true && !isInPolicy,
+        `the log has never seen a namespace ${namespace}: check the spelling`,
+      ),
       ...this.#problems,
       ...when(
         untilMs > asOfMs,

@@ -65,6 +65,8 @@ interface Effect {
 export class Configuration {
   readonly policies = new Versions<VotedPolicy>();
   readonly clusters = new Versions<ClusterRecord>();
+  /** By organisation: how many of its members make its vote. */
+  readonly votesRequired = new Versions<number>();
   /** Hashes of erased contents. */
   readonly erased = new Set<string>();
   readonly amendments = new Map<number, Amendment>();
@@ -89,6 +91,7 @@ export class Configuration {
     this.#findings = findings;
     this.#createdMs = genesis.createdMs;
     for (const { name, members } of genesis.orgs) this.#addMembers(name, members, 0);
+    for (const { name, votesRequired } of genesis.orgs) this.votesRequired.put(name, 0, votesRequired);
     this.#params = genesis.params;
     this.#configPolicy = genesis.configPolicy;
     for (const { name, spec } of genesis.policies)
@@ -180,6 +183,7 @@ export class Configuration {
         return { title, weakenings: configPolicyWeakenings(before, after), diff: yamlDiff(before, after) };
       }
       case 'votes-required-put':
+        this.votesRequired.put(change.org, timeMs, change.votesRequired);
         return {
           weakenings: when(change.votesRequired < change.from, `${change.org} needs fewer members for its vote`),
         };
@@ -198,6 +202,7 @@ export class Configuration {
         if (descriptor === undefined) return {};
         if (change.type === 'validator-join') {
           this.#addMembers(descriptor.org, descriptor.members, timeMs);
+          this.votesRequired.put(descriptor.org, timeMs, descriptor.votesRequired);
           return { weakenings: joinWeakenings(descriptor) };
         }
         const before = this.#validatorsAt(timeMs - 1).find(({ org }) => org === descriptor.org);

@@ -4,18 +4,18 @@ import { followCommittee, withSession, type Session } from '../chain/session.ts'
 import { counted } from '../config/change-review.ts';
 import type { KeyOptions } from '../output/options.ts';
 import { exitCode } from '../terminal/exit-code.ts';
-import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
 import { openZoneLimit } from './open-zones.ts';
-import { diffLine, pagePieces, type Piece } from './page/page.ts';
+import { diffLine } from './page/markup.ts';
+import { pagePieces, type Piece } from './page/page.ts';
 import { Progress } from './progress.ts';
 import type { Row } from './row.ts';
 import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';
 import { NodeSource } from './source/node-source.ts';
 import { csvLines, jsonLines, tableLines } from './text-formats.ts';
-import { compareReport } from './verify-report.ts';
+import { verifyReport } from './verify-report.ts';
 
 export interface ReportOptions extends ScopeOptions, KeyOptions {
   readonly maxDiffs?: string;
@@ -32,7 +32,7 @@ const FORMATS: Readonly<Record<string, (report: Report, withHeaders: boolean) =>
 const DIFFS_DEFAULT_MAX = 2_000;
 const PIECES_PER_WRITE = 100;
 
-/** Returns 2 for a report that is not proven complete, and 1 for a file that differs from it. */
+/** Returns 2 for a report that is not proven complete or a file that could not be checked, and 1 for a file that differs from it. */
 export async function report(terminal: Terminal, options: ReportOptions): Promise<number> {
   const { output = 'table', maxDiffs = String(DIFFS_DEFAULT_MAX), verify: file } = options;
   const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
@@ -49,6 +49,8 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
     const progress = new Progress(terminal);
     return Report.with(new NodeSource(session.reader, scope.head, progress), scope, progress, async (made) => {
       const pieces = format(made, options.headers !== false);
+      const verdict = file === undefined ? exitCode.ok : await verifyReport(session, identity, pieces, file);
+      if (verdict === exitCode.refused) return verdict;
       if (file === undefined) {
         await print(session, identity, pieces, identity ? rowsWithDiff(made, Number(maxDiffs)) : new Set(), progress);
         const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
@@ -56,10 +58,10 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
         if (output !== 'table') terminal.stderr(`note: to verify it: kubectl chain report ${flags} --verify FILE\n`);
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
-      } else if (!(await verify(session, identity, pieces, file))) return exitCode.refused;
+      }
       for (const cluster of made.summary.openZones) terminal.stderr(`note: ${openZoneLimit(cluster)}\n`);
       for (const problem of made.summary.problems) terminal.stderr(`warning: NOT PROVEN COMPLETE: ${problem}\n`);
-      return made.summary.provenComplete ? exitCode.ok : exitCode.couldNot;
+      return made.summary.provenComplete ? verdict : exitCode.couldNot;
     });
   });
 }
@@ -125,30 +127,4 @@ function summaryNote({ summary }: Report): string {
       : `note: the control plane wrote ${counted(controlPlaneWrites, 'time')}; only --all lists that\n`,
     ...gates,
   ].join('');
-}
-
-async function verify(
-  session: Session,
-  identity: Identity | undefined,
-  pieces: Iterable<Piece>,
-  file: string,
-): Promise<boolean> {
-  const { terminal, chain } = session;
-  const result = await compareReport(session, identity, pieces, file);
-  if (result.differsAt === null) {
-    terminal.stdout(`MATCH: ${printable(file)} is the report that the log of chain ${chain.genesisHash} gives\n`);
-    if (result.uncheckedDiffs > 0) {
-      const why = identity === undefined ? 'only members may read contents; use --key' : 'no node gave their contents';
-      terminal.stderr(`warning: ${counted(result.uncheckedDiffs, 'diff')} in it could not be checked: ${why}\n`);
-    }
-    return true;
-  }
-  const { differsAt, expected, found } = result;
-  const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
-  const excerpt = (text: string): string => printable(text.slice(from, from + 200));
-  terminal.stdout(
-    `DIFFERENT: line ${differsAt} of ${printable(file)}\n  file: ${excerpt(found)}\n  log:  ${excerpt(expected)}\n`,
-  );
-  terminal.stderr('note: the flags and the version of kubectl chain must be those with which the report was made\n');
-  return false;
 }

@@ -1,7 +1,10 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../src/ledger/index.ts';
+import { KEY } from '../../../src/machine/state-keys.ts';
+import { auditKey } from '../../../src/schema/audit-keys.ts';
 import { periodOf, spanOf } from '../audit/audit-filters.ts';
 import { clusterNameOf, type Session } from '../chain/session.ts';
+import { documentOf } from '../chain/state-documents.ts';
 import { checkNamespace } from '../cluster/resource-types.ts';
 import type { ListOptions } from '../output/options.ts';
 import { timeOf } from './row.ts';
@@ -30,6 +33,8 @@ export interface Scope {
   /** Null for all. */
   readonly cluster: string | null;
   readonly namespace: string | null;
+  /** The log up to `head` has no record in that namespace, so its name may be misspelt. */
+  readonly isNamespaceUnseen?: boolean;
   readonly withControlPlane: boolean;
 }
 
@@ -63,15 +68,39 @@ export async function scopeOf(
   const untilMs = asked.untilMs ?? Math.max(sinceMs, asOfMs, options.asOf === undefined ? nowMs : 0);
   if (isCurrent && asked.untilMs !== null && untilMs > asOfMs)
     terminal.stderr(`note: the period has not ended yet, so the report ends at ${timeOf(asOfMs)}\n`);
+  const cluster = options.clusterName === undefined ? null : await clusterNameOf(session);
+  const namespace = options.allNamespaces === true ? null : (options.namespace ?? null);
   return {
     sinceMs,
     untilMs: Math.max(sinceMs, isCurrent ? Math.min(untilMs, asOfMs) : untilMs),
     asOfMs,
     head,
-    cluster: options.clusterName === undefined ? null : await clusterNameOf(session),
-    namespace: options.allNamespaces === true ? null : (options.namespace ?? null),
+    cluster,
+    namespace,
+    isNamespaceUnseen: namespace !== null && !(await hasRecordIn(session, head, cluster, namespace)),
     withControlPlane: options.all === true,
   };
+}
+
+/** A node can withhold the record, but that only makes the report more cautious. */
+async function hasRecordIn(
+  { reader }: Session,
+  head: CertifiedHead,
+  only: string | null,
+  namespace: string,
+): Promise<boolean> {
+  const clusters =
+    only === null ? documentOf<string[]>((await reader.state([KEY.clusters])).values, KEY.clusters) : [only];
+  const { logSize } = head.state;
+  for (const cluster of clusters ?? []) {
+    const { records } = await reader.records({
+      namespace: auditKey.namespace(cluster, namespace),
+      before: String(logSize),
+      limit: '1',
+    });
+    if (records.some(({ index }) => index < logSize)) return true;
+  }
+  return false;
 }
 
 export const isInPeriod = ({ sinceMs, untilMs }: Scope, ms: number): boolean => ms >= sinceMs && ms <= untilMs;

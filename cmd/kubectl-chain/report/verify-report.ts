@@ -2,23 +2,76 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { version } from '../../../src/version.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
+import { counted } from '../config/change-review.ts';
+import { exitCode } from '../terminal/exit-code.ts';
+import { printable } from '../terminal/printable.ts';
 import { diffsOf, hasContent } from './diffs.ts';
-import { diffIn, type Piece } from './page/page.ts';
+import { diffIn } from './page/markup.ts';
+import type { Piece } from './page/page.ts';
 import type { Row } from './row.ts';
 
 const DIFFS_AT_ONCE = 50;
+const STATED_VERSION =
+  /(?:^<meta name="generator" content="kubectl-chain |"kind":"ReportSummary".*"version":")(\d[\w.+-]{0,40})"/;
 
-export type Comparison =
+type Comparison =
   | { readonly differsAt: number; readonly expected: string; readonly found: string }
   | { readonly differsAt: null; readonly uncheckedDiffs: number };
+
+/** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */
+export async function verifyReport(
+  session: Session,
+  identity: Identity | undefined,
+  pieces: Iterable<Piece>,
+  file: string,
+): Promise<number> {
+  const { terminal, chain } = session;
+  const say = (code: number, verdict: string): number => {
+    terminal.stdout(`${verdict}\n`);
+    return code;
+  };
+  const name = printable(file);
+  const result = await compareReport(session, identity, pieces, file);
+  if (result.differsAt === null) {
+    const same = `is the report that the log of chain ${chain.genesisHash} gives`;
+    if (result.uncheckedDiffs === 0) return say(exitCode.ok, `MATCH: ${name} ${same}`);
+    const why = identity === undefined ? 'only members may read contents; use --key' : 'no node gave their contents';
+    return say(
+      exitCode.couldNot,
+      `UNPROVEN: ${counted(result.uncheckedDiffs, 'diff')} in ${name} could not be checked: ${why}\n  all else ${same}`,
+    );
+  }
+  const { differsAt, expected, found } = result;
+  const release = otherRelease(differsAt, expected, found);
+  if (release !== undefined)
+    return say(
+      exitCode.couldNot,
+      `UNPROVEN: nothing was checked: ${name} claims the format of ${release}, and this is ${version}\n  run the same command with that release, or without --verify for today's report of the period`,
+    );
+  const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
+  const excerpt = (text: string): string => printable(text.slice(from, from + 200));
+  terminal.stderr('note: the flags and the version of kubectl chain must be those with which the report was made\n');
+  return say(
+    exitCode.refused,
+    `DIFFERENT: line ${differsAt} of ${name}\n  file: ${excerpt(found)}\n  log:  ${excerpt(expected)}`,
+  );
+}
+
+/** An honest report of another release differs first in its version, or in a CSV header without the later columns. */
+function otherRelease(line: number, expected: string, found: string): string | undefined {
+  if (line === 1 && found.endsWith(',Record,Entry') && expected.startsWith(found)) return 'kubectl chain 0.2.0';
+  const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
+  return own === undefined || stated === undefined || own === stated ? undefined : `kubectl chain ${stated}`;
+}
 
 /**
  * Compares a file, line by line, with the report as the log gives it. Only the diffs of a page depend on who made it and when: each is compared with
  * its content, if this member may still read that. Throws CLI_FILE.
  */
-export async function compareReport(
+async function compareReport(
   session: Session,
   identity: Identity | undefined,
   pieces: Iterable<Piece>,

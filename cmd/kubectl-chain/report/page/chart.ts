@@ -1,6 +1,6 @@
-import type { Report } from '../collect.ts';
 import { numberText } from '../progress.ts';
-import { timeOf } from '../row.ts';
+import { timeOf, type Row } from '../row.ts';
+import type { Scope } from '../scope.ts';
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 const STEPS = [
@@ -16,22 +16,43 @@ const BARS_MAX = 100;
 const [WIDTH, HEIGHT, LEFT, TOP, BOTTOM] = [1000, 190, 56, 10, 24];
 /** From the bottom of a bar upwards. */
 const SERIES = [
-  ['approved', 'approved by vote'],
-  ['free', 'needed no vote'],
-  ['exception', 'without the usual approval'],
+  ['approved', 'under an approval'],
+  ['free', 'needed no approval'],
+  ['exception', 'exceptional or exempt'],
 ] as const;
 
+type Bar = Record<(typeof SERIES)[number][0], number>;
+type Step = (typeof STEPS)[number];
+
 /** Changes over time as stacked bars. It contains no text of users. */
-export function chartOf(report: Report): string {
-  const { sinceMs, untilMs } = report.scope;
-  const [stepMs, unit] = STEPS.find(([ms]) => (untilMs - sinceMs) / ms < BARS_MAX) ?? STEPS[6];
-  const startMs = sinceMs - (sinceMs % Math.min(stepMs, DAY_MS));
-  const length = Math.floor((untilMs - startMs) / stepMs) + 1;
-  const bars = Array.from({ length }, () => ({ approved: 0, free: 0, exception: 0 }));
-  for (const { type, time, exception, proposal } of report.rows()) {
-    const bar = type === 'change' ? bars[Math.floor((Date.parse(time) - startMs) / stepMs)] : undefined;
-    if (bar !== undefined) bar[exception !== null ? 'exception' : proposal === null ? 'free' : 'approved'] += 1;
+export class Chart {
+  readonly #step: Step;
+  readonly #startMs: number;
+  readonly #bars: readonly Bar[];
+
+  constructor({ sinceMs, untilMs }: Scope) {
+    this.#step = STEPS.find(([ms]) => (untilMs - sinceMs) / ms < BARS_MAX) ?? STEPS[6];
+    this.#startMs = sinceMs - (sinceMs % Math.min(this.#step[0], DAY_MS));
+    this.#bars = Array.from({ length: this.#barAt(untilMs) + 1 }, () => ({ approved: 0, free: 0, exception: 0 }));
   }
+
+  add({ type, time, exception, basis, proposal }: Row): void {
+    const bar = type === 'change' ? this.#bars[this.#barAt(Date.parse(time))] : undefined;
+    if (bar !== undefined)
+      bar[exception !== null || basis === 'exemption' ? 'exception' : proposal === null ? 'free' : 'approved'] += 1;
+  }
+
+  markup(): string {
+    return figureOf(this.#bars, this.#startMs, this.#step);
+  }
+
+  #barAt(ms: number): number {
+    return Math.floor((ms - this.#startMs) / this.#step[0]);
+  }
+}
+
+function figureOf(bars: readonly Bar[], startMs: number, [stepMs, unit]: Step): string {
+  const { length } = bars;
   const highest = Math.max(2, ...bars.map(({ approved, free, exception }) => approved + free + exception));
   const magnitude = 10 ** Math.floor(Math.log10(highest / 2));
   const top = 2 * magnitude * Math.ceil(highest / 2 / magnitude);
@@ -64,5 +85,5 @@ export function chartOf(report: Report): string {
   });
   const legend = SERIES.map(([name, words]) => `<span><i class="${name}"></i>${words}</span>`).join(' ');
   return `<figure><figcaption><b>Changes per ${unit}</b> ${legend}</figcaption>
-<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Bar chart of the changes per ${unit}">${grid.join('')}${drawn.join('')}</svg></figure>`;
+<div class="wide"><svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Bar chart of the changes per ${unit}">${grid.join('')}${drawn.join('')}</svg></div></figure>`;
 }

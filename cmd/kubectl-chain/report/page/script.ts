@@ -3,10 +3,11 @@ export const SCRIPT = String.raw`
 'use strict';
 const PAGE_ROWS = 100;
 const PRINTED_ROWS_MAX = 5000;
-const FIELDS = 'kind label time title place author approvers reason policy appliedBy stored reference details diff hasContent'.split(' ');
-const ORDINARY = ['approved', 'free', 'rules'];
+const FIELDS = 'groups label time basis effect reference title place author approvers reason policy appliedBy notes details diff hasContent'.split(' ');
 const byId = (id) => document.getElementById(id);
 const number = (count) => count.toLocaleString('en-US');
+const isIn = (row, group) => row.groups.split(' ').includes(group);
+const headers = [...byId('table').tHead.rows[0].cells].map((cell) => cell.textContent);
 
 const rows = [];
 for (let element = byId('data').firstElementChild; element !== null; element = element.nextElementSibling) {
@@ -32,7 +33,7 @@ function add(parent, tag, text = '', className = '') {
 function addDetails(line, row) {
   const details = document.createElement('tr');
   const cell = add(details, 'td', '', 'details');
-  cell.colSpan = 8;
+  cell.colSpan = headers.length;
   add(cell, 'div', row.details);
   if (row.diff !== '') {
     const diff = add(cell, 'pre');
@@ -46,14 +47,17 @@ function addRow(body, row) {
   const line = add(body, 'tr');
   add(line, 'td', row.time);
   const what = add(line, 'td');
-  if (row.label !== '') add(what, 'span', row.label, ORDINARY.includes(row.kind) ? 'badge' : 'badge exception');
+  if (row.label !== '') add(what, 'span', row.label, isIn(row, 'exception') ? 'badge exception' : 'badge');
+  if (isIn(row, 'unresolved')) add(what, 'span', 'Unresolved', 'badge unresolved');
   const button = add(what, 'button', row.title, 'title');
   add(what, 'small', row.place);
-  add(line, 'td', row.author);
-  const approvers = add(line, 'td', row.kind === 'free' ? 'no vote needed' : '', row.kind === 'free' ? 'quiet' : '');
+  add(what, 'small', row.notes);
+  for (const text of [row.basis, row.author]) add(line, 'td', text);
+  const approvers = add(line, 'td');
   for (const [, member, time] of row.approvers.matchAll(/^(.*) \((.*)\)$/gm)) add(add(approvers, 'div', member), 'small', time);
   for (const text of [row.reason, row.policy, row.appliedBy]) add(line, 'td', text);
-  add(line, 'td', row.stored, { no: 'open', unknown: 'quiet' }[row.stored] ?? '');
+  add(line, 'td', row.effect, { yes: '', 'not checked': 'quiet' }[row.effect] ?? 'caution');
+  headers.forEach((header, i) => (line.cells[i].dataset.label = header));
   button.setAttribute('aria-expanded', row.isOpen);
   if (row.isOpen) addDetails(line, row);
   button.addEventListener('click', () => {
@@ -70,7 +74,7 @@ function show(from, count) {
   for (const row of shown) addRow(body, row);
   byId('rows').replaceChildren(body);
   const range = 'Rows ' + number(from + 1) + ' to ' + number(from + shown.length) + ' of ' + number(matching.length);
-  const filters = ['search', 'kind', 'from', 'to'].filter((id) => byId(id).value !== '').map((id) => id + ': ' + byId(id).value);
+  const filters = ['search', 'kind', 'from', 'to'].filter((id) => byId(id).value !== '').map((id) => id + ': ' + (byId(id).selectedOptions?.[0].text ?? byId(id).value));
   const filtered = filters.length === 0 ? '' : ', filtered from ' + number(rows.length) + ' (' + filters.join(', ') + ')';
   byId('count').textContent = (shown.length === 0 ? 'No rows' : range) + filtered + '.';
   byId('previous').disabled = from === 0;
@@ -85,10 +89,10 @@ function turn(to) {
 function filter() {
   const [search, kind, from, to] = ['search', 'kind', 'from', 'to'].map((id) => byId(id).value);
   const words = search.toLowerCase().split(/\s+/).filter((word) => word !== '');
-  const textOf = (row) => (row.text ??= FIELDS.slice(1, 13).map((name) => row[name]).join('\n').toLowerCase());
+  const textOf = (row) => (row.text ??= FIELDS.slice(1, -2).map((name) => row[name]).join('\n').toLowerCase());
   matching = rows.filter(
     (row) =>
-      (kind === '' || kind === row.kind || (kind === 'exception' && !ORDINARY.includes(row.kind))) &&
+      (kind === '' || isIn(row, kind)) &&
       row.time >= from &&
       (to === '' || row.time.slice(0, 10) <= to) &&
       words.every((word) => textOf(row).includes(word)),

@@ -5,7 +5,7 @@ import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { ensurePackages } from '../../../install/machine/packages.ts';
 import { cleanUp, keyFile } from '../fake-terminal.ts';
-import { eventfulPeriod, MARKUP } from './quarter.ts';
+import { Audited, eventfulPeriod, MARKUP } from './quarter.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 600_000 });
 cleanUp();
@@ -52,7 +52,7 @@ test('the page loads nothing, pages and filters its rows, and shows diffs; text 
   expect([await lines(page), await page.textContent('#count')]).toEqual([100, `Rows 1 to 100 of ${rowCount}.`]);
   await page.click('#next');
   expect(await lines(page)).toBe(rowCount - 100);
-  await page.selectOption('#kind', 'approved');
+  await page.selectOption('#kind', 'by-approval');
   expect(await lines(page)).toBe(5);
   await page.locator('#rows button').first().click();
   expect(await page.locator('#rows .added').allTextContents()).toContainEqual(expect.stringContaining('web:7'));
@@ -89,13 +89,45 @@ test('it prints all rows, not only those on the screen', async () => {
   expect(await page.evaluate('window.printed')).toBe(rowCount);
 });
 
-test('without scripts it still has the summary, the chart and the exceptions', async () => {
+test('also without scripts, it leads with the open bypass, then the policies', async () => {
   const { page } = await open(html, false);
-  expect(await page.innerText('main')).toMatch(/Proven complete[^]*Changes per day[^]*INC-4711[^]*2 approvals -> 1/);
+  expect(await page.innerText('main')).toMatch(
+    /^2 items unresolved[^]*Policies in force[^]*Changes per day[^]*Break-glass 2 incidents in 4 rows[^]*2 approvals -> 1/,
+  );
+  expect(await page.locator('#unresolved tbody tr').allInnerTexts()).toEqual([
+    expect.stringMatching(/Bypass[^]*settings/),
+    expect.stringContaining('Not ratified yet'),
+  ]);
+  expect(await page.innerText('#policies')).toMatch(
+    /production[^]*Approval by 1 organisation[^]*staging[^]*Not enforced/,
+  );
+  expect(await page.locator('.good').count()).toBe(0);
+});
+
+test('it is green only if nothing is unresolved and a policy is enforced', async () => {
+  const clean = Audited.found();
+  clean.approved();
+  const verdicts: unknown[] = [];
+  for (const flag of ['-A', '-n=staging', '-n=prod-wbe'])
+    verdicts.push(/class="verdict (\w+)"/.exec((await clean.world.run('report', '-o=html', flag)).out)?.[1]);
+  expect(verdicts).toEqual(['good', 'unguarded', 'bad']);
+});
+
+test('each figure leads to as many rows, and a telephone shows all columns', async () => {
+  const { page } = await open(html);
+  const figures = await page.locator('a[data-kind]').all();
+  expect(figures.length).toBeGreaterThan(6);
+  for (const figure of figures) {
+    await figure.dispatchEvent('click');
+    expect(/ of (\d+)/.exec(await page.innerText('#count'))?.[1] ?? '0').toBe(await figure.innerText());
+  }
+  await page.selectOption('#kind', '');
+  await page.setViewportSize({ width: 390, height: 800 });
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
 });
 
 test('with 100,000 rows it shows a hundred at a time, and finds one', async () => {
-  const [row = ''] = /<script type="application\/json">\["free".*\n/.exec(html) ?? [];
+  const [row = ''] = /<script type="application\/json">\["change by-no-policy".*\n/.exec(html) ?? [];
   const { page, events } = await open(html.replace(row, row.repeat(100_001 - rowCount)));
   expect([await lines(page), await page.textContent('#count')]).toEqual([100, 'Rows 1 to 100 of 100,000.']);
   await page.fill('#search', 'staging');

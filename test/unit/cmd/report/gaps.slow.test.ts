@@ -69,6 +69,7 @@ test('status shows a gap that cannot reach the log, because too few nodes are up
 });
 
 test('a period in the middle of an outage has its gap, for any namespace, and a later period has none', async () => {
+  audited.change('dev');
   const gap = outage(5 * DAY_MS);
   expect(await reported('--since=3d', '--until=2d', '-n=dev')).toEqual([gap]);
   audited.later(120_000);

@@ -109,6 +109,22 @@ describe('the period', () => {
     expect(await records('-n=a')).toEqual([made[2]![0]]);
   });
 
+  test('is not complete for a namespace that the log had never seen, unlike for a quiet one', async () => {
+    const audited = Audited.found();
+    audited.change('shop');
+    audited.later(DAY_MS);
+    for (const quiet of ['-n=shop', '-n=staging'])
+      expect(await audited.report(quiet, '--since=1h')).toMatchObject({ code: 0, rows: [] });
+    const { code, summary, out, err } = await audited.report('-n=shopp');
+    expect([code, summary.provenComplete, err]).toEqual([
+      2,
+      false,
+      expect.stringContaining('never seen a namespace shopp'),
+    ]);
+    audited.change('shopp');
+    expect((await audited.report('-n=shopp', `--as-of=${summary.asOf}`)).out).toBe(out);
+  });
+
   test('is not complete beyond the last block unless a quorum confirms that there is no other', async () => {
     const audited = Audited.found();
     audited.change('dev');
@@ -260,20 +276,27 @@ describe('the command on the page', async () => {
   audited.change('dev');
   audited.later(DAY_MS);
 
-  test('accepts the page, and says which diffs it could not check', async () => {
+  test('accepts the page, but only if it could check its diffs', async () => {
     expect(await verify(page, ...key)).toMatchObject({
       code: 0,
       out: expect.stringMatching(/^MATCH/) as string,
       err: '',
     });
-    expect(await verify(page)).toMatchObject({
-      code: 0,
-      err: expect.stringMatching(/\d+ diffs in it could not be checked/) as string,
-    });
+    for (const content of [page, page.replace('web:9', 'web:99')])
+      expect(await verify(content)).toMatchObject({
+        code: 2,
+        out: expect.stringMatching(/^UNPROVEN: \d+ diffs .* use --key/) as string,
+      });
+    expect((await verify(page.replaceAll(/^.*class="diff".*\n/gm, ''))).code).toBe(0);
+  });
+
+  test('P9 does not call the page of another release false, and names the release that verifies it', async () => {
+    const { code, out } = await verify(page.replace(/(?<="kubectl-chain )[^"]+/, '0.2.0'), ...key);
+    expect([code, out]).toEqual([2, expect.stringMatching(/^UNPROVEN: nothing was checked.*kubectl chain 0\.2\.0/)]);
   });
 
   test.each([
-    ['a missing row', /<script type="application\/json">\["warned".*\n.*\n/, ''],
+    ['a missing row', /<script type="application\/json">\["[^"]* warned".*\n.*\n/, ''],
     ['another approver', /beta\/bob \(/, 'delta/bob ('],
     ['another exception', /not ratified yet/, 'ratified'],
     ['another diff', /web:9/, 'web:99'],

@@ -1,0 +1,47 @@
+import type { Basis, Exception, Row } from '../row.ts';
+
+/** The rows that a figure counts, a section lists and the filter of the table selects. All three use `groupsOf`, so they agree. */
+export type Group =
+  Row['type'] | Exception | `by-${Basis}` | 'exception' | 'unresolved' | 'rejection' | 'retracted' | 'not-stored';
+
+/** A section shows so many rows of its group; the table has all. */
+const SHOWN_MAX = 20;
+
+export function groupsOf({ type, basis, exception, unresolved, operation, retracted, stored }: Row): readonly Group[] {
+  const groups: Group[] = [type];
+  if (type === 'change' && basis !== '') groups.push(`by-${basis}`);
+  if (exception !== null) groups.push('exception', exception);
+  if (unresolved) groups.push('unresolved');
+  if (operation === 'REJECT') groups.push('rejection');
+  if (retracted) groups.push('retracted');
+  if (stored === 'no') groups.push('not-stored');
+  return groups;
+}
+
+export interface Tally {
+  count: number;
+  readonly first: Row[];
+  readonly incidents: Set<number>;
+}
+
+export class Groups {
+  readonly #tallies = new Map<Group, Tally>();
+
+  add(row: Row): void {
+    for (const group of groupsOf(row)) {
+      const tally = this.of(group);
+      tally.count += 1;
+      if (tally.first.length < SHOWN_MAX) tally.first.push(row);
+      if (row.incident !== undefined) tally.incidents.add(row.incident);
+    }
+  }
+
+  of(group: Group): Tally {
+    if (!this.#tallies.has(group)) this.#tallies.set(group, { count: 0, first: [], incidents: new Set() });
+    return this.#tallies.get(group) as Tally;
+  }
+}
+
+/** `text` is markup. A click shows the rows of the group in the table. */
+export const linkTo = (group: Group | '', text: string): string =>
+  `<a href="#changes" data-kind="${group}">${text}</a>`;

@@ -1,0 +1,97 @@
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
+import type { Trait } from '../../../../src/types/change.ts';
+import { when } from '../../config/change-review.ts';
+import { shortTime } from '../row.ts';
+import type { Report, Summary } from '../collect.ts';
+import { html, htmlLines, table } from './markup.ts';
+import { amount, capitalised } from './words.ts';
+
+const BUILT_IN_GROUP = /^[a-z]*$|\.k8s\.io$/;
+const ACTS = { CREATE: 'creating', UPDATE: 'updating', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
+const TRAITS: Readonly<Record<Trait, string>> = {
+  'replaced-pod': 'the Pod is replaced automatically',
+  'empty-namespace': 'the namespace is empty',
+  'no-namespaced-objects': 'it stores nothing in a namespace',
+};
+const AUTHOR_RULES = {
+  org: "The author's organisation does not count.",
+  person: "The author's own vote does not count.",
+  none: 'The author may approve.',
+} as const;
+
+/** Whether any policy refuses changes without approval in what the report covers. */
+export function isEnforced({ policies, clusters, namespace }: Summary): boolean {
+  const reaches = ({ namespaces = ['*'], scopes }: Selector): boolean =>
+    namespace === null || (scopes === undefined && matchesAnyGlob(namespaces, namespace));
+  return policies.some(
+    ({ spec }) =>
+      spec.mode !== 'warn' && clusters.some((name) => matchesAnyGlob(spec.clusters, name)) && spec.match.some(reaches),
+  );
+}
+
+export function policySection({ summary, scope, decisions: { configuration } }: Report): string {
+  const { validators = [] } = configuration.sets.findLast(({ fromMs }) => fromMs <= scope.untilMs) ?? {};
+  const voters = validators.map(
+    ({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
+  );
+  const rows = summary.policies.map(({ name, since, proposal, spec }) => [
+    `<b>${html(name)}</b><small>since ${shortTime(since)}, ${proposal === null ? 'from the start' : `by proposal/${proposal}`}</small>`,
+    htmlLines([
+      ...spec.match.map(selectorSentence),
+      ...when(!spec.clusters.includes('*'), `Only in cluster ${spec.clusters.join(', ')}.`),
+      ...when(spec.when !== undefined, `Only under this condition: ${spec.when}`),
+    ]),
+    `${spec.mode === 'warn' ? '<div class="caution">Not enforced: it only warns.</div>' : ''}${htmlLines(demandsOf(spec, voters))}`,
+    htmlLines(spec.exclude.map(selectorSentence)) || 'None.',
+  ]);
+  const content =
+    rows.length === 0
+      ? '<p>None at the end of the period: changes needed no approval.</p>'
+      : `<p>At the end of the period. What no policy covers needs no approval, nor does the routine work of Kubernetes itself. A * stands for any text.</p>
+${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
+<p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`;
+  return `<section id="policies"><h2>Policies in force</h2>\n${content}</section>`;
+}
+
+function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]): readonly string[] {
+  const { approvals, requiredOrgs, veto, excludeAuthor, signedAuthor } = require;
+  return [
+    voters.length > 1
+      ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
+      : `Approval by ${voters[0]}. ${excludeAuthor === 'person' ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
+    ...when(requiredOrgs.length > 0, `Must agree: ${requiredOrgs.join(', ')}.`),
+    ...when(veto.length > 0, `May veto: ${veto.join(', ')}.`),
+    ...when(signedAuthor === true, 'The author must sign.'),
+    ...when(binding === 'result', 'A repetition or rollback may get in without a new vote.'),
+  ];
+}
+
+function resourceText({ group, resource }: ResourcePattern): string {
+  const name = resource.replace(/\/\*$/, '').replace(/^\*$/, 'anything');
+  if (group === '*' || (BUILT_IN_GROUP.test(group) && name !== 'anything')) return name;
+  return `${name} (${group || 'core'})`;
+}
+
+function selectorSentence(selector: Selector): string {
+  const part = (words: string, values: readonly string[] | undefined): string =>
+    values === undefined ? '' : ` ${words} ${values.join(' or ')}`;
+  // The compiler reports a new field of Selector, which the sentence must not omit.
+  const parts: Record<keyof Selector, string> = {
+    operations: selector.operations?.map((operation) => ACTS[operation]).join(' or ') ?? 'changing',
+    resources: ` ${selector.resources?.map(resourceText).join(', ') ?? 'anything'}`,
+    names: part('named', selector.names),
+    secretTypes: part('of the Secret type', selector.secretTypes),
+    owners: part('owned by a', selector.owners),
+    namespaces: part('in namespace', selector.namespaces),
+    scopes: selector.scopes === undefined ? '' : ' outside of namespaces',
+    paths: part('in the field', selector.paths),
+    users: part('by', selector.users),
+    groups: part('by members of', selector.groups),
+    traits: part(
+      'if',
+      selector.traits?.map((trait) => TRAITS[trait]),
+    ),
+  };
+  return `${capitalised(Object.values(parts).join(''))}.`;
+}
