@@ -25,7 +25,7 @@ export { isGuardPolicy } from './gate/guard-policy.ts';
 export { isTerminating, versionOf } from './metadata.ts';
 export { mayScale, type Scaling } from './workloads/autoscalers.ts';
 export { keepsWorkload } from './workloads/keeps-workload.ts';
-export { CustomResource, DEFINITIONS } from './compare/custom-resource.ts';
+export { CustomResource, DEFINITION_LAG_MS, DEFINITIONS } from './compare/custom-resource.ts';
 export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';

@@ -1,11 +1,11 @@
 /** The one comparison of an admitted, a stored and a read object. Observers, `verify` and the store must agree on it. */
 import type { Json, JsonObject } from '../../types/json.ts';
-import { isList, isObject, jsonEqual } from '../json.ts';
+import { at, isList, isObject, jsonEqual } from '../json.ts';
 import { versionOf } from '../metadata.ts';
 import type { CustomResource } from './custom-resource.ts';
 import { withUniformDefaults } from './read-defaults.ts';
 
-export type Sides = readonly [later: JsonObject, earlier: JsonObject];
+type Sides = readonly [later: JsonObject, earlier: JsonObject];
 
 /** The same form for an object in its review, in storage, and in every later read. */
 export function comparable(object: JsonObject): JsonObject {
@@ -13,13 +13,51 @@ export function comparable(object: JsonObject): JsonObject {
 }
 
 /**
- * Two states of an object in forms that differ only where somebody changed it. `custom`: its present CRD. The later state is never pruned: a field
- * that the schema hides today would take effect as soon as the schema gains it.
+ * Two states of an object in forms that differ only where somebody changed it. `through`: other versions in which a custom resource was written between
+ * them. The later state is never pruned: a field that the schema hides today would take effect as soon as the schema gains it.
  */
-export function comparableSides(later: JsonObject, earlier: JsonObject, custom?: CustomResource): Sides {
+export function comparableSides(
+  later: JsonObject,
+  earlier: JsonObject,
+  custom?: CustomResource,
+  through: readonly string[] = [],
+): Sides {
   if (custom === undefined || jsonEqual(later, earlier)) return [comparable(later), comparable(earlier)];
-  const read = custom.asRead(custom.asStored(earlier), versionOf(later));
-  return [comparable(custom.withDefaults(later)), comparable(custom.withDefaults(read))];
+  const decodings = custom.decodings(earlier, [versionOf(later), ...through]);
+  const decoded = nearest(later, earlier, decodings) as JsonObject;
+  return [comparable(later), comparable({ ...decoded, apiVersion: later['apiVersion'] ?? null })];
+}
+
+/** `earlier` with each value of `later` that one of its decodings has in the same place. */
+function nearest(
+  later: Json | undefined,
+  earlier: Json | undefined,
+  decodings: readonly (Json | undefined)[],
+): Json | undefined {
+  if (decodings.some((one) => jsonEqual(one, later))) return later;
+  if (isList(later) && isList(earlier) && later.length === earlier.length) {
+    const lists = decodings.filter(isList).filter(({ length }) => length === later.length);
+    return later.map(
+      (item, i) =>
+        nearest(
+          item,
+          earlier[i],
+          lists.map((list) => list[i]),
+        ) ?? null,
+    );
+  }
+  const maps = decodings.filter(isObject);
+  const base = isObject(earlier) ? earlier : maps[0];
+  if (!isObject(later) || base === undefined) return earlier;
+  const fields = Object.keys({ ...base, ...later }).flatMap((key): [string, Json][] => {
+    const value = nearest(
+      at(later, key),
+      at(base, key),
+      maps.map((map) => at(map, key)),
+    );
+    return value === undefined ? [] : [[key, value]];
+  });
+  return Object.fromEntries(fields);
 }
 
 /** Until 1.33, Kubernetes shows `creationTimestamp: null` in the metadata of every template; later versions show the same object without it. */

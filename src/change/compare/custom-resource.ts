@@ -1,4 +1,4 @@
-import { at, isList, textAt } from '../json.ts';
+import { at, isList, jsonEqual, textAt } from '../json.ts';
 import { isTerminating, versionOf } from '../metadata.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ApiResource } from '../../types/api-resource.ts';
@@ -12,14 +12,21 @@ export const DEFINITIONS: ApiResource = {
   namespaced: false,
 };
 
+/** How long an API server may go on using a CRD that has been changed. */
+export const DEFINITION_LAG_MS = 10_000;
+
 /** A CRD as the API server serves it (v1) or stores it (v1beta1), which has at the top of `spec` what all versions share. */
 export class CustomResource {
   readonly resource: Omit<ApiResource, 'version'>;
   readonly isTerminating: boolean;
   readonly #spec: Json | undefined;
   readonly #versions: readonly Json[];
+  /** This CRD and its former editions. */
+  readonly #editions: readonly CustomResource[];
 
-  constructor(definition: JsonObject) {
+  /** `former`: other contents of this CRD by which an API server may have read or written the compared object. */
+  constructor(definition: JsonObject, former: readonly JsonObject[] = []) {
+    this.#editions = [this, ...former.map((edition) => new CustomResource(edition))];
     const spec = at(definition, 'spec');
     const versions = at(spec, 'versions');
     this.#spec = spec;
@@ -40,7 +47,7 @@ export class CustomResource {
   }
 
   isStoredIn(version: string): boolean {
-    return at(this.#version(version), 'storage') === true;
+    return this.#editions.some((edition) => edition.#storageVersion === version);
   }
 
   hasStatus(version: string): boolean {
@@ -65,8 +72,29 @@ export class CustomResource {
 
   /** An admitted object in the storage version. */
   asStored(object: JsonObject): JsonObject {
-    const storage = this.#versions.find((version) => at(version, 'storage') === true);
-    return this.#convert(object, textAt(storage, 'name'));
+    return this.#convert(object, this.#storageVersion);
+  }
+
+  /** What decoding and storing can have made of an object without anybody changing it. Other versions on its way only prune. */
+  decodings(object: JsonObject, through: readonly string[]): readonly Json[] {
+    const own = versionOf(object);
+    const stored = new Set([own, ...this.#editions.map((edition) => edition.#storageVersion)]);
+    const decoders = this.#editions.flatMap((edition) =>
+      [...stored].filter((version) => !edition.converts(own, version)).map((version) => edition.#schema(version)),
+    );
+    const versions = new Set([...stored, ...through]);
+    const prunings = this.#editions.flatMap((edition) =>
+      [...versions].map((version) => edition.#convert(object, version)),
+    );
+    const distinct = prunings.filter((one, i) => prunings.findIndex((other) => jsonEqual(one, other)) === i);
+    return distinct.flatMap((one) => [one, ...decoders.map((schema) => defaulted(one, schema))]);
+  }
+
+  get #storageVersion(): string {
+    return textAt(
+      this.#versions.find((version) => at(version, 'storage') === true),
+      'name',
+    );
   }
 
   get versions(): readonly string[] {

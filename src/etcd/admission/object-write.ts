@@ -23,12 +23,14 @@ export interface ObjectWrite {
   readonly custom: CustomResource | undefined;
   /** `DELETE` also for the write that begins a deletion by setting its marks. */
   readonly operation: Exclude<Operation, 'CONNECT'>;
-  /** As it is stored; a custom resource as its CRD makes the API server read it. Null for a creation. */
+  /** Null for a creation. */
   readonly before: JsonObject | null;
   /** Null if the key is deleted. */
   readonly after: JsonObject | null;
   /** The compared revision, which is the resourceVersion of `before`. */
   readonly revision: number;
+  /** The version of the request, once a record names it. A write loses the fields that this version lacks; a deletion may come through any. */
+  readonly reviewedIn?: string;
 }
 
 const SCALABLE = ['apps/deployments', 'apps/replicasets', 'apps/statefulsets', '/replicationcontrollers'];
@@ -66,12 +68,9 @@ export function normalSides(write: ObjectWrite): readonly [after: JsonObject, be
   const review = { ...reviewOf(write, resource.version), operation: 'UPDATE' as const };
   const normal = (object: JsonObject): JsonObject =>
     withMember(normalise(inVersion(object, resource.group, resource.version), review), 'status', object['status']);
-  const sidesFrom = (earlier: JsonObject) => comparableSides(normal(after ?? {}), normal(earlier), custom);
-  const sides = sidesFrom(before ?? {});
-  if (custom === undefined || before === null || write.operation !== 'DELETE') return sides;
-  // A deletion through another version marks the object as that version shows it.
-  const candidates = [sides, ...custom.versions.map((version) => sidesFrom(custom.asRead(before, version)))];
-  return candidates.find((pair) => differOnlyIn(...pair, ['metadata'])) ?? sides;
+  const through = write.operation === 'DELETE' ? custom?.versions : [write.reviewedIn ?? resource.version];
+  const sides = comparableSides(after ?? {}, before ?? {}, custom, through);
+  return [normal(sides[0]), normal(sides[1])];
 }
 
 /** Whether two objects are equal but for these paths. */

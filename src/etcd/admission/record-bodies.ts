@@ -24,15 +24,22 @@ export class RecordBodies {
     return this.#bodies.get(record.use.id);
   }
 
+  isMissing(record: string): boolean {
+    return this.#bodies.has(record) && this.#bodies.get(record) === undefined;
+  }
+
   async #fetch({ use: { id }, attestation, node }: RecentRecord): Promise<void> {
     this.#bodies.set(id, undefined);
-    // A body that does not match its record admits nothing.
-    const body = await this.#find(attestation.bodyHash, [node])
-      .then((bytes) => bytes && verifyBody(bytes, attestation, nativeBackend.sha256).whole)
-      .catch(() => undefined);
-    this.#bodies.set(id, body);
-    this.progress += 1;
-    await sleep(body === undefined ? RETRY_MS : KEPT_MS, undefined, { ref: false });
+    const untilMs = performance.now() + KEPT_MS;
+    while (performance.now() < untilMs) {
+      // A body that does not match its record admits nothing.
+      const body = await this.#find(attestation.bodyHash, [node])
+        .then((bytes) => bytes && verifyBody(bytes, attestation, nativeBackend.sha256).whole)
+        .catch(() => undefined);
+      this.#bodies.set(id, body);
+      this.progress += 1;
+      await sleep(body === undefined ? RETRY_MS : KEPT_MS, undefined, { ref: false });
+    }
     this.#bodies.delete(id);
     this.progress += 1;
   }

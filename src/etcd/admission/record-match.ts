@@ -1,7 +1,6 @@
 import {
   comparableSides,
   redactedPair,
-  withMember,
   at,
   attest,
   hasStatedTraits,
@@ -24,7 +23,7 @@ import {
 } from './object-write.ts';
 import type { RecentRecord } from './recent-records.ts';
 import type { RecordBodies } from './record-bodies.ts';
-import { inVersion } from './stored-object.ts';
+import { inVersion, versionOf } from './stored-object.ts';
 
 type Paths = readonly (readonly string[])[];
 
@@ -50,10 +49,7 @@ export function admits(
 ): boolean {
   const { attributes, commitment } = record.attestation;
   const { operation, subresource, version, options } = attributes;
-  const write = {
-    ...stored,
-    before: stored.before && (stored.custom?.asRead(stored.before, version) ?? stored.before),
-  };
+  const write = { ...stored, reviewedIn: version };
   if (subresource === 'binding') return isBinding(attributes, write);
   if (operation !== write.operation || attributes.uid !== uidOf(write)) return false;
   if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;
@@ -71,28 +67,30 @@ export function admits(
     context,
     ...(write.resource.kind === 'Secret' ? [{ ...context, appVersion: SINCE_VERSION.governedNamespaces }] : []),
   ];
+  // A review without a default could make the condition of a policy false.
+  const isComplete = (object: JsonObject | null): boolean =>
+    attributes.unmet === undefined ||
+    object === null ||
+    jsonEqual(write.custom?.withDefaults(object) ?? object, object);
   // Nearly every review shows exactly the two stored values. Its commitment proves that without the body.
-  if (rules.some((one) => attest(review, one).attestation.commitment.strict === commitment.strict)) return true;
+  if (rules.some((one) => attest(review, one).attestation.commitment.strict === commitment.strict))
+    return subresource !== '' || isComplete(review.object);
   const body = bodies.get(record);
-  return body !== undefined && rules.some((one) => showsSame(body, redactedPair(review, one), write));
+  if (body === undefined || (subresource === '' && !isComplete(body.new))) return false;
+  return rules.some((one) => showsSame(body, redactedPair(review, one), write));
 }
 
 /** The review may have defaults that the stored value lacks, another version of a custom resource, or fields of a newer Kubernetes. */
-function showsSame(
-  body: WholeChange,
-  [before, after]: ReturnType<typeof redactedPair>,
-  { resource, custom }: ObjectWrite,
-): boolean {
+function showsSame(body: WholeChange, [before, after]: ReturnType<typeof redactedPair>, write: ObjectWrite): boolean {
+  const { resource, custom } = write;
+  const asStored = (normal: JsonObject | null, stored: JsonObject | null): JsonObject =>
+    normal && stored && custom ? inVersion(normal, resource.group, versionOf(stored)) : (normal ?? {});
+  const isSame = (later: JsonObject, earlier: JsonObject, ...free: Paths): boolean =>
+    differOnlyIn(...comparableSides(later, earlier, custom), ...free);
+  const bases = [body.old ?? {}, asStored(before, write.before)] as const;
   // As in the commitment, a deletion is not bound to the status.
-  const base = (object: JsonObject | null): JsonObject =>
-    after === null ? withMember(object ?? {}, 'status', undefined) : (object ?? {});
-  return (
-    jsonEqual(...comparableSides(base(body.old), base(before), custom)) &&
-    (after === null ||
-      jsonEqual(
-        ...comparableSides(custom ? inVersion(after, resource.group, resource.version) : after, body.new ?? {}, custom),
-      ))
-  );
+  if (after === null) return isSame(...bases, ['status']);
+  return isSame(...bases) && isSame(asStored(after, write.after), body.new ?? {});
 }
 
 const uidOf = ({ before, after }: ObjectWrite): string => textAt(before ?? after ?? undefined, 'metadata', 'uid');

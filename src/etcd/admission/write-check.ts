@@ -8,7 +8,7 @@ import {
   isTerminating,
   type AttestContext,
 } from '../../change/index.ts';
-import { isChainError } from '../../errors/chain-error.ts';
+import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { COMPACTION_KEY, type CheckedStore, type ProposedWrite, type Verdict, type WriteCheck } from '../ports.ts';
 import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
@@ -81,7 +81,12 @@ export function createWriteCheck(deps: CheckDeps): WriteCheck {
       if (await found.isExempt?.()) return ACCEPTED;
       if (round === 0) deps.hurry();
       while (seen === progress() && performance.now() < untilMs) await sleep(POLL_MS);
-      if (performance.now() >= untilMs) return refused(found.pending);
+      if (performance.now() >= untilMs) {
+        // A refusal would accuse a sender who had the body.
+        if (write.claimed && deps.bodies.isMissing(write.claimed.id))
+          throw new ChainError('NODE_NOT_READY', { reason: `no peer has sent the body of record ${write.claimed.id}` });
+        return refused(found.pending);
+      }
       seen = progress();
       found = decide(write, true);
     }
@@ -124,9 +129,8 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   // The sender may know a policy that this node has not executed yet.
   const claims = write.claimed !== undefined && write.claimed !== null;
   if (!isGoverned && !mayBeGate && !claims) return ACCEPTED;
-  const stored = previous();
-  if (typeof stored === 'string') return refused(`it replaces something that cannot be compared: ${stored}`);
-  const before = stored && (custom?.asRead(stored) ?? stored);
+  const before = previous();
+  if (typeof before === 'string') return refused(`it replaces something that cannot be compared: ${before}`);
   const version = versionOf(after ?? before ?? {});
   const sides = { before, after, operation: operationOf(before, after), revision: write.compare.equals };
   const change: ObjectWrite = { key, resource: { ...resource, version }, custom, ...sides };

@@ -7,6 +7,7 @@ export interface AdmittedRecord {
   readonly leaf: LeafIndex;
   /** Of its block. */
   readonly height: number;
+  readonly timeMs?: number | undefined;
   /** It may have been allowed before its block. Then records of the object can be in another order than its changes. Only with receipts. */
   readonly mayBeLate?: boolean;
   readonly attestation: ChangeAttestation;

@@ -12,6 +12,12 @@ const CONTROLLER = 'system:serviceaccount:kube-system:horizontal-pod-autoscaler'
 /** The controller may still act on an autoscaler that has just changed, and the record of its write comes later still. */
 const IN_FLIGHT_MS = 15_000;
 
+interface HistoryDeps {
+  readonly records: RecordReader;
+  /** Whether an exempt operator or an open zone lets writes of this object pass without an admitted record. */
+  readonly mayLackRecords: (name: ObjectName) => boolean;
+}
+
 /** Whether a present autoscaler of the namespace may ask for this. */
 export async function isScaled(http: KubeHttp, namespace: string, scaling: Scaling): Promise<boolean> {
   const list = await http.get(pathOf({ ...AUTOSCALERS, version: 'v2' }, namespace, ''));
@@ -23,7 +29,7 @@ export async function isScaled(http: KubeHttp, namespace: string, scaling: Scali
  * word. It says when the write was made, but does not overrule the target and the bounds that were admitted. `seenAtMs`: by the wall clock.
  */
 export async function wasScaled(
-  records: RecordReader,
+  { records, mayLackRecords }: HistoryDeps,
   tracked: TrackedObject,
   version: ObjectVersion,
   scaling: Scaling,
@@ -36,13 +42,13 @@ export async function wasScaled(
   for await (const write of records.writes('namespace', tracked.name, since)) {
     if (write === null) return isRecorded;
     if (write.timeMs < fromMs) break;
-    const { group, resource, subresource, operation, name } = write.attributes;
+    const { group, resource, subresource, name } = write.attributes;
     if (group !== AUTOSCALERS.group || resource !== AUTOSCALERS.resource || subresource !== '') continue;
-    // The log has no content of what an exempt operator or an open zone let through.
-    if (!write.isAdmitted && operation === 'UPDATE' && isRecorded) return true;
+    const autoscaler = { ...AUTOSCALERS, namespace, name };
+    if (!write.isAdmitted && isRecorded && mayLackRecords(autoscaler)) return true;
     if (checked.has(name)) continue;
     checked.add(name);
-    if ((await hadBounds(records, { ...AUTOSCALERS, namespace, name }, scaling, since)) ?? isRecorded) return true;
+    if ((await hadBounds(records, autoscaler, scaling, since)) ?? isRecorded) return true;
   }
   return false;
 }
@@ -64,14 +70,13 @@ async function lastWrites(
   return { since: 0, isRecorded };
 }
 
-/** Whether the autoscaler permitted the scaling at some time after this leaf; undefined if its content is not in the log. */
+/** Whether the autoscaler permitted the scaling at some time after this leaf; undefined if a body is not available. */
 async function hadBounds(
   records: RecordReader,
   name: ObjectName,
   scaling: Scaling,
   since: number,
 ): Promise<boolean | undefined> {
-  let answer: false | undefined;
   for await (const record of records.of(name)) {
     const body = record === null ? 'gone' : await records.body(record);
     if (record === null || typeof body === 'string') return undefined;
@@ -79,7 +84,6 @@ async function hadBounds(
     if (mayScale(change.new, scaling)) return true;
     if (record.leaf < since) return false;
     if (mayScale(change.old, scaling)) return true;
-    answer = false;
   }
-  return answer;
+  return false;
 }

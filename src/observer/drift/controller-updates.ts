@@ -1,6 +1,6 @@
 import {
   at,
-  comparable,
+  comparableSides,
   isExcludedWrite,
   isObject,
   jsonEqual,
@@ -38,7 +38,7 @@ export async function canFollow(
   object: JsonObject,
   oldObject: JsonObject,
 ): Promise<boolean> {
-  const [after, before] = [contentOf(object), contentOf(oldObject)];
+  const [after, before] = contentsOf(object, oldObject, custom);
   if (isExcludedWrite(operators, 'UPDATE', resource, after, before)) return true;
   if (!keepsWorkload(resource, after, before)) return false;
   if (isExcludedWrite(exclusions, 'UPDATE', resource, after, before)) return true;
@@ -51,25 +51,37 @@ export async function canFollow(
     jsonEqual(without(after, ['status']), without(scaled, ['status'])) ||
     isExcludedWrite(exclusions, 'UPDATE', resource, after, scaled);
   if (isRest && isExcludedWrite(operators, 'UPDATE', resource, after, scaled, ['scale'])) return true;
-  return isRest && (await isScaled(namespace, { kind: resource.kind, name, replicas }));
+  return (
+    isRest && (await isScaled(namespace, { kind: resource.kind, name, replicas, wasZero: at(before, ...path) === 0 }))
+  );
 }
 
 /** The same if versions were missed: then each field may be the work of another actor. */
 export async function canFollowInSteps(...update: Parameters<typeof canFollow>): Promise<boolean> {
-  if (await canFollow(...update)) return true;
-  const [deps, name, resource, object, oldObject] = update;
-  const [after, before] = [contentOf(object), contentOf(oldObject)];
+  const [given, name, resource, object, oldObject] = update;
+  // Somebody may have scaled it up in between.
+  const deps: UpdateDeps = {
+    ...given,
+    isScaled: (namespace, scaling) => given.isScaled(namespace, { ...scaling, wasZero: false }),
+  };
+  if (await canFollow(deps, name, resource, object, oldObject)) return true;
+  const [after, before] = contentsOf(object, oldObject, deps.custom);
   const paths = changedFields(after, before, []);
   for (const path of paths)
     if (!(await canFollow(deps, name, resource, withValue(before, path, at(after, ...path)), before))) return false;
   return paths.length > 0;
 }
 
+function contentsOf(...states: Parameters<typeof comparableSides>): readonly [after: JsonObject, before: JsonObject] {
+  const [after, before] = comparableSides(...states);
+  return [contentOf(after), contentOf(before)];
+}
+
 /** A version that changed only these is not judged, so the old object may be from before it. */
 function contentOf(object: JsonObject): JsonObject {
   return ['resourceVersion', 'generation', 'managedFields'].reduce(
     (result, field) => withValue(result, ['metadata', field], undefined),
-    withoutLastApplied(comparable(object)),
+    withoutLastApplied(object),
   );
 }
 

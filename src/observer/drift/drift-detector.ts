@@ -22,6 +22,7 @@ import type { ObservedApprovals } from './observed-approvals.ts';
 import { OlderObjects } from './older-objects.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
 import { StoredBaselines } from './stored-baselines.ts';
+import type { ObjectName } from './tracked-object.ts';
 
 const compareEveryMs = 200;
 /** A start also explains an imitation that follows within this time. */
@@ -138,6 +139,10 @@ function attributionOf(
   const records = new RecordReader(log);
   const isFound = (uid: string): boolean =>
     findings.open().some(({ objects }) => objects.some((object) => object.uid === uid));
+  const needsNoRecord = ungovernedOpenWrites(log.cluster, () => findings.scopes.current().required.zone, policies);
+  const mayLackRecords = (name: ObjectName): boolean =>
+    needsNoRecord({ ...name, operation: 'UPDATE', subresource: '' }) ||
+    exclusions.operators().known.some(({ group }) => group === name.group || group === '*');
   return new Attribution({
     records: (name) => records.of(name),
     body: (record) => records.body(record),
@@ -171,13 +176,13 @@ function attributionOf(
     recheck: {
       readAt: (resource, name, revision) => readObject(http, resource, name, revision),
       wasScaled: (tracked, version, scaling) =>
-        wasScaled(records, tracked, version, scaling, Date.now() - (now() - version.seenMs)),
+        wasScaled({ records, mayLackRecords }, tracked, version, scaling, Date.now() - (now() - version.seenMs)),
     },
     isExcused: async (mutated) => settings.podsRewritten === true || mutators.isExcused(mutated),
     verdicts: mutators.verdicts,
     caughtUp,
     isLate: (name, seenMs) => tickets.mayCover(name, seenMs),
-    needsNoRecord: ungovernedOpenWrites(log.cluster, () => findings.scopes.current().required.zone, policies),
+    needsNoRecord,
     recordedAfterMs: () => (log.reader.epoch() === null ? 0 : recordedAfterMs),
     startVerdict: (found) => starts.verdict(found),
     onFound,

@@ -153,7 +153,7 @@ export function comparablePair(
 
 /** Whether the version differs from the last judged one only in bookkeeping, and in what these writes explain. */
 export function isSameContent(
-  deps: NormaliseDeps,
+  deps: RecordDeps,
   version: Pick<ObjectVersion, 'objects'>,
   base: TrackedObject['base'],
   partial: PartialWrites,
@@ -161,7 +161,10 @@ export function isSameContent(
   const results = [...version.objects].flatMap(([served, { resource, object }]) => {
     const before = base?.get(served)?.object;
     if (before === undefined) return [];
-    const [now, then] = withoutPartialWrites(partial, object, before);
+    const [now, then] = withoutPartialWrites(
+      partial,
+      ...comparableSides(object, before, deps.custom, partial.isDeleting ? deps.custom?.versions : []),
+    );
     return [storedText(deps, { resource, object: now }) === storedText(deps, { resource, object: then })];
   });
   return results.length > 0 && results.every(Boolean);

@@ -1,7 +1,9 @@
-import { CustomResource, DEFINITIONS, textAt, type Scaling } from '../../change/index.ts';
+import { CustomResource, DEFINITION_LAG_MS, DEFINITIONS, textAt, type Scaling } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
+import { revisionOf } from '../../kube/resource-version.ts';
 import type { JsonObject } from '../../types/json.ts';
+import { objectPairOf } from '../watch/normalised-object.ts';
 import { unlessForbidden } from './deletion.ts';
 import { judge, type JudgeDeps, type Judgement } from './judge.ts';
 import type { ObjectName, ObjectVersion, TrackedObject, WatchedObject } from './tracked-object.ts';
@@ -23,15 +25,41 @@ export async function recheck(
   const { group, resource } = tracked.name;
   const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
   const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;
-  const custom = definition && new CustomResource(definition);
+  const custom = definition && new CustomResource(definition, await formerDefinitions(deps, name, tracked, version));
   const reread = async ([served, shown]: [string, WatchedObject]): Promise<[string, WatchedObject]> => {
-    const object = (await readPrevious(deps, shown.resource, tracked.name, version)) ?? custom?.asRead(shown.object);
+    const object = await readPrevious(deps, shown.resource, tracked.name, version);
     return [served, { ...shown, object: object ?? shown.object }];
   };
   if (tracked.base !== undefined) tracked.base = new Map(await Promise.all([...tracked.base].map(reread)));
   const isScaled: JudgeDeps['isScaled'] = async (namespace, scaling) =>
     (await deps.isScaled(namespace, scaling)) || deps.wasScaled(tracked, version, scaling);
   return judge({ ...deps, custom, isScaled }, tracked, version);
+}
+
+/** The contents that the CRD has had since the object's last admitted change. Their defaults and their pruning may have been stored. */
+async function formerDefinitions(
+  deps: JudgeDeps,
+  definition: ObjectName,
+  { name, uid }: TrackedObject,
+  version: ObjectVersion,
+): Promise<readonly JsonObject[]> {
+  let sinceMs = 0;
+  for await (const record of deps.records(name)) {
+    if (record?.attestation.attributes.uid !== uid) continue;
+    const { operation, subresource, resourceVersion } = record.attestation.attributes;
+    if (operation === 'DELETE' || subresource !== '' || (revisionOf(resourceVersion) ?? 0n) >= version.resourceVersion)
+      continue;
+    sinceMs = record.timeMs ?? 0;
+    break;
+  }
+  const former: JsonObject[] = [];
+  for await (const record of deps.records(definition)) {
+    if (record === null || (record.timeMs ?? 0) < sinceMs - DEFINITION_LAG_MS) break;
+    const body = await deps.body(record);
+    const old = typeof body === 'string' ? null : objectPairOf(body).old;
+    if (old !== null) former.push(old);
+  }
+  return former;
 }
 
 /** Only if it is the revision that was judged. A failed read must not hold back a finding. */

@@ -76,6 +76,9 @@ export class RecordReader {
         yield {
           leaf: leaf as LeafIndex,
           height,
+          get timeMs() {
+            return blockTimeMs(store, store.state(height)?.logSize ?? 0);
+          },
           mayBeLate,
           attestation: payload.attestation,
           nodes: [payload.node, ...nodes],

@@ -1,9 +1,17 @@
-import { hasAllocations, isEviction, textAt, type AttestContext } from '../../change/index.ts';
+import {
+  CustomResource,
+  DEFINITIONS,
+  hasAllocations,
+  isEviction,
+  textAt,
+  type AttestContext,
+} from '../../change/index.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { ObservedResult } from '../../modules/admission/types.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { readObject } from '../../kube/consistent-read.ts';
+import { unlessForbidden } from '../drift/deletion.ts';
 import { GovernedWatches, type WatchesDeps } from '../watch/governed-watches.ts';
 import type { DetectorHealth } from '../health.ts';
 import { holderName } from '../watch/name-holders.ts';
@@ -148,7 +156,9 @@ export class PersistenceTracker {
     const expected = expectedContent(attributes, body, context);
     if (next.kind === 'version')
       return {
-        persisted: isSame(attributes, expected, next, history.contentAt(uid, resourceVersion)),
+        persisted:
+          isSame(attributes, expected, next, history.contentAt(uid, resourceVersion)) ||
+          (await this.#isConverted(attributes, body, next.content, context)),
         uid,
         resourceVersion: next.resourceVersion,
       };
@@ -156,6 +166,21 @@ export class PersistenceTracker {
     const current = history.current(uid);
     const isStored = current.kind === 'version' && expected.kind === 'content' && current.content === expected.hash;
     return isStored ? { persisted: true, uid, resourceVersion: current.resourceVersion } : null;
+  }
+
+  /** Whether a custom resource has this content after the way through its storage version, whose schema may differ. */
+  async #isConverted(
+    { group, version, resource, subresource }: ChangeAttributes,
+    body: Uint8Array,
+    content: string | null,
+    context: AttestContext,
+  ): Promise<boolean> {
+    if (!group.includes('.') || subresource !== '') return false;
+    const name = { namespace: '', name: `${resource}.${group}` };
+    const definition = await readObject(this.#deps.http, DEFINITIONS, name).catch(unlessForbidden);
+    if (definition === undefined) return false;
+    const custom = new CustomResource(definition);
+    return contentHash(custom.asRead(custom.asStored(objectPairOf(body).new ?? {}), version), context) === content;
   }
 
   /**
