@@ -1,9 +1,5 @@
 import {
   comparable,
-  comparableSides,
-  CustomResource,
-  DEFINITIONS,
-  jsonEqual,
   hasAllocations,
   isRedacted,
   mapAt,
@@ -11,11 +7,9 @@ import {
   TOKEN_ACCOUNT,
   type WholeChange,
 } from '../../../src/change/index.ts';
-import { pathOf } from '../../../src/codec/object-path.ts';
-import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
-import type { KubeApi, ServedResource } from '../cluster/kube-api.ts';
+import type { ServedResource } from '../cluster/kube-api.ts';
 import { reviewRequest } from '../prediction/canonical.ts';
 
 /** Annotations that controllers of the control plane write without a record. */
@@ -52,22 +46,6 @@ export function withAccountAsRecorded(
   const then = textAt(recorded, ...path);
   if (canonical === null || isRedacted(then) === isRedacted(textAt(canonical, ...path))) return canonical;
   return mapAt(canonical, path, () => (isRedacted(then) ? then : textAt(live, ...path)));
-}
-
-/** Both in the form in which they are compared. If they differ, the CRD may explain it, for a user who may read it. */
-export async function comparedWithRecord(
-  kube: KubeApi,
-  { group, resource }: ChangeAttributes,
-  live: JsonObject | null,
-  recorded: JsonObject | null,
-): Promise<readonly [live: JsonObject, recorded: JsonObject]> {
-  const sides = [comparedForm(live), comparedForm(recorded)] as const;
-  if (jsonEqual(...sides) || !group.includes('.')) return sides;
-  const definition = await kube.get(pathOf(DEFINITIONS, '', `${resource}.${group}`)).catch((error: unknown) => {
-    if (isChainError(error, 'CLI_KUBECTL') && error.message.includes('(Forbidden)')) return undefined;
-    throw error;
-  });
-  return comparableSides(...sides, definition && new CustomResource(definition));
 }
 
 export const comparedForm = (object: JsonObject | null): JsonObject => comparable(withoutControllers(object) ?? {});

@@ -21,7 +21,8 @@ import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { checkNamespace, resourceType, typeAndName, withScope } from '../cluster/resource-types.ts';
 import { approvalOf } from './approval.ts';
-import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedWithRecord } from './as-recorded.ts';
+import { hasHiddenValues, reviewOf, withAccountAsRecorded } from './as-recorded.ts';
+import { comparedWithRecord } from './compared-sides.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
@@ -255,8 +256,9 @@ async function verifyObject(
   const request = reviewOf({ ...live, apiVersion }, attributes, resource, change);
   const { now, isExact } = await canonicalNow(session, identity, attributes.cluster, request, subject);
   const [read, admitted] = await comparedWithRecord(
-    kube,
-    attributes,
+    session,
+    identity,
+    { record, attributes },
     withAccountAsRecorded(now, live, recorded),
     recorded,
   );

@@ -85,11 +85,12 @@ function isScale({ write, before, after, free }: Candidate): boolean {
   return replicas !== undefined && differOnlyIn(after, before, replicas, ...free);
 }
 
-function isAutoscaled({ write, namespace, name, after }: Candidate, { recent }: Others): boolean {
-  const replicas = Number(at(after, ...(replicasPathOf(write) ?? [])));
+function isAutoscaled({ write, namespace, name, after, before }: Candidate, { recent }: Others): boolean {
+  const path = replicasPathOf(write) ?? [];
+  const [replicas, wasZero] = [Number(at(after, ...path)), at(before, ...path) === 0];
   return recent
     .all('horizontalpodautoscalers', namespace)
-    .some((autoscaler) => mayScale(autoscaler, { kind: write.resource.kind, name, replicas }));
+    .some((autoscaler) => mayScale(autoscaler, { kind: write.resource.kind, name, replicas, wasZero }));
 }
 
 /** Once the owner is gone, the collector deletes a dependent that it has not orphaned, so a deletion asks only for the present version. */

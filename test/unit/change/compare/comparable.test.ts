@@ -60,3 +60,26 @@ test.each<[string, boolean, properties: Plain, later: Plain, earlier: Plain]>([
   const widget = of('example.com/v1', 'Widget');
   expect(jsonEqual(...comparableSides(widget(later), widget(earlier), custom))).toBe(isSame);
 }); // prettier-ignore
+
+test('a custom resource may have what a former edition of its CRD stored, but nothing of a version that it never passed', () => {
+  const version = (name: string, properties: Plain) => ({
+    name,
+    storage: name === 'v1',
+    schema: { openAPIV3Schema: { properties: { spec: { properties } } } },
+  });
+  const edition = (properties: Plain) => ({
+    spec: { group: 'example.com', versions: [version('v1', properties), version('v2', { tier: { default: 'v2' } })] },
+  });
+  const custom = new CustomResource(edition({ kept: {}, lost: {}, tier: { default: 'new' } }), [
+    edition({ kept: {}, tier: { default: 'old' } }),
+  ]);
+  const widget = of('example.com/v1', 'Widget');
+  const follows = (spec: Plain) => jsonEqual(...comparableSides(widget(spec), widget({ kept: 1, lost: 1 }), custom));
+  expect(
+    [
+      { kept: 1, tier: 'old' },
+      { kept: 1, lost: 1, tier: 'new' },
+    ].map(follows),
+  ).toEqual([true, true]);
+  expect([{ kept: 1, tier: 'v2' }, { tier: 'new' }, { kept: 1, lost: 2 }].map(follows)).toEqual([false, false, false]);
+});
