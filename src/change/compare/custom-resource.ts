@@ -18,6 +18,7 @@ export const DEFINITION_LAG_MS = 10_000;
 /** A CRD as the API server serves it (v1) or stores it (v1beta1), which has at the top of `spec` what all versions share. */
 export class CustomResource {
   readonly resource: Omit<ApiResource, 'version'>;
+  readonly definition: JsonObject;
   readonly isTerminating: boolean;
   readonly #spec: Json | undefined;
   readonly #versions: readonly Json[];
@@ -29,6 +30,7 @@ export class CustomResource {
     this.#editions = [this, ...former.map((edition) => new CustomResource(edition))];
     const spec = at(definition, 'spec');
     const versions = at(spec, 'versions');
+    this.definition = definition;
     this.#spec = spec;
     this.#versions = isList(versions) ? versions : [];
     this.isTerminating = isTerminating(definition);

@@ -5,6 +5,7 @@ import type { JsonObject } from '../../types/json.ts';
 import type { KeyValue, StoreView } from '../ports.ts';
 import { BUILT_IN, folderOf, keyOf, REGISTRY, type ObjectKey } from './keys.ts';
 import { groupOf, readObject } from './stored-object.ts';
+import type { RecentObjects } from './templates/recent-objects.ts';
 
 const DEFINITIONS = 'apiextensions.k8s.io/customresourcedefinitions';
 /** CRDs of a cluster. */
@@ -82,4 +83,11 @@ export class StoredCluster {
 function objectOf(stored: KeyValue | undefined): JsonObject | undefined {
   const object = stored && readObject(stored.value());
   return typeof object === 'string' ? undefined : object;
+}
+
+/** An API server goes on decoding by a CRD for a moment after it was changed. */
+export function withRecentEditions(custom: CustomResource, recent: RecentObjects): CustomResource {
+  const { group, resource } = custom.resource;
+  const former = [...recent.replaced(DEFINITIONS, '', `${resource}.${group}`)];
+  return former.length === 0 ? custom : new CustomResource(custom.definition, former);
 }

@@ -20,7 +20,7 @@ import { recentRecords, type MainLeaves } from './recent-records.ts';
 import type { RecordBodies } from './record-bodies.ts';
 import { admits } from './record-match.ts';
 import { foreignUserReason } from './sender-users.ts';
-import { StoredCluster, type StoreReads } from './stored-cluster.ts';
+import { StoredCluster, withRecentEditions, type StoreReads } from './stored-cluster.ts';
 import { groupOf, isInPlace, orphans, readObject, versionOf } from './stored-object.ts';
 import { RecentObjects } from './templates/recent-objects.ts';
 import { templateProblem } from './templates/template-check.ts';
@@ -133,7 +133,9 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   if (typeof before === 'string') return refused(`it replaces something that cannot be compared: ${before}`);
   const version = versionOf(after ?? before ?? {});
   const sides = { before, after, operation: operationOf(before, after), revision: write.compare.equals };
-  const change: ObjectWrite = { key, resource: { ...resource, version }, custom, ...sides };
+  const recent = new RecentObjects(deps.store, write.claimed === undefined ? 'sender' : 'signer');
+  const editions = custom && isCurrent ? withRecentEditions(custom, recent) : custom;
+  const change: ObjectWrite = { key, resource: { ...resource, version }, custom: editions, ...sides };
 
   const hook = mayBeGate ? weakenedHook(change, governance) : undefined;
   if (hook !== undefined)
@@ -145,7 +147,6 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   const flaw = flawOf(change);
   if (flaw !== undefined) return refused(flaw);
   if (claims) return findRecord(deps, governance, write, change);
-  const recent = new RecentObjects(deps.store, write.claimed === undefined ? 'sender' : 'signer');
   const problem = templateProblem({ cluster: deps.context.cluster, governance, recent }, change, isCurrent);
   if (problem !== undefined) {
     const found = findRecord(deps, governance, write, change);

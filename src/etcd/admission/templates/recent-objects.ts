@@ -25,6 +25,10 @@ export class RecentObjects {
     return this.#read({ key: keyOf({ folder, namespace, name }), end: '' });
   }
 
+  replaced(folder: string, namespace: string, name: string): Generator<JsonObject> {
+    return objectsOf(this.#store.replaced({ key: keyOf({ folder, namespace, name }), end: '' }, this.#ageMs));
+  }
+
   all(folder: string, namespace: string): Generator<JsonObject> {
     const key = keyOf({ folder, namespace, name: '' });
     // `0` is the character after `/`.
