@@ -72,8 +72,9 @@ export function admits(
     attributes.unmet === undefined ||
     object === null ||
     jsonEqual(write.custom?.withDefaults(object) ?? object, object);
-  // Nearly every review shows exactly the two stored values. Its commitment proves that without the body.
-  if (rules.some((one) => attest(review, one).attestation.commitment.strict === commitment.strict))
+  const oldObject = (write.before && write.custom?.asRead(write.before, version)) ?? review.oldObject;
+  // Nearly every review shows exactly these two values. Its commitment proves that without the body.
+  if (rules.some((one) => attest({ ...review, oldObject }, one).attestation.commitment.strict === commitment.strict))
     return subresource !== '' || isComplete(review.object);
   const body = bodies.get(record);
   if (body === undefined || (subresource === '' && !isComplete(body.new))) return false;
