@@ -23,6 +23,7 @@ export const evidenceCommands: readonly CommandDefinition[] = [
         .option('--since <time>', 'with the --bundle of a period: it must cover the time from here on')
         .option('--until <time>', 'with the --bundle of a period: it must cover the time up to here')
         .option('--lines', 'with the --bundle of a period: print each approval, then the outcome, as JSON Lines')
+        .option('--rows', 'with the --bundle of a period: print its report, then the outcome, as JSON Lines')
         .option('--offline', 'with --bundle: ask no node')
         .option(
           '--genesis <hash>',

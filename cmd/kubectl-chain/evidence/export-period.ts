@@ -1,15 +1,26 @@
-import { appendFileSync, mkdirSync, opendirSync, readFileSync, rmSync, writeFileSync, existsSync } from 'node:fs';
+import { appendFileSync, mkdirSync, opendirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { APPROVALS_FOLDER, approvalFileOf, openApprovalFile } from '../../../src/client/approvals/approval-file.ts';
-import type { Draft } from '../../../src/client/approvals/exporter.ts';
+import {
+  APPROVALS_FOLDER,
+  approvalFileOf,
+  openApprovalFile,
+  type SignedLog,
+} from '../../../src/client/approvals/approval-file.ts';
+import type { ApprovalExporter, Draft } from '../../../src/client/approvals/exporter.ts';
 import { PERIOD, periodIn } from '../../../src/client/approvals/period.ts';
 import { BUNDLE } from '../../../src/client/bundle.ts';
-import { proofFile } from '../../../src/client/evidence.ts';
-import { blocksIn } from '../../../src/client/log-range.ts';
+import { proofFile, type Checkpointed } from '../../../src/client/evidence.ts';
+import { blocksIn, type LoggedBlock } from '../../../src/client/log-range.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { CertifiedHead } from '../../../src/ledger/index.ts';
 import { periodOf } from '../audit/audit-filters.ts';
 import type { Session } from '../chain/session.ts';
 import { printOutcome } from '../output/outcome.ts';
+import { Report } from '../report/collect.ts';
+import { Progress } from '../report/progress.ts';
+import { ALL_CHANGES } from '../report/scope.ts';
+import { RecordingSource } from '../report/source/recording-source.ts';
 import { writeFolder } from '../terminal/files.ts';
 
 export interface PeriodOptions {
@@ -21,48 +32,52 @@ export interface PeriodOptions {
 export const UNFINISHED_FOLDER = 'unfinished';
 const NEWLINE = new Uint8Array([0x0a]);
 const PRIVATE = { mode: 0o600 };
-const progressEvery = 10_000;
 
-/** Writes every leaf of a period, and the votes on its records. Drafts wait on the disk, so that memory does not grow with the period. Returns the flags with which to verify it. */
+/** Writes every leaf of a period, the votes on its records, and what its account needs beside them. Drafts wait on the disk, so that memory does not grow with the period. Returns the flags with which to verify it. */
 export async function exportPeriod(
   { terminal, reader, chain }: Session,
   options: PeriodOptions & { readonly out: string; readonly output?: string },
 ): Promise<string> {
   const { out } = options;
+  const progress = new Progress(terminal);
   const asked = periodOf(options, terminal.nowMs());
   const { timeMs: confirmedMs } = await reader.freshness();
-  let head = await reader.head();
+  const head = await reader.head();
   if (head === undefined) throw new ChainError('CLI_USAGE', { problem: 'the chain has no block yet' });
   const untilMs = Math.min(asked.untilMs ?? Number.POSITIVE_INFINITY, Math.max(confirmedMs ?? 0, head.header.timeMs));
   // It begins with the end of the block before, which proves that nothing is missing at the start.
-  const first = ((await reader.blockAt(head, (asked.sinceMs ?? 0) - 1))?.state.logSize ?? 1) - 1;
+  const before = await reader.blockAt(head, (asked.sinceMs ?? 0) - 1);
+  const first = (before?.state.logSize ?? 1) - 1;
+  const sinceMs = before === undefined || first === 0 ? 0 : before.header.timeMs + 1;
   const drafts = join(out, UNFINISHED_FOLDER);
-  writeFolder(out, new Map([[PERIOD.log, new Uint8Array()]]));
+  writeFolder(out, new Map([PERIOD.log, PERIOD.account].map((name) => [name, new Uint8Array()])));
   for (const folder of [out, drafts]) mkdirSync(join(folder, APPROVALS_FOLDER), { recursive: true });
   const exporter = reader.approvals();
-  let [next, last, lastMs, records] = [first, first, -1, 0];
-  let signed: Awaited<ReturnType<typeof reader.signedLog>>;
-  for (;;) {
-    for await (const block of blocksIn(reader.range(head, { from: next, to: head.state.logSize }))) {
+  let [last, lastMs, records] = [first - 1, -1, 0];
+  // Only a later block, or signatures on exactly this log, prove that nothing is missing at the end.
+  const hasEnded = ({ size }: SignedLog): boolean => lastMs >= untilMs || size === last + 1;
+  let signed: Checkpointed;
+  do {
+    const newest = (await reader.head()) ?? head;
+    for await (const block of blocksIn(reader.range(newest, { from: last + 1, to: newest.state.logSize }))) {
       const lines = [...block.records, block].flatMap(({ bytes }) => [bytes, NEWLINE]);
       appendFileSync(join(out, PERIOD.log), Buffer.concat(lines));
-      for (const record of block.records) {
-        const name = approvalFileOf(record);
-        // A state that is read now is later than every record below this head.
-        if (name !== undefined && (next > first || !existsSync(join(drafts, name))))
-          writeFileSync(join(drafts, name), JSON.stringify(await exporter.draft(record)), PRIVATE);
-        records += 1;
-        if (records % progressEvery === 0) terminal.stderr(`${records} records exported\n`);
-      }
-      [last, lastMs] = [block.index, block.block.timeMs];
+      [last, lastMs, records] = [block.index, block.block.timeMs, records + block.records.length];
+      progress.show('the log', last + 1 - first, newest.state.logSize - first);
       if (lastMs >= untilMs) break;
     }
-    next = last + 1;
-    signed = await reader.signedLog();
-    // Only a later block, or signatures on exactly this log, prove that nothing is missing at the end.
-    if (lastMs >= untilMs || signed.size === next) break;
-    head = (await reader.head()) ?? head;
-  }
+    // States are read after the log, so that none is older than its end, and before the checkpoint, which must contain them.
+    const end = (await reader.blockAt(newest, lastMs)) as CertifiedHead;
+    const source = new RecordingSource(reader, end, join(out, PERIOD.log), first);
+    try {
+      await writeDrafts(exporter, source.blocks({ from: first, to: last + 1 }), drafts);
+      const scope = { ...ALL_CHANGES, sinceMs, untilMs: lastMs, asOfMs: lastMs, head: end };
+      signed = await Report.with(source, scope, progress, () => reader.signedLog());
+      if (hasEnded(signed)) await writeFile(join(out, PERIOD.account), source.lines(signed));
+    } finally {
+      source.close();
+    }
+  } while (!hasEnded(signed));
   for await (const entry of opendirSync(join(drafts, APPROVALS_FOLDER))) {
     const name = `${APPROVALS_FOLDER}/${entry.name}`;
     const bytes = await exporter.file(JSON.parse(readFileSync(join(drafts, name), 'utf8')) as Draft, signed);
@@ -88,4 +103,19 @@ export async function exportPeriod(
   const fromMs = Math.max(0, asked.sinceMs ?? 0);
   const toMs = Math.max(fromMs, Math.min(asked.untilMs ?? Infinity, proven.untilMs));
   return `--since ${new Date(fromMs).toISOString()} --until ${new Date(toMs).toISOString()}`;
+}
+
+async function writeDrafts(
+  exporter: ApprovalExporter,
+  blocks: AsyncIterable<LoggedBlock>,
+  folder: string,
+): Promise<void> {
+  const written = new Set<string>();
+  for await (const { records } of blocks)
+    for (const record of records) {
+      const name = approvalFileOf(record);
+      if (name === undefined || written.has(name)) continue;
+      written.add(name);
+      writeFileSync(join(folder, name), JSON.stringify(await exporter.draft(record)), PRIVATE);
+    }
 }

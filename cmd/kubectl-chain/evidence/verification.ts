@@ -8,6 +8,7 @@ import type { Session } from '../chain/session.ts';
 import { notarisedIn, notarisedText, type Notarised } from '../notary/notarised.ts';
 import type { View } from '../output/print.ts';
 import { amendmentText } from '../records/record.ts';
+import type { Summary } from '../report/collect.ts';
 import { exitCode } from '../terminal/exit-code.ts';
 
 type Outcome =
@@ -60,6 +61,8 @@ export interface Verification {
   readonly approval?: ProvenApproval | null;
   /** Only for the export of a period: its chain, its ends, and numbers of records. */
   readonly period?: Readonly<Record<string, string | number>>;
+  /** Only for the export of a period: the summary of its report; null if it has no account. */
+  readonly account?: Summary | null;
   readonly reason: string;
 }
 

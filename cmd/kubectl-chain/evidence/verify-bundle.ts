@@ -34,8 +34,9 @@ import { documentOf } from '../chain/state-documents.ts';
 import { approvalText } from './approval-text.ts';
 import { RECORD_FOLDER } from './export.ts';
 import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
-import { Approvals, verifyPeriod } from './verify-approvals.ts';
 import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts';
+import { Approvals } from './verify-approvals.ts';
+import { verifyPeriod } from './verify-period.ts';
 import { withAmendment, type Verification } from './verification.ts';
 import { counted } from '../config/change-review.ts';
 import type { GlobalOptions } from '../output/options.ts';
@@ -47,6 +48,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 
 export interface BundleOptions extends GlobalOptions, PeriodOptions {
   readonly lines?: boolean;
+  readonly rows?: boolean;
   readonly output?: string;
   readonly genesis?: readonly string[];
   readonly file?: string;
@@ -71,7 +73,7 @@ export async function verifyBundleIn(
     if (!existsSync(join(folder, PERIOD.log))) throw wrong(PERIOD.log, 'it is missing');
     if (existsSync(join(folder, UNFINISHED_FOLDER)))
       throw new ChainError('CLI_FILE', { file: folder, reason: 'its export was interrupted: export it again' });
-    const ends = filesIn(folder, [PERIOD.log, APPROVALS_FOLDER]);
+    const ends = filesIn(folder, [PERIOD.log, PERIOD.account, APPROVALS_FOLDER]);
     const period = periodIn(ends, trustedHash(ends, pinned, options));
     const found = await verifyPeriod(terminal, folder, period, options);
     const isStale = found.outcome === 'MATCH' && terminal.nowMs() - period.untilMs > maxAgeMs;

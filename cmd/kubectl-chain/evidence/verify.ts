@@ -73,7 +73,7 @@ export async function verify(terminal: Terminal, words: readonly string[], optio
     }
     found = { subject, outcome: 'TAMPERED', record: null, reason: error.message };
   }
-  if (options.lines === true) terminal.stdout(`${jsonText(found)}\n`);
+  if (options.lines === true || options.rows === true) terminal.stdout(`${jsonText(found)}\n`);
   else await printOne(terminal, options, verificationView, found);
   return outcomeCode[found.outcome];
 }
@@ -97,9 +97,12 @@ async function verificationOf(
     throw new ChainError('CLI_USAGE', {
       problem: 'specify one of TYPE/NAME, --record INDEX, --file FILE and --bundle DIR',
     });
-  if ((options.since ?? options.until ?? options.lines) !== undefined && (bundle === undefined || !isPeriod(bundle)))
+  if (
+    (options.since ?? options.until ?? options.lines ?? options.rows) !== undefined &&
+    (bundle === undefined || !isPeriod(bundle))
+  )
     throw new ChainError('CLI_USAGE', {
-      problem: '--since, --until and --lines are for --bundle DIR with the export of a period',
+      problem: '--rows, --since, --until and --lines are for --bundle DIR with the export of a period',
     });
   if (bundle !== undefined) return verifyBundleIn(terminal, bundle, options);
   if (options.offline === true || options.genesis !== undefined)

@@ -1,13 +1,17 @@
-import { blocksIn } from '../../../src/client/log-range.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { CertifiedHead } from '../../../src/ledger/index.ts';
 import { periodOf } from '../audit/audit-filters.ts';
 import { poller } from '../chain/poll.ts';
 import { followCommittee, withSession, type Session } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
+import { Decisions } from '../report/decisions.ts';
+import { RETRY_MS } from '../report/object-history.ts';
+import { NodeSource } from '../report/source/node-source.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { FeedFolder, lockFolder } from './feed-folder.ts';
-import { isAfter, linesOf, parseCursor, type Cursor, type Line } from './lines.ts';
+import { isAfter, parseCursor, type Cursor, type Line } from './lines.ts';
+import { Narrator } from './narrator.ts';
 
 export interface FeedOptions extends GlobalOptions {
   readonly out?: string;
@@ -19,6 +23,16 @@ export interface FeedOptions extends GlobalOptions {
 const followEveryMs = 1_000;
 /** Lines for one sync of the disk. */
 const batchMax = 1_000;
+/** A handover that is stuck must not stop the feed. */
+const dueWaitMaxMs = 60_000;
+
+interface Position {
+  readonly source: NodeSource;
+  readonly decisions: Decisions;
+  readonly narrator: Narrator;
+  /** The first leaf of the next block. */
+  next: number;
+}
 
 /** Reads the log leaf by leaf, so that no node can leave out a record. */
 export async function feed(terminal: Terminal, options: FeedOptions): Promise<void> {
@@ -49,34 +63,47 @@ export async function feed(terminal: Terminal, options: FeedOptions): Promise<vo
 
 async function stream(
   session: Session,
-  cursor: Cursor | undefined,
+  after: Cursor | undefined,
   sinceMs: number | null,
   write: (lines: readonly Line[]) => Promise<void>,
   { follow }: FeedOptions,
 ): Promise<void> {
   const { terminal, reader } = session;
+  let cursor = after;
   const chain = session.chain.genesisHash.slice(0, 16);
   if (cursor !== undefined && cursor.chain !== chain)
     throw new ChainError('CLI_USAGE', { problem: `the cursor belongs to the chain ${cursor.chain}, not to ${chain}` });
-  let next = cursor?.index;
+  let position: Position | undefined;
   const catchUp = async (): Promise<void> => {
     const head = await reader.head();
     if (head === undefined) return;
     const { logSize } = head.state;
     if (cursor !== undefined && cursor.index >= logSize)
       throw new ChainError('CLIENT_BEHIND', { height: head.header.height, seen: head.header.height + 1 });
-    next ??= sinceMs === null ? 0 : ((await reader.blockAt(head, sinceMs - 1))?.state.logSize ?? 0);
-    let batch: Line[] = [];
-    for await (const { index, block, records } of blocksIn(reader.range(head, { from: next, to: logSize }))) {
-      for (const record of block.timeMs < (sinceMs ?? 0) ? [] : records)
-        batch.push(
-          ...linesOf(chain, record, block.timeMs).filter((line) => cursor === undefined || isAfter(line, cursor)),
-        );
-      if (batch.length < batchMax && index < logSize - 1) continue;
+    if (position?.next === logSize) return;
+    const at = position ?? (await positionAt(session, head, cursor, sinceMs));
+    // A node may fail in the middle of a batch. The next call then begins again at the cursor.
+    position = undefined;
+    at.source.head = head;
+    const { dueMs } = await at.decisions.read(head.header.timeMs);
+    at.narrator.plan();
+    const batch: Line[] = [];
+    const flush = async (): Promise<void> => {
       await write(batch);
-      // Only now, because a node may fail before a batch is full.
-      [batch, next] = [[], index + 1];
+      cursor = batch.splice(0).at(-1) ?? cursor;
+    };
+    for await (const logged of at.source.blocks({ from: at.next, to: logSize })) {
+      const { timeMs } = logged.block;
+      // The outcome of a vote belongs to the block at which it was due.
+      if (timeMs >= dueMs && head.header.timeMs - dueMs < dueWaitMaxMs) break;
+      const lines = await at.narrator.linesOf(logged);
+      if (timeMs >= (sinceMs ?? 0))
+        batch.push(...lines.filter((line) => cursor === undefined || isAfter(line, cursor)));
+      if (batch.length >= batchMax) await flush();
+      at.next = logged.index + 1;
     }
+    await flush();
+    position = at;
     await followCommittee(session);
   };
   const { isFresh, reason } = await reader.freshness();
@@ -87,4 +114,29 @@ async function stream(
     await poll(catchUp);
     await terminal.sleep(followEveryMs);
   }
+}
+
+/** A little before the first wanted line, so that a retry is known as one. */
+async function positionAt(
+  { terminal, reader, chain }: Session,
+  head: CertifiedHead,
+  cursor: Cursor | undefined,
+  sinceMs: number | null,
+): Promise<Position> {
+  const source = new NodeSource(reader, head);
+  let startMs = sinceMs;
+  for await (const { block } of cursor === undefined
+    ? []
+    : source.blocks({ from: cursor.index, to: head.state.logSize })) {
+    startMs = block.timeMs;
+    break;
+  }
+  const before = startMs === null ? undefined : await reader.blockAt(head, startMs - RETRY_MS - 1);
+  const decisions = await new Decisions(source).read(head.header.timeMs);
+  if (decisions.missing.size > 0)
+    terminal.stderr(
+      `warning: no node has proposal/${[...decisions.missing][0]}, so lines may lack approvers, policies and outcomes\n`,
+    );
+  const narrator = new Narrator(chain.genesisHash.slice(0, 16), source, decisions, before?.header.timeMs ?? -1);
+  return { source, decisions, narrator, next: before?.state.logSize ?? 0 };
 }

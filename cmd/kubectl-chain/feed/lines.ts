@@ -1,8 +1,9 @@
 import { configTitle } from '../../../src/client/config-title.ts';
-import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import type { LoggedBlock, LoggedRecord } from '../../../src/client/log-range.ts';
 import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { jsonText } from '../output/json.ts';
-import { isHousekeeping, subjectOf } from '../records/transaction-views.ts';
+import { isHousekeeping, NO_SUBJECT, subjectOf } from '../records/transaction-views.ts';
+import type { Row } from '../report/row.ts';
 
 /** The place of a line. `chain`: the first 16 digits of the genesis hash. */
 export interface Cursor {
@@ -24,15 +25,47 @@ export function parseCursor(text: string): Cursor | undefined {
 export const isAfter = (a: Cursor, b: Cursor): boolean =>
   a.index > b.index || (a.index === b.index && a.entry > b.entry);
 
-/** Made only from the record, never from today's state: every reader gets the same bytes at any time. Fields may be added, never removed. */
-export function linesOf(chain: string, { index, leaf, transaction }: LoggedRecord, timeMs: number): readonly Line[] {
+/** What the report says about a line. */
+export type Account = Partial<Row> & { readonly retryOf?: number | undefined };
+
+function accountFields(account: Account = {}): object {
+  const {
+    basis = '',
+    exception = null,
+    object = '',
+    author = '',
+    approvers = [],
+    policies = [],
+    notes = [],
+    retryOf = null,
+  } = account;
+  return {
+    basis,
+    exception,
+    object,
+    author,
+    approvers: approvers.map(({ member }) => member),
+    policies,
+    notes,
+    retryOf,
+  };
+}
+
+/** Fields may be added, never removed. `accounts`: by entry. */
+export function linesOf(
+  chain: string,
+  { index, leaf, transaction }: LoggedRecord,
+  timeMs: number,
+  accounts: readonly Account[],
+): readonly Line[] {
   const { payload } = transaction;
   const { result } = leaf;
   const stored =
     payload.kind === 'observation'
       ? payload.results.map(({ decision, persisted }) => ({ index: decision, persisted }))
       : [];
-  if (isHousekeeping(payload) && stored.length === 0) return [];
+  const sees = payload.kind === 'observation' ? payload.sees : undefined;
+  if (isHousekeeping(payload) && stored.length === 0 && sees === undefined) return [];
   const actors =
     payload.kind === 'spooled-record'
       ? payload.entries.map((one) => ('gap' in one ? payload.node : one.attributes.user))
@@ -56,7 +89,21 @@ export function linesOf(chain: string, { index, leaf, transaction }: LoggedRecor
       configuration: payload.kind === 'proposal' ? payload.config.map(configTitle) : [],
       stored,
       transaction: transaction.hash,
+      ...(sees !== undefined && { sees }),
+      ...(payload.kind === 'finding' && { objects: payload.objects }),
+      ...accountFields(accounts[entry]),
     };
     return { chain, index, entry, text: `${jsonText(line)}\n` };
   });
+}
+
+/** For what came about in a block without a record of its own. It has the index of the block's leaf, and all fields of the other lines. */
+export function outcomeLine(chain: string, { index, block }: LoggedBlock, entry: number, row: Row): Line {
+  const { cluster, namespace, operation, reason, proposal, time: since, until = null, diff } = row;
+  const line = {
+    cursor: `${chain}:${index}:${entry}`, time: new Date(block.timeMs).toISOString(), index, entry, height: block.height, type: 'outcome', actor: '',
+    ...NO_SUBJECT, cluster, namespace, operation, reason, decision: 'DONE', code: 'OK', proposal, binding: '', witnesses: [], ticket: false,
+    configuration: [], stored: [], transaction: '', ...accountFields(row), since, until, diff,
+  }; // prettier-ignore
+  return { chain, index, entry, text: `${jsonText(line)}\n` };
 }

@@ -7,7 +7,7 @@ import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
 import { when } from '../config/change-review.ts';
 import { resourceCell } from '../records/record.ts';
-import { approversOf, authorOf, selfApprovals, votesBefore } from './approvals.ts';
+import { approversOf, authorOf, selfApprovals, unprovenBallots, votesBefore } from './approvals.ts';
 import type { Decisions } from './decisions.ts';
 import { isNoOp, ObjectHistory } from './object-history.ts';
 import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
@@ -172,6 +172,7 @@ export class Admissions {
         ...when(earlier !== undefined, `${again}; the votes and the reason are from then`),
         ...when(isObserved, 'observers found the approved change in the cluster; nobody knows who made it'),
         ...own,
+        ...unprovenBallots(proposal, votes, record.index),
       ],
     };
     return { row: approved, isUncertain: proposal.uncertain > 0 };

@@ -45,6 +45,16 @@ export async function votesBefore(source: Source, proposal: Proposal, index: num
   return votes;
 }
 
+/** A source can omit a replaced ballot. Only consecutive sequence numbers prove that it has not. */
+export function unprovenBallots(proposal: Proposal, before: readonly Vote[], index: number): readonly string[] {
+  return proposal.votes
+    .filter(
+      (last) =>
+        last.leaf > index && last.sequence !== 1 + (before.find((one) => isSamePerson(one, last))?.sequence ?? 0),
+    )
+    .map(({ org, member }) => `${org}/${member} voted later, and an earlier ballot may be missing`);
+}
+
 /** A note for each author whose own ballot counted as an approval. Proposers of a configuration always vote on it, so that counts only if nobody else approved. */
 export function selfApprovals(proposal: Proposal, votes = proposal.votes): readonly string[] {
   const { kind, requester, claims, requirements } = proposal;

@@ -2,8 +2,7 @@ import type { LoggedRecord } from '../../../src/client/log-range.ts';
 import type { MutationPayload, SpooledRecordPayload } from '../../../src/modules/admission/types.ts';
 import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
-import { counted, when } from '../config/change-review.ts';
-import { amendmentText } from '../records/record.ts';
+import { counted } from '../config/change-review.ts';
 import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../records/undecided-writes.ts';
 import { Admissions, type Change } from './admissions.ts';
 import { NOT_OPENED, type Decisions } from './decisions.ts';
@@ -16,6 +15,7 @@ interface Waiting {
   readonly change: Change;
   readonly timeMs: number;
   readonly retries: number[];
+  readonly witnesses?: readonly number[];
 }
 
 const ratifiedMs = ({ time }: Ratification): number => (time === null ? Infinity : Date.parse(time));
@@ -118,28 +118,11 @@ export class Changes {
 
   #flush(beforeMs: number): void {
     const young = this.#waiting.findIndex(({ timeMs }) => timeMs >= beforeMs);
-    for (const { change, retries } of this.#waiting.splice(0, young < 0 ? Infinity : young))
-      this.#emit({ ...change, row: this.#amended(change.row, retries) });
-  }
-
-  #amended(row: Row, retries: readonly number[]): Row {
-    const { configuration } = this.#decisions;
-    const amendments = [row.record ?? 0, ...retries].flatMap((index) => configuration.amendments.get(index) ?? []);
-    const erased = configuration.erased.has(row.bodyHash);
-    if (retries.length + amendments.length === 0 && !erased) return row;
-    const notes = [
-      ...row.notes,
-      ...when(retries.length > 0, `the same request was reviewed again as record ${retries.join(', ')}`),
-      ...when(erased, 'the committee voted to erase its content'),
-      ...amendments.map((amendment) => amendmentText({ amendment })),
-    ];
-    return {
-      ...row,
-      ...(retries.length > 0 && { retries }),
-      erased,
-      retracted: amendments.some(({ action }) => action === 'retract'),
-      notes,
-    };
+    for (const { change, retries, witnesses = [] } of this.#waiting.splice(0, young < 0 ? Infinity : young))
+      this.#emit({
+        ...change,
+        row: this.#decisions.amended(withRetries(change.row, retries), [...retries, ...witnesses]),
+      });
   }
 
   #covers({ cluster, namespace }: ChangeAttributes): boolean {
@@ -180,7 +163,7 @@ export class Changes {
     if (spooled !== undefined)
       row = { ...row, notes: [...row.notes, `the same write as the one without a quorum in record ${spooled}`] };
     this.#countIfExempt(row);
-    this.#waiting.push({ change: { ...change, row }, timeMs, retries: [] });
+    this.#waiting.push({ change: { ...change, row }, timeMs, retries: [], witnesses: record.leaf.result.witnesses });
   }
 
   #isNewUse({ ticket, attestation }: MutationPayload): boolean {
@@ -205,4 +188,13 @@ export class Changes {
     sum.last = row.time;
     for (const policy of row.policies) sum.policies.add(policy);
   }
+}
+
+function withRetries(row: Row, retries: readonly number[]): Row {
+  if (retries.length === 0) return row;
+  return {
+    ...row,
+    retries,
+    notes: [...row.notes, `the same request was reviewed again as record ${retries.join(', ')}`],
+  };
 }

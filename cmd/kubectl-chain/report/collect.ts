@@ -102,6 +102,7 @@ export class Report {
   *rowsOf(exception: Exception | null): Generator<Row> {
     const others = this.#others
       .filter((row) => row.exception === exception)
+      .map((row) => this.decisions.amended(row))
       .toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))
       .toReversed();
     for (const row of this.#spools.get(exception) ?? []) {

@@ -9,6 +9,8 @@ import type { OpenFindings } from '../../../src/modules/findings/finding.ts';
 import { findingKey, openFindingsKey } from '../../../src/modules/findings/state-keys.ts';
 import type { Finding } from '../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
+import { when } from '../config/change-review.ts';
+import { amendmentText } from '../records/record.ts';
 import { approversOf } from './approvals.ts';
 import { Configuration, inForceMs } from './configuration.ts';
 import { lapseOf } from './events.ts';
@@ -92,6 +94,27 @@ export class Decisions {
     if (inputs !== this.#built?.inputs)
       this.#built = { inputs, configuration: new Configuration(genesis, executed, sets, this.findings) };
     return this;
+  }
+
+  /** With what votes have said about its record, or about these other records of the same change. */
+  amended(row: Row, others: readonly number[] = []): Row {
+    const { configuration } = this;
+    const amendments = [row.record ?? -1, ...others].flatMap((index) => configuration.amendments.get(index) ?? []);
+    const erased = configuration.erased.has(row.bodyHash);
+    if (amendments.length === 0 && !erased) return row;
+    const notes = [
+      ...row.notes,
+      ...when(erased, 'the committee voted to erase its content'),
+      ...amendments.map((amendment) => amendmentText({ amendment })),
+    ];
+    return { ...row, erased, retracted: amendments.some(({ action }) => action === 'retract'), notes };
+  }
+
+  /** Records that were retracted after this time, as far as the source happens to know. */
+  retractedAfter(timeMs: number): readonly number[] {
+    return [...this.#aboutConfiguration.values()]
+      .flatMap((one) => (one.state === 'EXECUTED' && inForceMs(one) > timeMs ? one.config : []))
+      .flatMap((change) => (change.type === 'amendment-put' && change.action === 'retract' ? [change.record] : []));
   }
 
   emergencyUseOf(record: Subject): EmergencyUse | undefined {

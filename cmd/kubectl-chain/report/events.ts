@@ -7,13 +7,13 @@ import { scopeText } from '../cluster/scope.ts';
 import { counted, when } from '../config/change-review.ts';
 import { approversOf, authorOf } from './approvals.ts';
 import { newRow, timeText, type Row } from './row.ts';
-import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
+import { coversCluster, isInPeriod, overlapsPeriod, type Selection } from './scope.ts';
 
 /** The exceptions that one record shows, and that are not changes. They are about whole clusters, so `--namespace` hides none. */
 export function eventsIn(
   { index: record, leaf, transaction: { payload } }: LoggedRecord,
   timeMs: number,
-  scope: Scope,
+  scope: Selection,
 ): readonly Row[] {
   if (leaf.result.decision !== 'DONE') return [];
   const event = (isMeant: boolean, fields: Partial<Row>): readonly Row[] => {

@@ -62,11 +62,13 @@ export class Findings {
   }
 }
 
-/** As it stood at `knownMs`. */
-export function findingRow(finding: Finding, knownMs: number, objects: readonly string[]): Row {
+/** As it stood at `knownMs`. `reported`: its objects by the log, because before rules 8 the state does not say when each was added. */
+export function findingRow(finding: Finding, knownMs: number, reported: readonly string[] = []): Row {
   const { id, cluster, kind, subject, state, detail, openedMs, openedLeaf, confirmedMs, closedMs } = finding;
   const isConfirmed = confirmedMs !== null && confirmedMs <= knownMs;
   const isClosed = closedMs !== null && closedMs <= knownMs;
+  const known = finding.objects.filter(({ reportedMs = closedMs ?? Infinity }) => reportedMs <= knownMs);
+  const objects = [...new Set([...known.map(foundText), ...reported])];
   return newRow('event', openedMs, {
     exception: 'finding',
     basis: objects.length > 0 ? 'observed' : '',

@@ -1,10 +1,11 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { scopeReportHash } from '../../../src/modules/findings/scope-periods.ts';
 import { scopeHistoryKey, scopePeriodKey } from '../../../src/modules/findings/state-keys.ts';
 import type { ScopeHistory, ScopePeriod } from '../../../src/modules/findings/types.ts';
 import type { Configuration } from './configuration.ts';
-import { newRow, timeOf, timeText, type Row, type SearchedRows } from './row.ts';
+import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row, type SearchedRows } from './row.ts';
 import { overlapsPeriod, type Scope } from './scope.ts';
 import { documentsOf, type Source } from './source/source.ts';
 
@@ -50,10 +51,11 @@ export async function openGates(
 
   /** When enough observers had agreed; Infinity if that was after the last block. */
   async function agreedMs(agreeing: readonly LoggedRecord[]): Promise<number | undefined> {
-    for (const [i, record] of agreeing.entries()) {
-      if (record.index >= scope.head.state.logSize) return Infinity;
-      const timeMs = await source.timeOf(record);
-      if (i + 1 >= configuration.observersAt(cluster, timeMs).needed) return timeMs;
+    const nodes = new Set<string>();
+    for (const record of agreeing) {
+      const timeMs = record.index < scope.head.state.logSize ? await source.timeOf(record) : Infinity;
+      nodes.add(actorOf(record.transaction.payload));
+      if (nodes.size >= configuration.observersAt(cluster, timeMs).needed) return timeMs;
     }
     return undefined;
   }
@@ -62,6 +64,7 @@ export async function openGates(
 function rowOf(cluster: string, sinceMs: number, untilMs: number): Row {
   return newRow('event', sinceMs, {
     exception: 'gate-open',
+    author: UNKNOWN_AUTHOR,
     cluster,
     object: `the gate of cluster ${cluster} was not installed for all that the policies govern`,
     until: untilMs === Infinity ? null : timeOf(untilMs),

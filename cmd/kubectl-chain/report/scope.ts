@@ -103,12 +103,27 @@ async function hasRecordIn(
   return false;
 }
 
-export const isInPeriod = ({ sinceMs, untilMs }: Scope, ms: number): boolean => ms >= sinceMs && ms <= untilMs;
+/** `index`: of the block's own leaf. */
+export interface BlockEnd {
+  readonly index: number;
+  readonly height: number;
+  readonly timeMs: number;
+}
 
-export const overlapsPeriod = ({ sinceMs, untilMs }: Scope, fromMs: number, toMs: number): boolean =>
+/** Everything up to this block. */
+export function scopeUpTo({ index, height, timeMs }: BlockEnd): Scope {
+  const head = { header: { height, timeMs }, state: { logSize: index + 1, logRoot: '' } };
+  return { ...ALL_CHANGES, sinceMs: 0, untilMs: timeMs, asOfMs: timeMs, head };
+}
+
+export type Selection = Pick<Scope, 'sinceMs' | 'untilMs' | 'cluster'>;
+
+export const isInPeriod = ({ sinceMs, untilMs }: Selection, ms: number): boolean => ms >= sinceMs && ms <= untilMs;
+
+export const overlapsPeriod = ({ sinceMs, untilMs }: Selection, fromMs: number, toMs: number): boolean =>
   fromMs <= untilMs && toMs >= sinceMs;
 
-export const coversCluster = ({ cluster }: Scope, name: string): boolean => cluster === null || cluster === name;
+export const coversCluster = ({ cluster }: Selection, name: string): boolean => cluster === null || cluster === name;
 
 /** The flags that give this scope again. */
 export function flagsOf({ sinceMs, untilMs, asOfMs, cluster, namespace, withControlPlane }: Scope): string {

@@ -21,6 +21,7 @@ import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Json } from '../../../../src/types/json.ts';
+import type { BlockEnd } from '../scope.ts';
 import { DiskMap } from '../spool.ts';
 import { linesIn } from './log-file.ts';
 import { topicOf, type Source, type Topic } from './source.ts';
@@ -28,12 +29,6 @@ import { topicOf, type Source, type Topic } from './source.ts';
 const { sha256 } = nativeBackend;
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const LEAVES_PER_MARK = 256;
-
-interface BlockEnd {
-  readonly index: number;
-  readonly height: number;
-  readonly timeMs: number;
-}
 
 const refuse = (problem: string): Error => wrong(PERIOD.account, problem);
 

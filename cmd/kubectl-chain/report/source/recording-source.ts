@@ -1,5 +1,5 @@
 import type { SignedLog } from '../../../../src/client/approvals/approval-file.ts';
-import type { LoggedBlock, LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
+import { blocksIn, type LoggedBlock, type LoggedRecord, type LogRange } from '../../../../src/client/log-range.ts';
 import type { ArchivedState, ChainReader } from '../../../../src/client/reader.ts';
 import type { StateValues } from '../../../../src/client/state-values.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
@@ -7,6 +7,7 @@ import type { Archived } from '../../../../src/ledger/archive.ts';
 import type { CertifiedHead } from '../../../../src/ledger/index.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { Spool } from '../spool.ts';
+import { linesIn } from './log-file.ts';
 import { NodeSource } from './node-source.ts';
 import type { Topic } from './source.ts';
 
@@ -14,21 +15,31 @@ const PER_REQUEST = 100;
 
 /** Keeps the proofs of all that the account reads beside an export's log, so that `ExportSource` can give the same answers. */
 export class RecordingSource extends NodeSource {
+  readonly #log: string;
   readonly #first: number;
   readonly #leaves = new Set<number>();
   readonly #keys = new Set<string>();
   readonly #states = new Spool<Archived>();
 
-  /** The export's log has the leaves from `first` to the end of `head`. */
-  constructor(reader: ChainReader, head: CertifiedHead, first: number) {
+  /** The file `log` has the leaves from `first` to the end of `head`. */
+  constructor(reader: ChainReader, head: CertifiedHead, log: string, first: number) {
     super(reader, head);
+    this.#log = log;
     this.#first = first;
   }
 
-  override blocks(range: LogRange): AsyncIterable<LoggedBlock> {
-    // The end of the block before proves where the range begins.
-    for (let index = Math.max(0, range.from - 1); index < this.#first; index++) this.#leaves.add(index);
-    return super.blocks(range);
+  override async *blocks({ from, to }: LogRange): AsyncGenerator<LoggedBlock> {
+    const isEarlier = from < this.#first;
+    if (isEarlier) yield* super.blocks({ from, to: this.#first + 1 });
+    for await (const block of blocksIn(linesIn(this.#log, this.#first)))
+      if (block.index >= (isEarlier ? this.#first + 1 : from) && block.index < to) yield block;
+  }
+
+  override async sizeAt(timeMs: number): Promise<number> {
+    const size = await super.sizeAt(timeMs);
+    // The end of that block, and all that follow it, prove that no later one has this time.
+    for (let index = Math.max(0, size - 1); index < this.#first; index++) this.#leaves.add(index);
+    return size;
   }
 
   override record(index: number, object?: string): Promise<LoggedRecord> {

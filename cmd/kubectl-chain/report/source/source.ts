@@ -13,7 +13,7 @@ export interface Source {
   validatorSets(): Promise<readonly TimedSet[]>;
   /** The size of the log at this time. */
   sizeAt(timeMs: number): Promise<number>;
-  /** The range must begin and end with a block. */
+  /** A block whose beginning is not in the range lacks these records. */
   blocks(range: LogRange): AsyncIterable<LoggedBlock>;
   /** `object`: the audit key of an object whose earlier records will be asked for next. */
   record(index: number, object?: string): Promise<LoggedRecord>;

@@ -1,10 +1,14 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { approvalText } from '../../../../cmd/kubectl-chain/evidence/approval-text.ts';
+import { toHex } from '../../../../src/codec/index.ts';
+import { inclusionProof } from '../../../../src/ledger/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
+import { sha256 } from '../../app/test-chain.ts';
 import { fix, ticketed, use } from '../../modules/emergency/tickets.ts';
 import { cleanUp, newWorld } from '../fake-terminal.ts';
-import { Audited } from '../report/quarter.ts';
+import { Audited, eventfulPeriod } from '../report/quarter.ts';
 
 cleanUp();
 const GENESIS = '149d213fc81be3a101def4903d4603de6c23c3fbf5827efb7a9ccf10bbd94fdd';
@@ -68,4 +72,44 @@ test('an incident cannot close its quotes and claim a ratification', () => {
     asOfMs: 0,
   });
   expect(text).toContain(String.raw`incident "INC-7\"; ratified by beta/bob"; no ratification`);
+});
+
+test('a state from before the votes is refused: in the account, among the approvals, and without an account', async () => {
+  const { chain, world: sender } = Audited.found();
+  const [early, late] = [join(sender.home, 'early'), join(sender.home, 'late')];
+  chain.configure('alpha', [{ type: 'policy-delete', name: 'production', replaces: chain.policies()[0]!.digest }]);
+  await sender.run('export', '--since=2001-01-01', '--out', early);
+  for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, 1);
+  await sender.run('export', '--since=2001-01-01', '--out', late);
+  const pathOf = (index: number): string[] =>
+    inclusionProof(sha256, index, chain.app.info().state.logSize, (level, at) => chain.source.readNode(level, at)).map(
+      toHex,
+    );
+  const swap = (name: string): void => {
+    const proven = /("index":(\d+),"leaf":"[^"]*","proof":)\[[^\]]*\]/g;
+    const text = readFileSync(join(early, name), 'utf8');
+    writeFileSync(
+      join(late, name),
+      text.replace(proven, (_, start: string, index) => start + JSON.stringify(pathOf(Number(index)))),
+    );
+  };
+  const verdict = async (): Promise<string> => (await sender.run('verify', '--bundle', late, '--offline')).out;
+  expect(await verdict()).toMatch(/remove policy production[^]*MATCH/);
+  swap('approvals/proposal-1.json');
+  expect(await verdict()).toMatch(/TAMPERED.*proposal-1.json.*older than the end/);
+  swap('account.jsonl');
+  expect(await verdict()).toMatch(/TAMPERED.*account.jsonl.*older than the end/);
+  rmSync(join(late, 'account.jsonl'));
+  expect(await verdict()).toMatch(/TAMPERED.*lacks the ballot/);
+});
+
+test('P9 an export without an account verifies, says so first, and shows the exceptions in its log', async () => {
+  const { world: sender } = eventfulPeriod();
+  const folder = join(sender.home, 'old');
+  await sender.run('export', '--since=2001-01-01', '--out', folder);
+  rmSync(join(folder, 'account.jsonl'));
+  const { out } = await sender.run('verify', '--bundle', folder, '--offline');
+  expect(out).toMatch(
+    /only warns[^]*brake on[^]*configmaps\/settings[^]*MATCH +\S+ +without account.jsonl.*2 reports of findings/,
+  );
 });

@@ -1,0 +1,60 @@
+import type { ProvenApproval } from '../../../src/client/approvals/approval.ts';
+import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import { ticketName } from '../../../src/modules/emergency/tickets.ts';
+import { counted, when } from '../config/change-review.ts';
+import { UndecidedWrites } from '../records/undecided-writes.ts';
+
+const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, unproven: 0, warned: 0, adopted: 0, undecided: 0, findingReports: 0 }; // prettier-ignore
+
+/** The records of a period by what their signed ballots prove. Exports without an account have these numbers too. */
+export class RecordCounts {
+  readonly #counts = { ...NONE };
+  readonly #retries: ReadonlySet<number>;
+  /** A change with a ticket is in the cluster from its first record on, even if no other node ever records it. */
+  readonly #ticketsNotAdmitted = new Set<string>();
+  readonly #undecided = new UndecidedWrites();
+
+  /** `retries`: records that are no change of their own. */
+  constructor(retries: ReadonlySet<number>) {
+    this.#retries = retries;
+  }
+
+  add(record: LoggedRecord, approval: ProvenApproval | undefined): void {
+    const [counts, { decision, code }, { payload }] = [this.#counts, record.leaf.result, record.transaction];
+    counts.records += 1;
+    counts.undecided += this.#undecided.add(record).filter(({ admitted }) => admitted === undefined).length;
+    if (approval?.status === 'UNPROVEN') counts.unproven += 1;
+    if (payload.kind === 'finding' && payload.holds && decision === 'DONE') counts.findingReports += 1;
+    if (decision === 'ADMITTED' && !this.#retries.has(record.index)) {
+      counts.changes += 1;
+      if (code === 'GOVERNANCE_BASELINE') counts.adopted += 1;
+      if (approval === undefined) counts[code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? 'warned' : 'withoutVotes'] += 1;
+      else if (approval.incident !== null) counts.emergencies += 1;
+      else if (approval.status !== 'UNPROVEN') counts.approved += 1;
+    }
+    if (payload.kind !== 'mutation' || payload.ticket === undefined) return;
+    const use = `${ticketName(payload.ticket)} ${payload.attestation.digest.strict}`;
+    if (decision === 'ADMITTED') this.#ticketsNotAdmitted.delete(use);
+    else this.#ticketsNotAdmitted.add(decision === 'WAITING' ? use : String(record.index));
+  }
+
+  get numbers(): typeof NONE & { readonly ticketsNotAdmitted: number } {
+    return { ...this.#counts, ticketsNotAdmitted: this.#ticketsNotAdmitted.size };
+  }
+
+  get text(): string {
+    const { changes, approved, emergencies, withoutVotes, warned, adopted, ticketsNotAdmitted, undecided, unproven } =
+      this.numbers;
+    const baselines = adopted === 0 ? '' : ` (${adopted} led to an adopted baseline)`;
+    const warnings = warned === 0 ? '' : `, ${warned} only warned about`;
+    return [
+      `of ${counted(changes, 'admitted change')}, ${approved} approved, ${emergencies} in an emergency, ${withoutVotes} needed no votes${baselines}${warnings}`,
+      ...when(
+        ticketsNotAdmitted > 0,
+        `${counted(ticketsNotAdmitted, 'more change')} made with a ticket, without a decision to admit`,
+      ),
+      ...when(undecided > 0, `${counted(undecided, 'more change')} admitted without a quorum`),
+      ...when(unproven > 0, `${unproven} unproven`),
+    ].join('; ');
+  }
+}

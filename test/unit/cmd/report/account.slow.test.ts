@@ -1,0 +1,215 @@
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { Verification } from '../../../../cmd/kubectl-chain/evidence/verification.ts';
+import { BASIS_TEXT, EXCEPTIONS, type Basis, type Row } from '../../../../cmd/kubectl-chain/report/row.ts';
+import { cleanUp } from '../fake-terminal.ts';
+import { everyEvent } from './every-event.ts';
+
+cleanUp();
+
+/** Exception, basis, who, what. Marks: `!` unresolved at the end; `<` from before the quarter; `+` a sum; `~` the feed has no such words. */
+const TRUTH = `
+break-glass   -          delta/ann            !< deployments.apps/earlier
+break-glass   -          alpha/ann            -  break-glass opened
+break-glass   emergency  alpha/ann            -  deployments.apps/hotfix
+ticket        emergency  alpha/ann            !  deployments.apps/web
+no-quorum     no-quorum  beta/ann             -  pods/alone
+brake         -          delta/bob            <  brake on
+finding       observed   unknown              !< finding/1: unattributed
+finding       -          unknown              -  finding/2: webhook
+warned        warning    ci                   -  deployments.apps/warned
+self-approved approval   alpha/ann            -  deployments.apps/own
+exempt        -          admin                +  2 exempt writes of admin
+weakened      -          alpha/ann            -  change policy production
+weakened      -          alpha/ann            -  member-put beta/bob
+weakened      -          alpha/ann            -  remove policy lax
+weakened      -          alpha/ann            -  finding-ratify prod/2
+weakened      -          alpha/ann            -  2 tickets for alpha/ann
+gate-open     -          unknown              -  gate of cluster prod was not installed
+gap           -          unknown              -  in the open zone of cluster prod
+unobserved    -          node_alpha           ~  no longer recorded
+unobserved    -          node_alpha           ~  recorded again
+frozen-key    -          gamma/bob            -  key of gamma/bob was frozen
+-             repetition delta/ann            -  apps.shop.example/web
+-             approval   alpha/ann            -  apps.shop.example/web
+-             rollback   beta/ann             -  apps.shop.example/web
+-             baseline   helm                 -  carts.shop.example/web
+-             approval   alpha/ann            -  carts.shop.example/web
+-             rollback   gamma/ann            -  carts.shop.example/web
+-             exemption  admin                -  deployments.apps/one
+-             exemption  admin                -  deployments.apps/two
+-             no-policy  ci                   -  deployments.apps/web (scale)
+-             observed   alpha/ann            -  k8s.io/injector
+-             -          beta/ann             -  prod-web/bad
+-             -          gamma/ann            -  prod-web/bad
+-             -          alpha/ann            -  prod-web/typo
+-             -          alpha/ann            -  UPDATE apps.shop.example prod-web/web
+-             -          alpha/ann            -  accept what alpha changed without votes
+-             -          alpha/ann            -  retract record
+-             observed   namespace-controller -  configmaps/emptied`
+  .trim()
+  .split('\n')
+  .map((line) => {
+    const [exception = '', basis = '', author = '', marks = '', ...what] = line
+      .split(/ +/)
+      .map((word) => word.replace(/^-$/, ''));
+    return {
+      exception,
+      basis,
+      author: author.replace('_', ' '),
+      marks,
+      what: what.join(' '),
+      unresolved: marks.includes('!'),
+    };
+  });
+
+const having = (text: string): string => expect.stringContaining(text) as string;
+const fieldsOf = ({ exception, basis, author, what }: (typeof TRUTH)[number]): object => ({
+  exception: exception || null,
+  basis,
+  author,
+  object: having(what),
+});
+const parsed = <T>(text: string): T[] =>
+  text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as T);
+
+const { audited, since, until } = everyEvent();
+const { world } = audited;
+const period = [`--since=${since}`, `--until=${until}`];
+const printed = async (...words: string[]): Promise<string> => {
+  const { code, out, err } = await world.run(...words);
+  if (code !== 0) throw new Error(err + out);
+  return out;
+};
+const exported = async (name: string, ...flags: string[]): Promise<string> => {
+  await printed('export', ...flags, `--out=${join(world.home, name)}`);
+  return join(world.home, name);
+};
+const folder = await exported('quarter', ...period);
+
+describe('a quarter with every kind of event has one account', { timeout: 120_000 }, () => {
+  test('as JSON', async () => {
+    const { rows, summary } = await audited.report(...period);
+    expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
+    expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete']);
+    expect(Object.values(summary.bases)).not.toContain(0);
+    expect(summary).toMatchObject({
+      changes: 16,
+      incidents: 3,
+      rejections: 2,
+      retractions: 1,
+      unresolved: { length: 3 },
+    });
+    expect(summary.policies.map(({ name }) => name)).toEqual(['production', 'staging', 'mutators']);
+    const details = {
+      earlier: { ratification: { state: 'rejected' } },
+      'finding/1': { notes: expect.arrayContaining([having('configmaps/settings')]) as unknown },
+      '/own': { retracted: true },
+      scale: { retries: { length: 3 } },
+      injector: { appliedBy: 'unknown', approvers: { length: 2 } },
+      'UPDATE apps': { notes: [having('overtaken')] },
+      'member-put': { notes: [having('gains the role emergency')] },
+    };
+    for (const [what, fields] of Object.entries(details))
+      expect(rows.find(({ object }) => object.includes(what))).toMatchObject(fields);
+  });
+
+  test.each([
+    ['table', / {3,}/, [0, 12, 7, 6]],
+    ['csv', /,(?=(?:[^"]*"[^"]*")*[^"]*$)/, [0, 18, 7, 6]],
+  ])('as %s', async (format, separator, columns) => {
+    const lines = (await printed('report', ...period, `-o=${format}`, '--no-headers')).trimEnd().split('\n');
+    const cells = lines.map((line) => [
+      ...columns.map((i) => line.split(separator)[i]?.replace('<none>', '')),
+      line.includes('UNRESOLVED'),
+    ]);
+    expect(cells).toEqual(TRUTH.map((one) => [one.exception, one.basis, one.author, having(one.what), one.unresolved]));
+  });
+
+  test('as a page', async () => {
+    const lines = (await printed('report', ...period, '-o=html'))
+      .split('\n')
+      .filter((line) => line.startsWith('<script type="application/json">['));
+    expect(lines).toHaveLength(TRUTH.length);
+    for (const [i, { exception, basis, author, what }] of TRUTH.entries())
+      for (const text of [exception, BASIS_TEXT[basis as Basis] ?? '', author, what])
+        expect(lines[i]?.toLowerCase()).toContain(text.toLowerCase());
+  });
+
+  test('as a feed, which is the same from any cursor', async () => {
+    const all = (await printed('feed', `--since=${since}`)).split(/(?<=\n)/);
+    const lines = parsed<Omit<Row, 'type'> & { type: string; cursor: string; retryOf: number | null }>(all.join(''));
+    const told = lines.filter(({ time, retryOf }) => time <= until && retryOf === null);
+    for (const one of TRUTH.filter(({ marks }) => !/[<+~]/.test(marks)))
+      expect(told).toContainEqual(expect.objectContaining(fieldsOf(one)));
+    // The feed also has the Pod of the control plane.
+    expect(told.filter(({ basis }) => basis !== '')).toHaveLength(16 + 1);
+    expect(told.filter(({ exception }) => exception === 'unobserved')).toHaveLength(2);
+    for (const [i, { type, cursor, basis }] of lines.slice(0, -1).entries())
+      if (['no-policy', 'repetition'].includes(basis) || (type === 'outcome' && i % 3 === 0))
+        expect(await printed('feed', `--after=${cursor}`)).toBe(all.slice(i + 1).join(''));
+  });
+
+  test('offline, however far the export reaches', async () => {
+    const flags = [...period, `--as-of=${until}`];
+    const [{ rows }, table] = [await audited.report(...flags), await printed('report', ...flags)];
+    expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
+    for (const bundle of [folder, await exported('all', '--since=2001-01-01')]) {
+      const verify = ['verify', `--bundle=${bundle}`, '--offline', ...period];
+      expect(parsed(await printed(...verify, '--rows')).slice(1, -1)).toEqual(rows);
+      const text = await printed(...verify);
+      expect(text).toContain(table);
+      expect(text).toMatch(/MATCH .* 3 UNRESOLVED: .*\(rejected\).*finding\/1.* 1 only warned about/);
+    }
+  });
+});
+
+describe('a sender', { timeout: 120_000 }, () => {
+  const verdictOn = async (edit: (copy: string) => void): Promise<Verification> => {
+    const copy = `${folder}-copy`;
+    rmSync(copy, { recursive: true, force: true });
+    cpSync(folder, copy, { recursive: true });
+    edit(copy);
+    return JSON.parse(
+      (await world.run('verify', `--bundle=${copy}`, '--offline', '-o=json', ...period)).out,
+    ) as Verification;
+  };
+  const lines = readFileSync(join(folder, 'account.jsonl'), 'utf8').split(/(?<=\n)/);
+
+  test('who omits the account, or any line of it, gets no MATCH for another one', async () => {
+    const { account } = await verdictOn(() => undefined);
+    expect((await verdictOn((copy) => rmSync(join(copy, 'account.jsonl')))).outcome).toBe('INCOMPLETE');
+    for (const i of lines.keys()) {
+      const found = await verdictOn((copy) =>
+        writeFileSync(join(copy, 'account.jsonl'), lines.toSpliced(i, 1).join('')),
+      );
+      if (found.outcome === 'MATCH') expect(found.account).toEqual(account);
+    }
+  });
+
+  test('cannot hide a ratification behind another state', async () => {
+    const { entries, ...state } = parsed<{ entries?: { key: string }[]; leaf: number }>(lines.join('')).find(
+      (one) => one.entries?.[0]?.key === 'meta',
+    )!;
+    const leaves = parsed<{ index?: number }>(lines.join('')).filter(({ index }) => index === state.leaf);
+    const file = JSON.stringify({
+      details: null,
+      keys: [],
+      leaves,
+      policies: [],
+      states: [{ entries, ...state }],
+      v: 1,
+    });
+    const names = readdirSync(join(folder, 'approvals')).filter((name) => name.startsWith('emergency'));
+    expect(
+      await verdictOn((copy) => names.forEach((name) => writeFileSync(join(copy, 'approvals', name), file))),
+    ).toMatchObject({
+      outcome: 'TAMPERED',
+      reason: having('lacks the ratification'),
+    });
+  });
+});
