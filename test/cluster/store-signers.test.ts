@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -283,7 +283,11 @@ test('with every object governed, no write of an honest API server is refused', 
 
   const metrics = await (await fetch(`http://127.0.0.1:${node(ALICES).ports.metrics}/metrics`)).text();
   const codes = metrics.matchAll(/^kubectl_chain_store_api_requests_total\{method="Txn",code="(\w+)"/gm);
-  expect([...codes].map(([, code]) => code)).toEqual(['OK']);
+  const denials = readFileSync(node(ALICES).logFile, 'utf8').match(/^.*was denied.*$/gm);
+  expect(
+    [...codes].map(([, code]) => code),
+    denials?.join('\n'),
+  ).toEqual(['OK']);
   expect(await allFindings(committee.reader)).toEqual([]);
 });
 

@@ -144,7 +144,8 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
     };
   if (!isGoverned && !claims) return ACCEPTED;
   if (custom !== undefined && !isCurrent) return { pending: 'its CRD may have changed' };
-  const flaw = flawOf(change);
+  const recent = new RecentObjects(deps.store, write.claimed === undefined ? 'sender' : 'signer');
+  const flaw = flawOf(change, recent);
   if (flaw !== undefined) return refused(flaw);
   if (claims) return findRecord(deps, governance, write, change);
   const problem = templateProblem({ cluster: deps.context.cluster, governance, recent }, change, isCurrent);
@@ -194,15 +195,13 @@ function operationOf(before: JsonObject | null, after: JsonObject | null): Objec
 }
 
 /** What no API server does, whatever a record says. */
-function flawOf(change: ObjectWrite): string | undefined {
+function flawOf(change: ObjectWrite, recent: RecentObjects): string | undefined {
   const { operation, before, after } = change;
   if (after !== null && !isStorageVersion(change)) return 'its value is in another version than the API server stores';
   if (before === null && isTerminating(after ?? {})) return 'it creates an object that is being deleted';
   if (before === null) return approvesCertificate(change) ? 'it creates a request that is approved already' : undefined;
-  if (after === null) {
-    const isHeld = !isTerminating(before) && at(withoutDeletionMarks(before), 'metadata', 'finalizers') !== undefined;
-    return isHeld ? 'it deletes an object before its finalizers have run' : undefined;
-  }
+  if (after === null)
+    return isHeld(change, before, recent) ? 'it deletes an object before its finalizers have run' : undefined;
   const keeps = (field: string): boolean => jsonEqual(at(after, 'metadata', field), at(before, 'metadata', field));
   if (!keeps('uid') || !keeps('creationTimestamp')) return 'it replaces the object by another one';
   if (isTerminating(before) && !isTerminating(after)) return 'it takes back a deletion';
@@ -211,6 +210,14 @@ function flawOf(change: ObjectWrite): string | undefined {
   const free = change.custom === undefined ? [['status']] : [];
   const isOnlyMarked = differOnlyIn(withoutDeletionMarks(marked), withoutDeletionMarks(unmarked), ...free);
   return isOnlyMarked ? undefined : 'it begins a deletion and also changes the object';
+}
+
+/** An API server that has found no finalizer deletes the object, even if a controller adds one meanwhile. */
+function isHeld({ key }: ObjectWrite, object: JsonObject, recent: RecentObjects): boolean {
+  const isFree = (version: JsonObject): boolean =>
+    at(version, 'metadata', 'uid') === at(object, 'metadata', 'uid') &&
+    at(withoutDeletionMarks(version), 'metadata', 'finalizers') === undefined;
+  return !isTerminating(object) && !isFree(object) && !recent.named(key.folder, key.namespace, key.name).some(isFree);
 }
 
 /** The same fields can mean something else in another version. Kubernetes itself only moves on from an alpha or beta, and has not for CRDs. */
