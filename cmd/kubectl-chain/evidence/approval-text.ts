@@ -39,7 +39,7 @@ export function approvalText(approval: ProvenApproval): string {
     case 'RATIFIED':
       return `${emergency}ratified ${by}${rest}`;
     case 'NOT_RATIFIED':
-      return `${emergency}no ratification up to ${asOf}`;
+      return `${emergency}no ratification up to ${asOf}${approval.unaccepted ? ': the committee rejected it, or let the vote expire' : ''}`;
     case 'NOT_APPROVED':
       return `proposal/${proposal} was ${state} on ${asOf}${remarks.join('')}`;
     case 'UNPROVEN':

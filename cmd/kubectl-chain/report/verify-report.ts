@@ -14,6 +14,7 @@ import type { Piece } from './page/page.ts';
 import type { Row } from './row.ts';
 
 const DIFFS_AT_ONCE = 50;
+const EARLIER_HEADER = /,Record,Entry$| STORED +REASON$/;
 const STATED_VERSION =
   /(?:^<meta name="generator" content="kubectl-chain |"kind":"ReportSummary".*"version":")(\d[\w.+-]{0,40})"/;
 
@@ -60,9 +61,9 @@ export async function verifyReport(
   );
 }
 
-/** An honest report of another release differs first in its version, or in a CSV header without the later columns. */
+/** An honest report of another release differs first in its version, or in a header without the later columns. */
 function otherRelease(line: number, expected: string, found: string): string | undefined {
-  if (line === 1 && found.endsWith(',Record,Entry') && expected.startsWith(found)) return 'kubectl chain 0.2.0';
+  if (line === 1 && EARLIER_HEADER.test(found)) return 'kubectl chain 0.2.0';
   const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
   return own === undefined || stated === undefined || own === stated ? undefined : `kubectl chain ${stated}`;
 }

@@ -46,6 +46,8 @@ export interface ProvenApproval {
   readonly covers: 'digest' | 'result' | 'difference' | 'validators' | null;
   /** Only for a change without votes; empty if the file does not show it. */
   readonly incident: string | null;
+  /** Only with NOT_RATIFIED: the committee rejected the change, or did not decide in time. */
+  readonly unaccepted?: true;
   /** Time of the state that lists the ballots. */
   readonly asOfMs: number;
 }
@@ -227,7 +229,8 @@ function ratificationOf(record: Subject, file: ApprovalFile, genesis: LoadedGene
   const [entry] = file.entries.values();
   if (entry === undefined || entry.leaf < record.index) throw wrong(file.name, 'its state is older than the record');
   const glasses = keys.flatMap((key) => (key.startsWith('breakglass/') && documentIn<BreakGlass>(file, key)) || []);
-  const incident = glasses.map((glass) => waitingIn(glass, uses)?.incident).find((one) => one !== undefined) ?? '';
+  const waiting = glasses.map((glass) => waitingIn(glass, uses)).find((one) => one !== undefined);
+  const ended = waiting !== undefined && 'isOverdue' in waiting && ({ unaccepted: true } as const);
   const none = {
     proposal: null,
     state: null,
@@ -238,7 +241,7 @@ function ratificationOf(record: Subject, file: ApprovalFile, genesis: LoadedGene
     ballots: [],
     covers: null,
   };
-  return { status: 'NOT_RATIFIED', ...none, incident, asOfMs: entry.timeMs };
+  return { status: 'NOT_RATIFIED', ...none, ...ended, incident: waiting?.incident ?? '', asOfMs: entry.timeMs };
 }
 
 /** As the person signed it who opened the break-glass. The reason of a later proposal is anybody's text. */

@@ -71,7 +71,7 @@ function verifySection({ summary, scope }: Report): string {
 <pre id="command">${html(`kubectl chain report ${flagsOf(scope)} -o html --verify report.html`)}</pre>
 <p>MATCH names the hash of the chain. Ask at least two organisations whether it is theirs:</p>
 <pre>${genesis}</pre>
-<p>Without access to a node, ask a member to run the first of these commands. The second proves the same account from its files, offline.</p>
+<p>Without access to a node, ask a member to run the first of these commands. The second proves from its files, offline, the account as it stood at the end of the period.</p>
 <pre>kubectl chain export ${period} --out evidence
 kubectl chain verify --bundle evidence --offline --genesis ${genesis} ${period}</pre>
 <p class="quiet">State of the log on ${shortTime(asOf)}: block ${log.height}, ${amount(log.size, 'record')} with the root hash ${log.root}. The period has ${numberText(log.to - log.from)} of them.</p>

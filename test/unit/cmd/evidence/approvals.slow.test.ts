@@ -251,6 +251,13 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     );
   });
 
+  test('a retracted change is RETRACTED, although it was approved', async () => {
+    const { chain, approved, proven } = scene(7);
+    const record = approved('v1', 'v2');
+    decide(chain, [{ type: 'amendment-put', record, action: 'retract', text: 'a mistake', replaces: null }]);
+    expect(await proven(record)).toMatchObject({ outcome: 'RETRACTED', approval: { status: 'APPROVED' } });
+  });
+
   test('TAMPERED: whatever is left out, changed, or taken from another proposal', async () => {
     const { approved, stored, exported, verified } = scene(7);
     const leaf = approved('v1', 'v2');

@@ -57,6 +57,20 @@ test.each([['--since=3m', '--until=1m'], ['--until=2099-01-01']])(
   },
 );
 
+test('the bundle of a rejected break-glass change does not read like that of a pending one', async () => {
+  const audited = Audited.found();
+  const { chain, world: plugin } = audited;
+  const proposal = audited.breakGlass('INC-1');
+  const verdict = async (folder: string): Promise<string> => {
+    const out = join(plugin.home, folder);
+    await plugin.run('export', String(chain.proposal(proposal).openedLeaf), '--approvals', '--out', out);
+    return (await plugin.run('verify', '--bundle', out, '--offline')).out;
+  };
+  expect(await verdict('pending')).toMatch(/no ratification up to \S+Z;/);
+  for (const org of ['beta', 'gamma']) chain.vote(org, proposal, { choice: 'reject' });
+  expect(await verdict('ended')).toContain('the committee rejected it');
+});
+
 test('an incident cannot close its quotes and claim a ratification', () => {
   const text = approvalText({
     status: 'NOT_RATIFIED',
