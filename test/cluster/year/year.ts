@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { FailClosed } from '../../../src/types/chain.ts';
 import { RELEASES } from '../../../tools/control-plane/releases.ts';
 import { startPlayground, type Playground } from '../../../tools/playground/playground.ts';
+import type { Store } from '../../../tools/playground/state.ts';
 import { Committee } from '../harness/committee.ts';
 import { allFindings } from '../harness/findings.ts';
 import { fillCluster, scaleUp } from './workloads.ts';
@@ -18,6 +19,7 @@ export interface Setting {
   readonly hasAuditLog: boolean;
   /** No event stops a node. */
   readonly steady?: boolean;
+  readonly store?: Store;
 }
 
 export interface Year extends Setting {
