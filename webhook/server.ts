@@ -5,7 +5,7 @@ import { ChainError, isChainError } from '../src/errors/chain-error.ts';
 import { admissionReview, type ReviewHook } from './answer.ts';
 import { BodyBudget, readBody } from './http/body-budget.ts';
 import { isTrusted, refuseCaller, type CallerRule } from './http/caller.ts';
-import { Connections } from './http/connections.ts';
+import { Connections } from '../src/net/inbound-connections.ts';
 import { answerTimeoutMs, SHORT_RESERVE_MS } from './http/deadline.ts';
 import { Gate } from './gate.ts';
 import { noMetrics, type Refusal } from './metrics.ts';

@@ -54,7 +54,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   views: [...plain, 'change', 'governance', 'store', 'replica'],
   notify: [...plain, 'change', 'governance', 'client', 'kube', 'store', 'config', 'replica'],
-  webhook: [...pure, 'change', 'crypto', 'files', 'governance'],
+  webhook: [...pure, 'change', 'crypto', 'files', 'governance', 'net'],
   'webhook/failover': [...pure, 'client', 'config'],
   'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'store', 'replica', 'replica/pool'],
   observer: [

@@ -1,8 +1,7 @@
-import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
-import type { Refusal } from '../metrics.ts';
-import type { WebhookLimits } from '../options.ts';
+import type { Server, TLSSocket } from 'node:tls';
+
+type Refusal = 'tls' | 'too-many' | 'idle';
 
 interface Unauthenticated {
   readonly socket: Socket;
@@ -10,10 +9,11 @@ interface Unauthenticated {
   activeMs: number;
 }
 
-type Limits = Pick<
-  WebhookLimits,
-  'unauthenticatedConnectionsMax' | 'unauthenticatedPerAddressMax' | 'unauthenticatedIdleMs'
->;
+interface Limits {
+  readonly unauthenticatedConnectionsMax: number;
+  readonly unauthenticatedPerAddressMax: number;
+  readonly unauthenticatedIdleMs: number;
+}
 
 /**
  * Connections whose caller has not authenticated as the API server yet. Their number is limited, and a new one replaces the oldest. An API server needs only some
