@@ -108,6 +108,8 @@ export interface KeyValueStore extends StoreView {
   readonly height: number;
   /** False after 5 s without a quorum. */
   readonly hasLeader: boolean;
+  /** In etcd's terms: this replica has halted; its quota is used up. */
+  readonly alarms: readonly ('CORRUPT' | 'NOSPACE')[];
   write(write: Write): Promise<WriteResult>;
   grant(ttlSeconds: number): Promise<{ readonly id: number; readonly revision: number }>;
   compact(revision: number): Promise<{ readonly revision: number }>;
@@ -185,6 +187,8 @@ export interface StoreRules {
   anchor(head: Anchor): Promise<void>;
   report(batch: RefusedBatch): void;
   createCheck(store: CheckedStore): WriteCheck;
+  /** A write of this node's client was refused for certain. Gives back the use of break-glass that admitted it, if any. Never rejects. */
+  refund(key: Key, store: CheckedStore): Promise<void>;
 }
 
 export type FindBody = Bodies['find'];

@@ -6,6 +6,7 @@ import { hostAndPort, storeDirOf, type NodeConfig, type StoreSettings } from '..
 import type { NodeIdentity } from '../config/identity.ts';
 import { listening } from '../config/listen.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
+import type { StoreStatus } from '../ports/api-backend.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
 import { evidenceOf } from '../replica/signing/evidence.ts';
@@ -90,6 +91,20 @@ export class StoreService {
     await this.#starting;
     await this.#server?.stop();
     await this.#replica?.stop();
+  }
+
+  status(): StoreStatus {
+    const { height = 0, revision = 0, sizeBytes = 0 } = this.#replica ?? {};
+    return { state: this.#state(), height, revision, sizeBytes, quotaBytes: this.#deps.settings.limits.quotaBytes };
+  }
+
+  #state(): StoreStatus['state'] {
+    if (this.#replica === undefined) return 'starting';
+    const { alarms, hasLeader } = this.#replica;
+    if (alarms.includes('CORRUPT')) return 'halted';
+    if (this.#server === undefined) return 'syncing';
+    if (!hasLeader) return 'no-quorum';
+    return alarms.includes('NOSPACE') ? 'no-space' : 'ready';
   }
 
   async #open(definition: NonNullable<ReturnType<StoreRules['definition']>>, clusterKey: Uint8Array): Promise<void> {

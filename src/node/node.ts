@@ -188,6 +188,7 @@ export class ChainNode {
           observers: this.#observers,
           clusterKeys,
           ends: this.#expiry,
+          store: this.#store?.status() ?? null,
         }),
       obstacle: () => host.obstacle(),
       allowedAreRecorded: () => host.allowedAreRecorded(),

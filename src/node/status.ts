@@ -23,6 +23,7 @@ interface Parts {
   readonly observers: readonly [ObserverService, ...ObserverService[]];
   readonly clusterKeys: ClusterKeys;
   readonly ends: CertificateExpiry;
+  readonly store: NodeStatus['store'];
 }
 
 /** The status that a node reports about itself. */
@@ -35,6 +36,7 @@ export function nodeStatus(parts: Parts): NodeStatus {
     ready,
     notReady: [...reasons, ...warnings.filter((reason) => reason !== '')],
     cluster: clusterStatus(parts),
+    store: parts.store,
     observes: parts.config.observe.map(({ name }, i) => ({
       name,
       observing: parts.observers[i + 1]?.status() ?? null,
@@ -93,7 +95,7 @@ function hostStatus({
   host,
   self,
   genesis: { genesis, hash },
-}: Parts): Omit<NodeStatus, 'ready' | 'notReady' | 'cluster' | 'observes'> {
+}: Parts): Omit<NodeStatus, 'ready' | 'notReady' | 'cluster' | 'observes' | 'store'> {
   const { quorum } = host;
   const { gap } = host.store;
   const info = host.app.info();

@@ -97,6 +97,17 @@ export interface NodeStatus {
   } | null;
   /** Further clusters that this node only observes. */
   readonly observes: readonly { readonly name: string; readonly observing: ObserverStatus | null }[];
+  /** Null if the node is not configured for the store. */
+  readonly store: StoreStatus | null;
+}
+
+export interface StoreStatus {
+  /** `starting`: the replica waits for the vote or the cluster's key; `syncing`: for its first state. */
+  readonly state: 'starting' | 'syncing' | 'halted' | 'no-quorum' | 'no-space' | 'ready';
+  readonly height: number;
+  readonly revision: number;
+  readonly sizeBytes: number;
+  readonly quotaBytes: number;
 }
 
 export type RecordFilter =

@@ -1,30 +1,58 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import type { StatusJson } from '../../cmd/kubectl-chain/status/status-json.ts';
+import { GUARD_NAME, guardManifests } from '../../src/change/index.ts';
 import { BUILT_IN } from '../../src/etcd/admission/keys.ts';
 import { EtcdClient, keyBytes } from '../../src/etcd/transfer/etcd-client.ts';
 import type { NodeState } from '../../tools/playground/state.ts';
 import { storeAddress } from '../../tools/playground/store.ts';
-import { startApiServer } from './harness/api-server.ts';
+import { startApiServer, type ApiServer } from './harness/api-server.ts';
 import { proposalIn } from './harness/committee.ts';
 import { allFindings } from './harness/findings.ts';
 import { asAdmin, createConfigMap, createNamespace, imageOf } from './harness/objects.ts';
+import { putOnCall } from './harness/on-call.ts';
 import { twoApprovals } from './harness/policies.ts';
 import { filesWith, formsOf } from './harness/search.ts';
 import { withPlayground } from './harness/with-playground.ts';
 
 const PODS = 300;
 const WAIT = { timeout: 300_000, interval: 500 };
+const OPERATOR = 'system:serviceaccount:ops:operator';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/prod-shop/deployments';
 
 const world = withPlayground(
   { store: 'chain', controlPlane: 'full', steady: true },
   async ({ playground, committee }) => {
     for (const name of ['dev', 'prod-shop']) await createNamespace(playground, name);
-    await committee.enforce('production', twoApprovals('prod-*'));
+    await committee.enforce('production', {
+      ...twoApprovals('prod-*'),
+      exclude: [{ users: [OPERATOR] }, { groups: ['on-call'] }],
+    });
   },
 );
 
 const node = (index: number): NodeState => world.playground.state.nodes[index] as NodeState;
+
+let started: ApiServer | undefined;
+afterAll(() => started?.stop());
+
+/** That of the second organisation. */
+async function secondApiServer(): Promise<ApiServer> {
+  const { cluster, layout } = world.playground;
+  return (started ??= await startApiServer(cluster, storeAddress(layout, node(1))));
+}
+
+/** Creates a governed ConfigMap through the second API server. Returns the status and the body. */
+async function createAtSecond(name: string, user: string, ...groups: string[]): Promise<string> {
+  const headers = { 'impersonate-user': user, 'impersonate-group': ['system:masters', ...groups] };
+  const init = { method: 'POST', headers, body: { metadata: { name }, data: { key: 'value' } } };
+  const { status, text } = await (await secondApiServer()).request('/api/v1/namespaces/prod-shop/configmaps', init);
+  return `${status} ${text}`;
+}
+
+async function chainStatus(): Promise<StatusJson> {
+  return JSON.parse((await world.playground.chain(null, ['status', '-o', 'json'])).stdout) as StatusJson;
+}
 
 /** As an organisation talks to its own node with etcdctl. */
 function clientOf(index: number): EtcdClient {
@@ -95,8 +123,7 @@ test('P5 no file of a node has the value of a Secret', async () => {
 
 test(`two API servers on two nodes roll out ${PODS} Pods while a third node is killed, with no refused write and no finding`, async () => {
   const { playground, committee } = world;
-  const second = await startApiServer(playground.cluster, storeAddress(playground.layout, node(1)));
-  onTestFinished(second.stop);
+  const second = await secondApiServer();
   // The controllers create each Pod through the first; it is bound and started through the second.
   await second.serve('kube-scheduler');
   await second.serve('kwok');
@@ -147,4 +174,47 @@ test('P1 an organisation cannot change or delete a governed object, or delete th
   // The same request passes where no policy matches.
   await createConfigMap(playground, 'alice', 'dev', 'free', { data: { a: 'before' } });
   expect(await write('/registry/configmaps/dev/free', (value) => value.replace('before', 'after'))).toBe(true);
+});
+
+test('P1 an exempt ServiceAccount works at every API server, but gains nothing from a group that no token has', async () => {
+  expect(await createAtSecond('operated', OPERATOR)).toMatch(/^201/);
+  expect(await createAtSecond('other', `${OPERATOR}-2`, 'on-call')).toMatch(
+    /permission denied.*kubectl chain propose binding/,
+  );
+});
+
+test("break-glass through another organisation's API server is refused with the remedy, and keeps its use", async () => {
+  const { playground, committee } = world;
+  await putOnCall(committee);
+  const open = ['breakglass', 'open', 'configmap', '-n', 'prod-shop', '--incident=INC-7', '--uses=1', '--yes'];
+  expect(await playground.chain('alice', open)).toMatchObject({ code: 0 });
+  await committee.decidedEverywhere();
+  expect(await createAtSecond('repair', 'alice')).toMatch(/break-glass of alice.*through an API server of alpha/);
+  await committee.decidedEverywhere();
+  expect(await chainStatus()).toMatchObject({ breakGlass: [{ usesLeft: 1 }], ratifications: [] });
+  expect(await createConfigMap(playground, 'alice', 'prod-shop', 'repair')).toMatchObject({ status: 201 });
+  expect(await createConfigMap(playground, 'alice', 'prod-shop', 'more')).toMatchObject({ status: 403 });
+});
+
+test('uninstall is refused with the way out, and removes nothing', async () => {
+  const { playground } = world;
+  const stdin = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: guardManifests() });
+  expect(await playground.kubectl('admin', ['apply', '-f', '-'], { stdin })).toMatchObject({ code: 0 });
+  const installed = async () => (await playground.chain(null, ['uninstall', '--dry-run', '--context=admin'])).stdout;
+  const before = await installed();
+  expect(before).toContain(GUARD_NAME);
+  const refused = await playground.chain(null, ['uninstall', '--yes', '--context=admin']);
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('move the cluster to etcd first') });
+  expect(await installed()).toBe(before);
+});
+
+test('status shows the replicas of the store, and the way out when they have no quorum', async () => {
+  const { playground } = world;
+  const states = async () => (await chainStatus()).store?.replicas.map(({ state }) => state);
+  await expect.poll(states, WAIT).toEqual(['ready', 'ready', 'ready', 'ready']);
+  await Promise.all([2, 3].map(playground.kill));
+  await expect.poll(states, WAIT).toEqual(['no-quorum', 'no-quorum']);
+  const { code, stdout, stderr } = await playground.chain(null, ['status']);
+  expect(stdout).toMatch(/^STORE +ORG +STATE .*\n\w+ +alpha +no-quorum +\d+ +\d+ +\d+Mi +2048Mi$/m);
+  expect([code, stderr]).toEqual([3, expect.stringContaining('chain-node store export')]);
 });

@@ -242,7 +242,7 @@ test('P4 if no record hook prevents it, a deletion by an impersonated controller
   expect(body.webhooks.length).toBe(webhooks.length - 1);
   const removal = call(playground, 'admin', HOOKS, { method: 'PATCH', contentType: MERGE_PATCH, body });
   // The store lets nobody remove an entry of the gate.
-  if (isOnStore) return expect((await removal).message).toBe('etcdserver: permission denied');
+  if (isOnStore) return expect((await removal).message).toContain("changes the gate's entry of hook record");
   await made(removal);
   const adopted = () => as('replicaset-controller', 'PATCH', `${core}/pods/alone`, handedTo('apps/v1', 'ReplicaSet'));
   await expect.poll(async () => (await adopted()).status, found).toBe(200);

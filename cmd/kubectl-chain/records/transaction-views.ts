@@ -142,6 +142,10 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       name: period,
       reason: `line ${line}: ${reason}`,
     })),
+    'breakglass-refund': listed(['REFUND'], [], ({ owner, record }) => ({
+      name: owner,
+      reason: `the node reports that the store refused the write of record/${record}`,
+    })),
     'store-refusal': listed(['REFUSE-WRITE'], ['batches'], ({ sender, batch, reason }) => ({
       name: sender,
       digest: batch,

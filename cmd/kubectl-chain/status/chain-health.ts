@@ -11,6 +11,7 @@ import { committeeHealth } from './committee-health.ts';
 import { nodeWarnings, upgradeWarnings } from './node-json.ts';
 import { provenPart } from './proven-status.ts';
 import type { StatusJson } from './status-json.ts';
+import { storeHealth } from './store-health.ts';
 
 /** What the nodes prove, and what they say. `isSettling`: the hooks of a cluster are new, and not all observers have seen them refuse. */
 export async function checkHealth(
@@ -30,8 +31,9 @@ export async function checkHealth(
     session.options.endpoint ?? chain.endpoints,
   );
   const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
-  const { isSettling, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
-  const reasons = [...committee.reasons, ...proven.reasons];
+  const { isSettling, provenStore, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
+  const { store, ...replicas } = storeHealth(provenStore, answers);
+  const reasons = [...committee.reasons, ...replicas.reasons, ...proven.reasons];
   const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
   const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
   const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
@@ -39,13 +41,15 @@ export async function checkHealth(
     ...reasons,
     ...committee.warnings,
     ...proven.warnings,
+    ...replicas.warnings,
     ...engineWarnings(engine),
     ...upgradeWarnings(appVersion, nodes),
     ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session), appVersion),
     ...nodeWarnings(nodes),
     ...notAppliedLines(reports),
   ];
-  const isDeciding = nodes.some((node) => node.quorumReachable) && (proven.height === null || proven.fresh);
+  const isDeciding =
+    !replicas.isDown && nodes.some((node) => node.quorumReachable) && (proven.height === null || proven.fresh);
   const isSound = reasons.length === 0 && reader.liars.length === 0;
   const { alarms } = proven;
   const health = !isDeciding ? 'unavailable' : alarms.length > 0 ? 'unprotected' : isSound ? 'healthy' : 'degraded';
@@ -55,6 +59,7 @@ export async function checkHealth(
     ...proven,
     appVersion,
     engine,
+    ...(store && { store }),
     health,
     healthy: health === 'healthy',
     reasons,

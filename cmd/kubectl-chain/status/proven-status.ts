@@ -7,6 +7,7 @@ import { EQUIVOCATIONS_KEY, JOINERS_KEY } from '../../../src/modules/committee/s
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import { LIVE_PROPOSALS_KEY, proposalKey, RELEASES_KEY } from '../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
+import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../src/modules/store/state-keys.ts';
 import { TASKS_KEY } from '../../../src/modules/tasks/state-keys.ts';
 import type { Validator } from '../../../src/types/chain.ts';
 import type { Session } from '../chain/session.ts';
@@ -21,10 +22,11 @@ import { tasksIn, taskWarnings } from '../tasks/tasks.ts';
 import { assessCluster, clusterJson, clustersWithHooks, clusterWarnings } from './cluster-health.ts';
 import { clusterGaps, currentGapLines, pastGapLines } from './gaps.ts';
 import type { StatusJson } from './status-json.ts';
+import type { ProvenStore } from './store-health.ts';
 
 const weekMs = 7 * 86_400_000;
 
-type Proven = { readonly isSettling: boolean } & Pick<
+type Proven = { readonly isSettling: boolean; readonly provenStore: ProvenStore } & Pick<
   StatusJson,
   | 'height'
   | 'time'
@@ -50,6 +52,7 @@ type Proven = { readonly isSettling: boolean } & Pick<
 
 const emptyChain: Proven = {
   isSettling: false,
+  provenStore: { record: undefined, anchor: undefined },
   height: null,
   time: null,
   logSize: 0,
@@ -94,6 +97,8 @@ export async function provenPart(
     RELEASES_KEY,
     TASKS_KEY,
     JOINERS_KEY,
+    STORE_KEY,
+    STORE_ANCHOR_KEY,
   ]);
   const names = documentOf<string[]>(values, KEY.clusters) ?? [];
   const guarded = await clustersWithHooks(reader, names);
@@ -114,6 +119,7 @@ export async function provenPart(
   const exceptions = await emergencies(reader, values, nowMs);
   return {
     isSettling: clusters.some(({ assessment }) => assessment.isSettling),
+    provenStore: { record: documentOf(values, STORE_KEY), anchor: documentOf(values, STORE_ANCHOR_KEY) },
     height: head.header.height,
     time: new Date(head.header.timeMs).toISOString(),
     logSize: head.state.logSize,

@@ -7,6 +7,7 @@ import type { ReleaseJson } from '../releases/releases.ts';
 import type { UnaskedJson } from './committee-health.ts';
 import type { GapJson } from './gaps.ts';
 import type { NodeJson } from './node-json.ts';
+import type { StoreJson } from './store-health.ts';
 import type { VotingJson } from './voting-times.ts';
 import type { TaskJson } from '../tasks/tasks.ts';
 
@@ -25,6 +26,8 @@ export interface StatusJson extends EmergenciesJson {
   readonly appVersion: number;
   /** Before version 7 of the rules, and before the first block, it lists no validators. */
   readonly engine: EngineJson;
+  /** Only if the chain keeps a cluster in place of etcd. */
+  readonly store?: StoreJson;
   readonly validators: number;
   readonly quorum: number;
   /** Organisations whose node neither answers nor is connected to one that does. */
@@ -70,7 +73,7 @@ export interface StatusJson extends EmergenciesJson {
   }[];
   /**
    * `healthy`: all nodes are ready, and the hooks of each cluster work; `degraded`: a quorum still decides; `unprotected`: a quorum decides, but
-   * changes of a cluster may bypass it; `unavailable`: no quorum decides.
+   * changes of a cluster may bypass it; `unavailable`: no quorum decides, in the main chain or in the store.
    */
   readonly health: 'healthy' | 'degraded' | 'unprotected' | 'unavailable';
   readonly healthy: boolean;

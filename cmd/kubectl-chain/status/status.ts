@@ -12,8 +12,9 @@ import type { StatusJson } from './status-json.ts';
 import { unaskedRow } from './committee-health.ts';
 import { unreachableGapLines } from './gaps.ts';
 import { nodeView } from './node-json.ts';
+import { replicaView } from './store-health.ts';
 import { votingView } from './voting-times.ts';
-import { installedGate, wayOut } from './way-out.ts';
+import { installedGate, STORE_WAY_OUT, wayOut } from './way-out.ts';
 import { exitCode } from '../terminal/exit-code.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -75,7 +76,8 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     }
     const { found } = checked;
     await show(terminal, options, found);
-    if (isTable(options) && found.health === 'unavailable') terminal.stderr(wayOut(await installedGate(session)));
+    if (isTable(options) && found.health === 'unavailable')
+      terminal.stderr(found.store === undefined ? wayOut(await installedGate(session)) : STORE_WAY_OUT);
     if (options.waitFor !== undefined && !found.healthy)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',
@@ -114,6 +116,10 @@ async function show(terminal: Terminal, options: StatusOptions, found: StatusJso
   await printOne(terminal, options, { ...view, columns }, found);
   terminal.stdout('\n');
   await printList(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
+  if (found.store !== undefined) {
+    terminal.stdout('\n');
+    await printList(terminal, options, replicaView(found.store), found.store.replicas);
+  }
   if (found.voting.some(({ asked }) => asked > 0)) {
     terminal.stdout('\n');
     await printList(terminal, options, votingView, found.voting);

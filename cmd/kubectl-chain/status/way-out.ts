@@ -29,6 +29,10 @@ ${repair}
 `,
 };
 
+export const STORE_WAY_OUT = `note: without a quorum, a cluster in the store can be neither read nor changed; its Pods keep running. Start the missing nodes.
+  The way out if they do not come back: chain-node store export (docs/store.md). For other clusters, see docs/emergencies.md.
+`;
+
 export const wayOut = (gate: InstalledGate): string => advice[gate];
 
 export async function installedGate(session: Session): Promise<InstalledGate> {

@@ -2,6 +2,7 @@ import {
   approvedContent,
   at,
   attest,
+  GUARD_NAME,
   hookClientHash,
   hookEntryProblems,
   installedHook,
@@ -18,17 +19,29 @@ import { nativeBackend } from '../../crypto/index.ts';
 import { holdsForAnybody } from '../../governance/match.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { Governance, MainState } from './governance.ts';
+import type { ObjectKey } from './keys.ts';
 import { normalSides, reviewOf, type ObjectWrite } from './object-write.ts';
 
 // The API server calls no webhook for webhook configurations and admission policies, so their writes have no record yet.
 
 const { sha256 } = nativeBackend;
 
-/** The hook whose entry this write would remove or change. A copy in another configuration is no excuse: two writes could each rely on the other. */
-export function weakenedHook({ before, after }: ObjectWrite, governance: Governance): string | undefined {
+export const GATE_STAYS =
+  'a cluster in the store keeps its gate, because without it no governed object could be changed; to uninstall, move the cluster to etcd first: `chain-node store export`';
+
+/** `kubectl chain uninstall` deletes the guard before the gate. Refusing that first step leaves nothing half removed. */
+export function isGuardOfGate({ folder, name }: ObjectKey, { expectedHooks }: Governance): boolean {
+  const folders = ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'];
+  return name === GUARD_NAME && folders.includes(folder) && expectedHooks.length > 0;
+}
+
+/** The reason to refuse a write that removes or changes an entry of the gate. A copy in another configuration is no excuse: two writes could each rely on the other. */
+export function gateWeakening({ before, after }: ObjectWrite, governance: Governance): string | undefined {
   const has = (object: JsonObject | null, hook: string): boolean =>
     entriesOf(object).some((entry) => isEntryOf(hook, entry, governance));
-  return governance.expectedHooks.find(({ name }) => has(before, name) && !has(after, name))?.name;
+  const hook = governance.expectedHooks.find(({ name }) => has(before, name) && !has(after, name));
+  const remedy = after === null ? GATE_STAYS : 'a new address or authority needs `kubectl chain propose authority`';
+  return hook && `it removes or changes the gate's entry of hook ${hook.name}; ${remedy}`;
 }
 
 /** Whether the write needs no votes, or has them. Observers then record it, which uses up the approval. */

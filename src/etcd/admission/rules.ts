@@ -10,6 +10,7 @@ import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { CreateStoreRules } from '../ports.ts';
 import { governanceOf } from './governance.ts';
 import { RecordBodies } from './record-bodies.ts';
+import { lastBreakGlassUse } from './refund.ts';
 import { createWriteCheck } from './write-check.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
@@ -56,6 +57,13 @@ export const createStoreRules: CreateStoreRules = ({ config, cluster: name, host
       own
         .submit({ kind: 'store-refusal', sender, batch, signature: toBase64(signature), reason: detail })
         .catch((error: Error) => log.warn({ reason: error.message }, 'could not report a refused batch'));
+    },
+    async refund(key, store) {
+      const use = lastBreakGlassUse(host.app, host.store, cluster, key);
+      if (use === undefined || store.isUsed(String(use.record))) return;
+      await own
+        .submit({ kind: 'breakglass-refund', ...use })
+        .catch((error: Error) => log.warn({ reason: error.message }, 'could not refund a use of break-glass'));
     },
     createCheck(store) {
       const key = clusterKey();

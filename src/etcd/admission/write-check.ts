@@ -11,7 +11,7 @@ import {
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { COMPACTION_KEY, type CheckedStore, type ProposedWrite, type Verdict, type WriteCheck } from '../ports.ts';
-import { isPermittedConfiguration, weakenedHook } from './admission-configuration.ts';
+import { GATE_STAYS, gateWeakening, isGuardOfGate, isPermittedConfiguration } from './admission-configuration.ts';
 import { decodingProblem } from './decodable.ts';
 import type { Governance, MainState } from './governance.ts';
 import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredResource } from './keys.ts';
@@ -124,6 +124,7 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   if (undecodable) return refused(`no API server could decode its value: ${undecodable}`);
 
   const governance = deps.governance();
+  if (after === null && isGuardOfGate(key, governance)) return refused(GATE_STAYS);
   const isGoverned = governance.governs(placeOf(resource, key));
   const mayBeGate = resource === BUILT_IN.get('validatingwebhookconfigurations');
   // The sender may know a policy that this node has not executed yet.
@@ -137,14 +138,10 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   const editions = custom && isCurrent ? withRecentEditions(custom, recent) : custom;
   const change: ObjectWrite = { key, resource: { ...resource, version }, custom: editions, ...sides };
 
-  const hook = mayBeGate ? weakenedHook(change, governance) : undefined;
-  if (hook !== undefined)
-    return {
-      pending: `it removes or changes the gate's entry of hook ${hook}; a new address or authority needs \`kubectl chain propose authority\``,
-    };
+  const weakening = mayBeGate ? gateWeakening(change, governance) : undefined;
+  if (weakening !== undefined) return { pending: weakening };
   if (!isGoverned && !claims) return ACCEPTED;
   if (custom !== undefined && !isCurrent) return { pending: 'its CRD may have changed' };
-  const recent = new RecentObjects(deps.store, write.claimed === undefined ? 'sender' : 'signer');
   const flaw = flawOf(change, recent);
   if (flaw !== undefined) return refused(flaw);
   if (claims) return findRecord(deps, governance, write, change);
@@ -235,7 +232,8 @@ function findRecord(
 ): Verdict | Pending {
   const { store, main, leaves, context } = deps;
   const place = { cluster: context.cluster, ...placeOf(change.resource, change.key) };
-  let pending = 'a policy governs this object, and the last minute has no admitted record of exactly this change';
+  let pending =
+    'a policy governs this object, and the last minute has no admitted record of exactly this change; send it through an API server that calls the gate (`kubectl chain check`)';
   for (const record of recentRecords(main, leaves, place, deps.now())) {
     const { use } = record;
     if ((write.claimed && write.claimed.id !== use.id) || !admits(record, change, deps)) continue;

@@ -139,6 +139,13 @@ export class StoreReplica extends View implements KeyValueStore {
     return this.#barrier.hasLeader;
   }
 
+  get alarms(): KeyValueStore['alarms'] {
+    return [
+      ...(this.consensus.isHalted ? (['CORRUPT'] as const) : []),
+      ...(this.sizeBytes > this.#options.limits.quotaBytes ? (['NOSPACE'] as const) : []),
+    ];
+  }
+
   get blockBytes(): number {
     return this.#database.blockBytes;
   }
@@ -173,6 +180,12 @@ export class StoreReplica extends View implements KeyValueStore {
       if (!verdict.ok) throw new StoreRefusal('denied', verdict.reason);
       const encrypted = value && this.#cipher.encrypt(key, value);
       return { type: 'write', key, compare, value: encrypted, lease, record: verdict.record };
+    }).catch(async (error: unknown) => {
+      if (!(error instanceof StoreRefusal) || error.reason === 'timed-out') throw error;
+      const refunded = this.#options.main.refund(key, this);
+      // The client's next attempt must find the use. Without a quorum, waiting would only delay the refusal.
+      if (error.reason !== 'no-leader') await refunded;
+      throw error;
     });
     return { succeeded, revision, previous: previous && this.keyValue(previous) };
   }

@@ -6,6 +6,8 @@ import type { Header, KeyValueMessage } from './protocol.ts';
 /** To its clients, a node is an etcd of one member. */
 export const MEMBER_ID = 1;
 const NO_BYTES = Buffer.alloc(0);
+/** The reason travels in a header, and names a key of any length. */
+const REASON_CHARACTERS_MAX = 1_000;
 
 export const headerAt = (revision: number): Header => ({ memberId: MEMBER_ID, revision });
 
@@ -20,7 +22,7 @@ export function keyValueMessage(row: KeyValue, withValue = true): KeyValueMessag
   };
 }
 
-/** From etcd's `api/v3rpc/rpctypes/error.go`. Clients recognise an error by its text, so nothing may be added to one. */
+/** From etcd's `api/v3rpc/rpctypes/error.go`. Clients recognise an error by its text, so only `denial` adds to one. */
 const ETCD_ERRORS = {
   compacted: [status.OUT_OF_RANGE, 'mvcc: required revision has been compacted'],
   'future-revision': [status.OUT_OF_RANGE, 'mvcc: required revision is a future revision'],
@@ -51,6 +53,16 @@ export class RpcError extends Error {
 export function etcdError(name: keyof typeof ETCD_ERRORS): RpcError {
   const [code, text] = ETCD_ERRORS[name];
   return new RpcError(code, `etcdserver: ${text}`);
+}
+
+/** An API server does not interpret this error, and shows it to its user. The reason may be the text of another node. */
+export function denial(reason: string): RpcError {
+  const { code, message } = etcdError('denied');
+  const text = reason.slice(0, REASON_CHARACTERS_MAX).replaceAll(/\p{C}/gu, '?');
+  return new RpcError(
+    code,
+    `${message}: kubectl-chain: ${text} (nothing was stored; see docs/store.md#what-is-refused)`,
+  );
 }
 
 export const unimplemented = (what: string): RpcError =>

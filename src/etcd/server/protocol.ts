@@ -121,6 +121,19 @@ export interface StatusResponse {
   readonly errors: readonly string[];
 }
 
+export const AlarmAction = { get: 0 } as const;
+export const AlarmType = { NONE: 0, NOSPACE: 1, CORRUPT: 2 } as const;
+
+export interface AlarmRequest {
+  readonly action: number;
+  readonly alarm: number;
+}
+
+export interface AlarmResponse {
+  readonly header: Header;
+  readonly alarms: readonly { readonly memberID: number; readonly alarm: number }[];
+}
+
 /** Also the numbers of the filters that leave such events out. */
 export const EventType = { put: 0, delete: 1 } as const;
 
@@ -175,5 +188,6 @@ export const METHODS = {
   Compact: method<{ readonly revision: number }, { readonly header: Header }>('KV', 'Compact'),
   LeaseGrant: method<Lease, Lease & { readonly header: Header }>('Lease', 'LeaseGrant'),
   Status: method<object, StatusResponse>('Maintenance', 'Status'),
+  Alarm: method<AlarmRequest, AlarmResponse>('Maintenance', 'Alarm'),
   Watch: method<WatchRequest, WatchResponse>('Watch', 'Watch'),
 };

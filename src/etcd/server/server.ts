@@ -1,16 +1,17 @@
 import { Server, status, type MethodDefinition, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
 import { StoreRefusal, type KeyValueStore, type ServeEtcd } from '../ports.ts';
+import { answerHttp } from './health.ts';
 import { listen } from './listener.ts';
-import { etcdError, headerAt, MEMBER_ID, RpcError } from './messages.ts';
+import { listAlarms, statusOf } from './maintenance.ts';
+import { denial, etcdError, RpcError } from './messages.ts';
 import { etcdApiMetrics } from './metrics.ts';
-import { METHODS, type StatusResponse } from './protocol.ts';
+import { multiplex } from './multiplexer.ts';
+import { METHODS } from './protocol.ts';
 import { range, respondInParts } from './range.ts';
 import type { WatchCall } from './watch-stream.ts';
 import { requiresLeader, Watches } from './watches.ts';
 import { compact, deleteRange, leaseGrant, put, REQUEST_BYTES_MAX, txn } from './writes.ts';
 
-/** Below 3.5.13, the API server would not serve consistent reads from its cache. */
-const ETCD_VERSION = '3.6.0';
 /** As in etcd: a request that is a little too large gets etcd's error, and gRPC refuses a larger one by its stated length. */
 const MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
 
@@ -19,9 +20,9 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
   const toRpcError = (error: unknown): RpcError => {
     if (error instanceof RpcError) return error;
     if (error instanceof StoreRefusal) {
-      // etcd's text has no room for the reason.
-      if (error.reason === 'denied') log.warn({ reason: error.message }, 'a write to the store was denied');
-      return etcdError(error.reason);
+      if (error.reason !== 'denied') return etcdError(error.reason);
+      log.warn({ reason: error.message }, 'a write to the store was denied');
+      return denial(error.message);
     }
     log.error({ err: error }, 'a request of the etcd API failed');
     return new RpcError(status.INTERNAL, 'the request failed, and its outcome is unknown: see the log of the node');
@@ -67,9 +68,11 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
   unary(METHODS.Compact, compact);
   unary(METHODS.LeaseGrant, leaseGrant);
   unary(METHODS.Status, statusOf);
+  unary(METHODS.Alarm, listAlarms);
   server.addService({ Watch: METHODS.Watch }, { Watch: (call: WatchCall) => watches.serve(call) });
 
-  const close = await listen(server, settings, log).catch((error: unknown) => {
+  const serve = multiplex(server, (method, target) => answerHttp(store, method, target));
+  const close = await listen(serve, settings, log).catch((error: unknown) => {
     watches.stop();
     throw error;
   });
@@ -80,18 +83,3 @@ export const serveEtcd: ServeEtcd = async ({ store, settings, registry, log }) =
     },
   };
 };
-
-function statusOf({ revision, sizeBytes, height, hasLeader }: KeyValueStore): StatusResponse {
-  // etcdctl divides by it.
-  const dbSize = Math.max(sizeBytes, 1);
-  return {
-    header: headerAt(revision),
-    version: ETCD_VERSION,
-    dbSize,
-    dbSizeInUse: dbSize,
-    leader: hasLeader ? MEMBER_ID : 0,
-    raftIndex: height,
-    raftAppliedIndex: height,
-    errors: hasLeader ? [] : [etcdError('no-leader').message],
-  };
-}

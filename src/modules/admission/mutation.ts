@@ -27,6 +27,7 @@ import { endIfReplaced, endOutdated } from '../proposals/reconcile.ts';
 import { recordResult } from './results/record-result.ts';
 import { addReviews } from '../proposals/reviews.ts';
 import { recordAdmission, reserve } from './reservation.ts';
+import { noteRefundable } from '../emergency/refund.ts';
 import { endUndoneUses } from '../emergency/repeated-reviews.ts';
 import { isHeightBound } from '../receipts/height-bound.ts';
 import { hasTimeLimit } from '../receipts/time-limit.ts';
@@ -130,7 +131,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       recordResult(x, attestation, leaf, 'emergency');
       noteOvertaking(x, attributes, leaf, undefined);
       noteRecreationStep(x, attributes, undefined);
-      useBreakGlass(x, status.org, attestation, leaf);
+      noteRefundable(x, status.org, useBreakGlass(x, status.org, attestation, leaf), leaf);
       return txResult('ADMITTED', 'GOVERNANCE_BREAK_GLASS', { binding: status.binding });
     case 'braked':
       return txResult('REFUSED', 'GOVERNANCE_BRAKE', { proposal: status.proposal, binding: status.binding });

@@ -90,24 +90,36 @@ export function executeBreakGlass(x: Execution, payload: BreakGlassPayload, leaf
   const { cluster, match, incident, forMs, uses } = open;
   const untilMs = x.timeMs + forMs;
   const opened: OpenBreakGlass = { id: leaf, member, cluster, match, incident, untilMs, usesLeft: uses, uses: [] };
-  x.docs.put(breakGlassKey(org), { ...glass, open: opened } satisfies BreakGlass);
-  addDue(x, { dueMs: untilMs, id: dueIdOf(org) });
+  putOpen(x, org, opened, glass.unratified);
   return done();
+}
+
+/** Stores an open break-glass. If none was open, this schedules its end. */
+export function putOpen(x: Execution, org: OrgId, open: OpenBreakGlass, unratified: readonly Unratified[]): void {
+  const wasOpen = breakGlassOf(x.docs, org).open !== null;
+  x.docs.put(breakGlassKey(org), { open, unratified } satisfies BreakGlass);
+  if (!wasOpen) addDue(x, { dueMs: open.untilMs, id: dueIdOf(org) });
 }
 
 const dueIdOf = (org: OrgId): string => `breakglass/${org}`;
 
-/** Call this with the leaf of an admission by break-glass. */
-export function useBreakGlass(x: Execution, org: OrgId, change: AttestedChange, leaf: LeafIndex): void {
+/** Call this with the leaf of an admission by break-glass. If that spends a use, it returns the break-glass as it was before. */
+export function useBreakGlass(
+  x: Execution,
+  org: OrgId,
+  change: AttestedChange,
+  leaf: LeafIndex,
+): OpenBreakGlass | undefined {
   const repeated = continuedUse(x.docs, org, change, x.timeMs);
-  if (repeated !== undefined) return addRecord(x, repeated, leaf);
+  if (repeated !== undefined) addRecord(x, repeated, leaf);
   const glass = breakGlassOf(x.docs, org);
-  if (glass.open === null) return;
+  if (repeated !== undefined || glass.open === null) return undefined;
   const { id, member, untilMs, usesLeft, uses } = glass.open;
   noteUse(x, { org, id, member, untilMs }, change, leaf);
   const open = { ...glass.open, usesLeft: usesLeft - 1, uses: [...uses, leaf] };
   x.docs.put(breakGlassKey(org), { ...glass, open } satisfies BreakGlass);
   if (open.usesLeft === 0) closeBreakGlass(x, org);
+  return glass.open;
 }
 
 /** One more review of a use. If that was the last use, the vote has begun: its terms get the record too. */

@@ -21,6 +21,11 @@ export const emergencyErrors = {
     (p) => `${p.org} cannot do this with its break-glass: ${p.reason}`,
     'See what is open and what waits for a vote: kubectl chain status. To vote again on something overdue: kubectl chain propose ratify breakglass/ID.',
   ),
+  GOVERNANCE_BREAK_GLASS_REFUNDED: entry<{ proposal: number }>(
+    409,
+    (p) => `a node reports that the store refused the last change of proposal ${p.proposal}, so its break-glass is open again`,
+    'Nothing: another vote begins when the break-glass ends.',
+  ),
   GOVERNANCE_TICKET: entry<{ ticket: string; reason: string }>(
     403,
     (p) => `ticket ${p.ticket} cannot be used: ${p.reason}`,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { BrakePayload, BreakGlassPayload, Scope, TicketUse } from './types.ts';
+import type { BrakePayload, BreakGlassPayload, BreakGlassRefundPayload, Scope, TicketUse } from './types.ts';
 import {
   BREAK_GLASS_USES_MAX,
   EMERGENCY_MS_MAX,
@@ -11,7 +11,7 @@ import {
   SCOPE_LIST_MAX,
   REVIEWS_PER_USE_MAX,
 } from '../../schema/limits.ts';
-import { ofMember, person } from '../../schema/payload-base.ts';
+import { ofMember, ofNode, person } from '../../schema/payload-base.ts';
 import { clusterId, ms, orgId, positive, hash, count } from '../../schema/scalars.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
 
@@ -84,9 +84,16 @@ const breakGlass: z.ZodType<BreakGlassPayload> = z.strictObject({
     .nullable(),
 });
 
+const refund: z.ZodType<BreakGlassRefundPayload> = z.strictObject({
+  ...ofNode('breakglass-refund'),
+  owner: orgId,
+  record: count,
+});
+
 export const transactions = {
   brake: { schema: brake, indexes: noIndexes },
   breakglass: { schema: breakGlass, indexes: noIndexes },
+  'breakglass-refund': { schema: refund, indexes: noIndexes },
 } satisfies Partial<TransactionFormats>;
 
 export const configChanges = {

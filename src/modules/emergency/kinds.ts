@@ -1,9 +1,10 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { byMember } from '../../machine/signers.ts';
+import { byMember, byNode } from '../../machine/signers.ts';
 import { executeBrake, moveBrake } from './brake.ts';
 import { executeBreakGlass, ratifiersWithout, ratifyBreakGlass, closeBreakGlass } from './break-glass.ts';
 import type { Kinds, DueRules } from '../../machine/kind.ts';
 import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
+import { executeRefund } from './refund.ts';
 import { issueTickets } from './tickets.ts';
 import type { ConfigKinds } from '../../machine/execution.ts';
 import type { OrgId } from '../../types/brand.ts';
@@ -26,6 +27,15 @@ export const transactions = {
     naturalKey: (p) => [p.org, p.member, p.nonce],
     check: 'execute',
     execute: executeBreakGlass,
+  },
+  'breakglass-refund': {
+    since: SINCE_VERSION.storeUsers,
+    signer: byNode,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.owner, p.record],
+    check: 'execute',
+    execute: executeRefund,
   },
 } satisfies Partial<Kinds>;
 

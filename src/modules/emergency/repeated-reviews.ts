@@ -40,6 +40,11 @@ export function repeatedUse(docs: ReadDocuments, change: AttestedChange, timeMs:
   return uses.find((use) => use.key === key && timeMs < use.untilMs && use.records.length < REVIEWS_PER_USE_MAX);
 }
 
+/** The record with which the use of this one began. */
+export function firstRecordOf(docs: ReadDocuments, leaf: number): number {
+  return recentUses(docs).find(({ records }) => records.includes(leaf))?.records[0] ?? leaf;
+}
+
 /** Call this with the first review of a use. `glass.untilMs`: when the break-glass ends. */
 export function noteUse(
   x: Execution,

@@ -5,3 +5,5 @@ export const TICKETS_KEY = 'tickets';
 export const RECENT_USES_KEY = 'recent-uses';
 
 export const breakGlassKey = (org: string): string => `breakglass/${org}`;
+/** See `refund.ts`. */
+export const refundableKey = (org: string): string => `refundable/${org}`;

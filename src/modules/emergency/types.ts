@@ -1,5 +1,5 @@
 import type { ClusterId, Hash, OrgId, PublicKeyHex } from '../../types/brand.ts';
-import type { MemberPayload } from '../../types/payload-base.ts';
+import type { MemberPayload, NodePayload } from '../../types/payload-base.ts';
 
 /** A person makes a ticket ready for its next change. */
 export interface TicketUse {
@@ -33,6 +33,14 @@ export interface BreakGlassPayload extends MemberPayload {
     readonly forMs: number;
     readonly uses: number;
   } | null;
+}
+
+/** The store of a node has refused the write that this record admitted. Natural key (owner, record). From app version 8 on. */
+export interface BreakGlassRefundPayload extends NodePayload {
+  readonly kind: 'breakglass-refund';
+  /** The organisation whose break-glass it is. */
+  readonly owner: OrgId;
+  readonly record: number;
 }
 
 /** The changes that an act for an emergency covers, like an entry of `match` in a policy. An absent list asks for nothing. */
@@ -84,6 +92,16 @@ export interface RecentUse extends Pick<OpenBreakGlass, 'id' | 'member'> {
   /** A write of one of these may undo it. */
   readonly paths: readonly string[];
   readonly records: readonly number[];
+}
+
+/** The uses of an organisation's last break-glass that the store may give back. Stored under `refundable/<org>`. */
+export interface Refundable extends Pick<OpenBreakGlass, 'id'> {
+  /** The first record of each use. */
+  readonly records: readonly number[];
+  readonly refundsLeft: number;
+  readonly untilMs: number;
+  /** The break-glass before its last use, if that use has closed it. */
+  readonly exhausted: OpenBreakGlass | null;
 }
 
 /** Changes without votes that the committee has not accepted. */
@@ -139,6 +157,7 @@ declare module '../../types/transaction.ts' {
   interface Payloads {
     brake: BrakePayload;
     breakglass: BreakGlassPayload;
+    'breakglass-refund': BreakGlassRefundPayload;
   }
 }
 

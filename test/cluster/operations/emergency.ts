@@ -1,11 +1,4 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { parseJson } from '../../../src/codec/index.ts';
-import { nativeBackend } from '../../../src/crypto/index.ts';
-import { orgKey } from '../../../src/machine/state-keys.ts';
-import { versionHash } from '../../../src/ledger/version-hash.ts';
-import type { OrgId } from '../../../src/types/brand.ts';
-import type { Member, Organisation } from '../../../src/types/chain.ts';
-import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { world } from '../harness/governed-shop.ts';
 import {
@@ -18,6 +11,7 @@ import {
   type ApiResult,
 } from '../harness/objects.ts';
 import { allFindings } from '../harness/findings.ts';
+import { putOnCall } from '../harness/on-call.ts';
 import { leaseRenewal, QUORUM, until } from '../harness/outage.ts';
 
 const NS = 'emergency';
@@ -40,20 +34,6 @@ async function forceDelete(name: string): Promise<void> {
   const deleted = await call(playground, 'alice', `${PODS}/${name}?gracePeriodSeconds=0`, { method: 'DELETE' });
   expect(deleted).toMatchObject({ status: 200 });
   expect(await call(playground, 'alice', `${PODS}/${name}`)).toMatchObject({ status: 404 });
-}
-
-/** Gives alice the role emergency. */
-async function putOnCall(): Promise<void> {
-  const { committee } = world;
-  const org = 'alpha' as OrgId;
-  const { values } = await committee.reader.state([orgKey(org)]);
-  const { members } = parseJson(values.get(orgKey(org))!) as unknown as Organisation;
-  const alice = members.find(({ name }) => name === 'alice')!;
-  if (alice.roles.includes('emergency')) return;
-  const member: Member = { ...alice, roles: [...alice.roles, 'emergency'] };
-  const replaces = versionHash(nativeBackend.sha256, alice);
-  const change: ConfigChange = { type: 'member-put', org, member, replaces };
-  await committee.approve(await committee.proposeConfig('bob', [change]), ['alice', 'bob', 'carol'], 'EXECUTED');
 }
 
 describe('in an emergency', () => {
@@ -110,7 +90,7 @@ describe('in an emergency', () => {
     { timeout: TIMEOUT_MS },
     async () => {
       const { playground, committee } = world;
-      await putOnCall();
+      await putOnCall(world.committee);
 
       const overtaken = proposalOf(await set('pink', 'dave'));
       const refused = await set('yellow');
@@ -137,7 +117,7 @@ describe('in an emergency', () => {
 
   test('a forced deletion is one use, and the others vote on all its records', { timeout: TIMEOUT_MS }, async () => {
     const { playground, committee } = world;
-    await putOnCall();
+    await putOnCall(world.committee);
     await createHungPod('hung');
     const open = ['breakglass', 'open', 'pod', '-n', NS, '--incident=INC-8', '--uses=1', '--yes'];
     expect(await playground.chain('alice', open)).toMatchObject({ code: 0 });
@@ -161,7 +141,7 @@ describe('in an emergency', () => {
     async () => {
       const { playground, committee } = world;
       await createConfigMap(playground, 'admin', NS, 'settings');
-      await putOnCall();
+      await putOnCall(world.committee);
       await createHungPod('stuck');
       const tickets = ['breakglass', 'tickets', 'configmap/settings', 'pod', '-n', NS, '--count=3', '--yes'];
       const issued = proposalIn((await playground.chain('alice', tickets)).stdout);

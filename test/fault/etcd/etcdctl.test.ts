@@ -2,14 +2,16 @@ import { execFile } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { Certificates, startServedStore, type ServedStore } from './harness/endpoint.ts';
+import { http1 } from './harness/http.ts';
 
+const QUOTA_BYTES = 50_000;
 const certificates = new Certificates();
 let served: ServedStore;
 let program: string;
 
 beforeAll(async () => {
   program = (await ensureBinaries(['etcdctl'])).etcdctl;
-  served = await startServedStore(await certificates.issue());
+  served = await startServedStore(await certificates.issue(), { quotaBytes: QUOTA_BYTES });
 });
 
 afterAll(async () => {
@@ -34,6 +36,10 @@ function etcdctl(command: string, input = ''): Promise<string> {
 
 test('endpoint status shows an empty store', async () => {
   expect(await etcdctl('endpoint status')).toContain(`${served.endpoint.url}, 1, 3.6.0, `);
+});
+
+test('endpoint health calls it healthy', async () => {
+  expect(await etcdctl('endpoint health --write-out=json')).toContain('"health":true');
 });
 
 test('put, get, txn, del, watch and compaction', async () => {
@@ -84,4 +90,28 @@ test.each([
   const { revision } = served.store;
   expect(await etcdctl('txn', txn)).toContain('does not implement this transaction');
   expect(served.store.revision).toBe(revision);
+});
+
+test('a full quota is the alarm NOSPACE, which ends with a compaction', async () => {
+  await etcdctl('put /large', 'x'.repeat(QUOTA_BYTES));
+  expect(await etcdctl('alarm list')).toContain('alarm:NOSPACE');
+  expect(await etcdctl('endpoint health --write-out=json')).toContain('Active Alarm(s): NOSPACE');
+  expect(await http1(served.endpoint, '/health')).toBe('503 {"health":"false","reason":"ALARM NOSPACE"}\n');
+  expect(await http1(served.endpoint, '/health?exclude=NOSPACE')).toMatch(/^200/);
+  for (const key of ['/large', '/a']) await etcdctl(`del ${key}`);
+  await etcdctl(`compaction ${served.store.revision}`);
+  await expect.poll(() => etcdctl('alarm list')).toBe('');
+});
+
+test('from the moment at which it loses its quorum, a node is alive, but neither healthy nor ready', async () => {
+  await Promise.all([2, 3].map(served.stopNode));
+  const paths = ['/health', '/readyz', '/livez', '/health?serializable=true', '/readyz?exclude=linearizable_read'];
+  expect(await Promise.all(paths.map((path) => http1(served.endpoint, path)))).toEqual([
+    '503 {"health":"false","reason":"RAFT NO LEADER"}\n',
+    expect.stringMatching(/^503 [^]*\[-\]linearizable_read failed: etcdserver: no leader/),
+    '200 ok\n',
+    '200 {"health":"true","reason":""}',
+    '200 ok\n',
+  ]);
+  expect(await etcdctl('endpoint health --write-out=json')).toContain('"health":false');
 });

@@ -7,7 +7,8 @@ import { freePorts } from '../../../tools/control-plane/ports.ts';
 import { startProcess, terminate, type ProcessIdentity } from '../../../tools/control-plane/process.ts';
 import { seededRandom } from '../../seed.ts';
 import { bytes, EtcdClient } from './harness/client.ts';
-import { Certificates, startServedStore, type ServedStore } from './harness/endpoint.ts';
+import { Certificates, startServedStore, type Endpoint, type ServedStore } from './harness/endpoint.ts';
+import { http1, http2 } from './harness/http.ts';
 
 const REQUESTS = Number(process.env['SAME_ANSWERS_REQUESTS'] ?? 800);
 /** Prefixes of each other, and the lowest and highest bytes. */
@@ -17,6 +18,7 @@ const random = seededRandom();
 const certificates = new Certificates();
 let served: ServedStore;
 let etcd: ProcessIdentity;
+let endpoint: Endpoint;
 let ours: EtcdClient;
 let theirs: EtcdClient;
 let revision = 1;
@@ -27,7 +29,7 @@ const leases = new Map<number, number>();
 beforeAll(async () => {
   const { etcd: command } = await ensureBinaries(['etcd']);
   const { dir, files } = await certificates.issue();
-  const endpoint = certificates.endpoint((await freePorts(1))[0]!);
+  endpoint = certificates.endpoint((await freePorts(1))[0]!);
   const args = [
     ...[`--data-dir=${join(dir, 'etcd')}`, '--listen-peer-urls=http://127.0.0.1:0', '--unsafe-no-fsync'],
     ...[`--listen-client-urls=${endpoint.url}`, `--advertise-client-urls=${endpoint.url}`],
@@ -156,4 +158,27 @@ test.each([
 ] as const)('bad request %#, a %s, gets the error of a real etcd', async (method, request) => {
   const { code, details } = (await theirs.call(method, request).catch((error: unknown) => error)) as ServiceError;
   await expect(ours.call(method, request)).rejects.toMatchObject({ code, details });
+});
+
+test.each([
+  'GET /health',
+  'GET /health?serializable=true&exclude=NOSPACE',
+  'GET /livez?verbose',
+  'GET /readyz',
+  'GET /readyz?verbose&exclude=data_corruption',
+  'GET /readyz/linearizable_read?verbose',
+  'GET /version',
+  'GET /readyz/other',
+  'POST /health',
+  'HEAD /readyz',
+])('%s gets the answer of etcd, over HTTP/1.1 and HTTP/2', async (line) => {
+  const [method = '', path = ''] = line.split(' ');
+  // etcd lists its checks in any order, and learns its storage version some seconds after its start.
+  const words = (answer: string): string[] =>
+    answer
+      .replaceAll(/3\.6\.\d+|unknown/g, '3.6')
+      .split(/\s/)
+      .sort();
+  for (const ask of [http1, http2])
+    expect(words(await ask(served.endpoint, path, method))).toEqual(words(await ask(endpoint, path, method)));
 });

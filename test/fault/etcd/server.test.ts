@@ -1,14 +1,18 @@
 import { status } from '@grpc/grpc-js';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { compile, nodeEntryPoints } from '../../../cmd/build.ts';
+import { HANDSHAKE_LIMITS } from '../../../src/etcd/server/listener.ts';
 import { REPOSITORY_DIR } from '../../../tools/control-plane/binaries.ts';
 import { freePorts } from '../../../tools/control-plane/ports.ts';
 import { bytes, EtcdClient, type WatchClient } from './harness/client.ts';
 import { Certificates, serve, startServedStore, type ServedStore } from './harness/endpoint.ts';
+import { watchOnConnections } from './harness/many-watches.ts';
 
 const certificates = new Certificates();
 let served: ServedStore;
@@ -69,6 +73,24 @@ describe('access', () => {
 });
 
 describe('limits', () => {
+  test('5,000 authenticated connections each get the event of their watch', async () => {
+    expect(await watchOnConnections(served.endpoint, 5_000)).toBe(5_000);
+  });
+
+  test('connections that never authenticate replace each other, and keep no client out', async () => {
+    const idle: Socket[] = [];
+    while (idle.length < HANDSHAKE_LIMITS.unauthenticatedPerAddressMax + 10) {
+      const socket = connect(Number(new URL(served.endpoint.url).port), '127.0.0.1').resume();
+      idle.push(socket);
+      await once(socket, 'connect');
+    }
+    using late = new EtcdClient(served.endpoint);
+    expect(await late.call('Status', {})).toMatchObject({ leader: 1 });
+    const open = idle.filter(({ readable }) => readable).length;
+    for (const socket of idle) socket.destroy();
+    expect(open).toBeLessThanOrEqual(HANDSHAKE_LIMITS.unauthenticatedPerAddressMax);
+  });
+
   test('a value of 1.5 MiB with its key is stored, and a much larger request is refused unread', async () => {
     const value = Buffer.alloc(1.5 * 2 ** 20 - 3, 7);
     await client.put('big', value);

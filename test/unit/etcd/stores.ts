@@ -74,6 +74,7 @@ export function quietMain(validators: readonly Validator[]): MainChain {
     anchoredHeight: () => 0,
     anchor: async () => undefined,
     report: () => undefined,
+    refund: async () => undefined,
     createCheck: () => () => ({ ok: true, record: null }),
   };
 }

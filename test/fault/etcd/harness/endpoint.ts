@@ -67,8 +67,8 @@ export function serve(
 export type ServedStore = Awaited<ReturnType<typeof startServedStore>>;
 
 /** An empty store of four nodes in this process, of which the first serves the etcd API. Any history may be compacted. */
-export async function startServedStore(certificates: Certificates) {
-  const cluster = await startStores({ limits: { historyMinMs: 0 } });
+export async function startServedStore(certificates: Certificates, limits: Partial<StoreSettings['limits']> = {}) {
+  const cluster = await startStores({ limits: { historyMinMs: 0, ...limits } });
   const endpoint = certificates.endpoint((await freePorts(1))[0]!);
   const [store, registry] = [cluster.stores[0]!, new Registry()];
   const server = await serve(store, endpoint, registry);
@@ -76,5 +76,5 @@ export async function startServedStore(certificates: Certificates) {
     await server.stop();
     await cluster.stop();
   };
-  return { store, endpoint, registry, stop };
+  return { store, endpoint, registry, stopNode: cluster.stopNode, stop };
 }

@@ -3,7 +3,7 @@ import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
 import { hashOf, ORGS } from '../../../unit/app/test-chain.ts';
 import { anchorOf, doubleSigningOf, refusalOf } from '../../../unit/modules/store/reports.ts';
-import { versionOf, type Recorder, type Scene } from '../recorder.ts';
+import { HOUR_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
 
 const observers = ORGS as readonly string[] as OrgId[];
 const hooks = observers.slice(0, 2).map((org) => ({ name: org, orgs: [org] }));
@@ -30,4 +30,21 @@ function store(chain: Recorder): void {
   chain.send(doubleSigningOf(chain, height));
 }
 
-export const STORE: readonly Scene[] = [{ name: 'store', since: SINCE_VERSION.store, play: store }];
+/** The store refuses the only use of a break-glass, and the second attempt passes. */
+function refund(chain: Recorder): void {
+  const [ann, user] = [person('beta'), chain.fresh('on-call')];
+  chain.decide({ type: 'binding-put', binding: { cluster: cluster.name, user, ...ann }, replaces: null });
+  chain.offer({ kind: 'cluster-key', ...node('alpha'), cluster: cluster.name, keyId: hashOf('cluster key') });
+  const match = [{ resources: [{ group: 'apps', resource: 'deployments' }] }];
+  const open = { cluster: cluster.name, match, incident: 'INC-8', forMs: HOUR_MS, uses: 1 };
+  chain.send({ kind: 'breakglass', ...ann, nonce: chain.fresh('n'), open });
+  const attempt = () => chain.review(chain.change({ cluster: cluster.name, user }), ['alpha', 'beta']);
+  chain.send({ kind: 'breakglass-refund', ...node('gamma'), owner: ann.org, record: attempt().leaf });
+  chain.must(attempt().result.code, 'GOVERNANCE_BREAK_GLASS');
+  chain.must(chain.carry(chain.newest), 'EXECUTED');
+}
+
+export const STORE: readonly Scene[] = [
+  { name: 'store', since: SINCE_VERSION.store, play: store },
+  { name: 'refund of break-glass', since: SINCE_VERSION.storeUsers, play: refund },
+];

@@ -1,0 +1,73 @@
+/**
+ * The store can refuse a write that break-glass has admitted. The node that refused it then gives the use back. Its word is enough, because the record stays
+ * among those that the committee ratifies, and uses and refunds together never exceed what the member could have asked for.
+ */
+import { ChainError } from '../../errors/chain-error.ts';
+import { organisation } from '../../machine/active-config.ts';
+import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
+import type { OrgId } from '../../types/brand.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { closeProposal, readProposal } from '../proposals/proposals.ts';
+import { STORE_KEY } from '../store/state-keys.ts';
+import type { StoreRecord } from '../store/types.ts';
+import { breakGlassOf, putOpen } from './break-glass.ts';
+import { endUses, firstRecordOf, REPEAT_MS } from './repeated-reviews.ts';
+import { refundableKey } from './state-keys.ts';
+import type { BreakGlassRefundPayload, OpenBreakGlass, Refundable } from './types.ts';
+
+/** Call this with what `useBreakGlass` returned. */
+export function noteRefundable(x: Execution, org: OrgId, before: OpenBreakGlass | undefined, leaf: number): void {
+  if (x.appVersion < SINCE_VERSION.storeUsers || before === undefined) return;
+  if (x.docs.get<StoreRecord>(STORE_KEY)?.cluster !== before.cluster) return;
+  const earlier = x.docs.get<Refundable>(refundableKey(org));
+  const { records, refundsLeft } =
+    earlier?.id === before.id
+      ? earlier
+      : { records: [], refundsLeft: BREAK_GLASS_USES_MAX - before.usesLeft - before.uses.length };
+  x.docs.put(refundableKey(org), {
+    id: before.id,
+    records: [...records, leaf],
+    refundsLeft,
+    untilMs: Math.min(before.untilMs, x.timeMs + REPEAT_MS),
+    exhausted: before.usesLeft === 1 ? before : null,
+  } satisfies Refundable);
+}
+
+/** Throws GOVERNANCE_BREAK_GLASS_REFUSED. */
+export function executeRefund(x: Execution, { owner: org, record }: BreakGlassRefundPayload): Outcome {
+  const first = firstRecordOf(x.docs, record);
+  const refundable = x.docs.get<Refundable>(refundableKey(org));
+  if (!refundable?.records.includes(first) || x.timeMs >= refundable.untilMs)
+    throw refusal(org, `record/${record} is no recent use in the store`);
+  if (refundable.refundsLeft <= 0) throw refusal(org, `it admits at most ${BREAK_GLASS_USES_MAX} attempts`);
+  const { open, unratified } = breakGlassOf(x.docs, org);
+  if (open?.id === refundable.id) putOpen(x, org, { ...open, usesLeft: open.usesLeft + 1 }, unratified);
+  else reopen(x, org, refundable.exhausted);
+  // Otherwise the next attempt would be free, as one more review of this use.
+  endUses(x, ({ records }) => records.includes(first));
+  x.docs.put(refundableKey(org), {
+    ...refundable,
+    records: refundable.records.filter((other) => other !== first),
+    refundsLeft: refundable.refundsLeft - 1,
+    exhausted: null,
+  } satisfies Refundable);
+  return done();
+}
+
+/** The last use has closed the break-glass and opened its ratification. Both are taken back, unless somebody has acted since. */
+function reopen(x: Execution, org: OrgId, exhausted: OpenBreakGlass | null): void {
+  const { open, unratified } = breakGlassOf(x.docs, org);
+  const waiting = unratified.find(({ id }) => id === exhausted?.id);
+  if (exhausted === null || waiting === undefined || open !== null) throw refusal(org, 'it is closed');
+  const proposal = readProposal(x.docs, waiting.proposal);
+  if (proposal?.state !== 'OPEN' || proposal.votes.length > 0) throw refusal(org, 'the vote on it has begun');
+  const member = organisation(x.docs, org)?.members.find(({ name }) => name === exhausted.member);
+  if (member?.frozen === true) throw refusal(org, `the key of ${member.name} is frozen`);
+  closeProposal(x, proposal, 'SUPERSEDED', 'GOVERNANCE_BREAK_GLASS_REFUNDED');
+  const others = unratified.filter((other) => other !== waiting);
+  putOpen(x, org, { ...exhausted, uses: waiting.uses }, others);
+}
+
+const refusal = (org: OrgId, reason: string): ChainError =>
+  new ChainError('GOVERNANCE_BREAK_GLASS_REFUSED', { org, reason });
