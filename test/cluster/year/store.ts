@@ -41,7 +41,8 @@ export const committeeChange: YearEvent = {
       await waitForStore(layout, { ...joiner, process }, START_MS);
       await releaseWithoutOneNode(year, 'web:five');
       const apiServer = await startApiServer(playground.cluster, storeAddress(layout, joiner));
-      const { text } = await apiServer.request(webIn(GOVERNED)).finally(apiServer.stop);
+      const { text } = await apiServer.request(webIn(GOVERNED));
+      await apiServer.stop();
       if (!text.includes('web:five')) throw new Error(`the API server of ${JOINER} answers ${text}`);
 
       const validators = await stateOf<Validator[]>(committee.reader, KEY.validators);

@@ -21,7 +21,7 @@ function withBreakGlass(uses: number, hasStore = true) {
   return {
     chain,
     glass: () => stored<BreakGlass>(chain, breakGlassKey(ann.org)),
-    use(): number {
+    use: (): number => {
       const { leaf, result } = chain.review(leading({ to: 'fix' }), ['alpha', 'beta']);
       expect(result.code).toBe('GOVERNANCE_BREAK_GLASS');
       return leaf;
