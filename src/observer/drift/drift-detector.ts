@@ -21,6 +21,7 @@ import { LateTickets } from './late-tickets.ts';
 import type { ObservedApprovals } from './observed-approvals.ts';
 import { OlderObjects } from './older-objects.ts';
 import { ungovernedOpenWrites } from './open-writes.ts';
+import { firstOwner } from './orphans.ts';
 import { StoredBaselines } from './stored-baselines.ts';
 import type { ObjectName } from './tracked-object.ts';
 
@@ -175,6 +176,7 @@ function attributionOf(
     isScaled: (namespace, scaling) => isScaled(http, namespace, scaling),
     recheck: {
       readAt: (resource, name, revision) => readObject(http, resource, name, revision),
+      firstOwner: (tracked) => firstOwner(records, tracked),
       wasScaled: (tracked, version, scaling) =>
         wasScaled({ records, mayLackRecords }, tracked, version, scaling, Date.now() - (now() - version.seenMs)),
     },

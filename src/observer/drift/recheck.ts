@@ -2,19 +2,22 @@ import { CustomResource, DEFINITION_LAG_MS, DEFINITIONS, textAt, type Scaling } 
 import { isChainError } from '../../errors/chain-error.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
+import type { Owner } from '../../modules/admission/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { objectPairOf } from '../watch/normalised-object.ts';
 import { unlessForbidden } from './deletion.ts';
 import { judge, type JudgeDeps, type Judgement } from './judge.ts';
+import { judgeOrphan } from './orphans.ts';
 import type { ObjectName, ObjectVersion, TrackedObject, WatchedObject } from './tracked-object.ts';
 
 export interface RecheckDeps {
   readonly readAt: (resource: ApiResource, name: ObjectName, revision: bigint) => Promise<JsonObject | undefined>;
+  readonly firstOwner: (tracked: TrackedObject) => Promise<Owner | undefined>;
   readonly wasScaled: (tracked: TrackedObject, version: ObjectVersion, scaling: Scaling) => Promise<boolean>;
 }
 
 /**
- * Judges a version again before it becomes a finding, with what costs too much for every version: its CRD, former autoscalers, and a new read of the
+ * Judges a version again before it becomes a finding, with what costs too much for every version: its CRD, former owners and autoscalers, and a new read of the
  * revision before it. An upgrade or a changed CRD changes how a stored object is read, and no watch shows that until the object's next write.
  */
 export async function recheck(
@@ -22,6 +25,9 @@ export async function recheck(
   tracked: TrackedObject,
   version: ObjectVersion,
 ): Promise<Judgement> {
+  const owner = tracked.base === undefined && !version.isNew ? await deps.firstOwner(tracked) : undefined;
+  const asOrphan = owner && (await judgeOrphan(deps, tracked, version, owner));
+  if (asOrphan !== undefined) return asOrphan;
   const { group, resource } = tracked.name;
   const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
   const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;

@@ -78,7 +78,7 @@ async function* ownerVersions(
   for await (const record of deps.records(owner)) {
     if (record === null) return yield 'unknown';
     const { uid: target, operation, subresource } = record.attestation.attributes;
-    if (target !== uid || subresource !== '' || (operation !== 'CREATE' && operation !== 'UPDATE')) continue;
+    if (target !== uid || subresource !== '') continue;
     const body = await deps.body(record);
     if (typeof body === 'string') return yield 'unknown';
     const change = objectPairOf(body);

@@ -96,7 +96,7 @@ export class VersionJudge {
     if (writes.some((write) => scopes?.predatesScope(write, version.resourceVersion)) && !observed.isFound(tracked.uid))
       return scopes?.isReported() === true ? this.accept(tracked, version) : 'wait';
     if (this.#deps.isLate?.(tracked.name, version.seenMs) === true) return 'wait';
-    const isDifferent = judging === judge && (judgement === 'no-record' || judgement === 'other-content');
+    const isDifferent = judging === judge && ['no-record', 'other-content', 'unjustified'].includes(judgement);
     if (!isDifferent || deps.recheck === undefined) return findingAfter(waitedMs, judgement) ?? 'wait';
     const again = await recheck({ ...deps, ...deps.recheck }, tracked, version).catch(unlessUnanswered);
     if (again === 'wait' || again === 'waiting') return 'wait';

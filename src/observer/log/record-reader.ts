@@ -5,6 +5,8 @@ import { nativeBackend } from '../../crypto/index.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { changesOf, previousLeaf } from '../../ledger/audit-index.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
+import type { RecordedChange } from '../../modules/admission/types.ts';
+import type { Payload } from '../../types/transaction.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import type { Store } from '../../store/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types/brand.ts';
@@ -28,10 +30,16 @@ export interface RecordSources {
   readonly bodyOrgs: () => readonly OrgId[];
 }
 
-interface LoggedWrite {
+type Write = Pick<RecordedChange, 'attributes' | 'owners'>;
+
+const writesOf = (payload: Payload): readonly Write[] =>
+  payload.kind === 'spooled-record'
+    ? payload.entries.flatMap((entry) => ('gap' in entry ? [] : [entry]))
+    : changesOf(payload).map((attributes) => ({ attributes, owners: [] }));
+
+interface LoggedWrite extends Write {
   readonly leaf: number;
   readonly timeMs: number;
-  readonly attributes: ChangeAttributes;
   /** Otherwise one node has recorded it, without its content. */
   readonly isAdmitted: boolean;
 }
@@ -98,9 +106,9 @@ export class RecordReader {
       const read = recordAt(store, leaf);
       if (read === undefined || !['ADMITTED', 'RECORDED'].includes(read.result.decision)) continue;
       const timeMs = blockTimeMs(store, store.state(read.height)?.logSize ?? 0) ?? 0;
-      for (const attributes of changesOf(payloadOf(read)).toReversed())
+      for (const { attributes, owners } of writesOf(payloadOf(read)).toReversed())
         if (attributes.namespace === name.namespace)
-          yield { leaf, timeMs, attributes, isAdmitted: read.result.decision === 'ADMITTED' };
+          yield { leaf, timeMs, attributes, owners, isAdmitted: read.result.decision === 'ADMITTED' };
     }
     if (leaves.length === leavesMax) yield null;
   }
