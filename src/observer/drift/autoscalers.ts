@@ -53,21 +53,24 @@ export async function wasScaled(
   return false;
 }
 
-/** The leaf of the last admitted change before this version, and whether a scaling by the controller is recorded after it. */
+/** Whether the controller's scaling is recorded, and the leaf of the last admitted change before it. Later ones may never have been stored. */
 async function lastWrites(
   records: RecordReader,
   { name, uid }: TrackedObject,
   version: ObjectVersion,
 ): Promise<{ readonly since: number; readonly isRecorded: boolean }> {
-  let isRecorded = false;
+  const admitted: { readonly leaf: number; readonly base: bigint }[] = [];
+  let scaledOn: bigint | undefined;
   for await (const write of records.writes('object', name)) {
     if (write?.attributes.uid !== uid) continue;
     const { operation, subresource, user, resourceVersion } = write.attributes;
-    if (operation === 'DELETE' || (revisionOf(resourceVersion) ?? 0n) >= version.resourceVersion) continue;
-    if (write.isAdmitted && ['', 'scale'].includes(subresource)) return { since: write.leaf, isRecorded };
-    isRecorded ||= subresource === 'scale' && user === CONTROLLER && [null, resourceVersion].includes(version.previous);
+    const base = revisionOf(resourceVersion) ?? 0n;
+    if (operation === 'DELETE' || base >= version.resourceVersion || !['', 'scale'].includes(subresource)) continue;
+    if (write.isAdmitted) admitted.push({ leaf: write.leaf, base });
+    else if (user === CONTROLLER && [null, resourceVersion].includes(version.previous)) scaledOn ??= base;
   }
-  return { since: 0, isRecorded };
+  const limit = scaledOn ?? revisionOf(version.previous ?? '') ?? version.resourceVersion;
+  return { since: admitted.find(({ base }) => base < limit)?.leaf ?? 0, isRecorded: scaledOn !== undefined };
 }
 
 /** Whether the autoscaler permitted the scaling at some time after this leaf; undefined if a body is not available. */
