@@ -1,6 +1,6 @@
 /** What the API server does to a custom resource whenever it decodes one: k8s.io/apiextensions-apiserver, pkg/apiserver/schema/{pruning,defaulting}. */
 import type { Json } from '../../types/json.ts';
-import { at, isList, isObject } from '../json.ts';
+import { at, isList, isObject, jsonEqual } from '../json.ts';
 
 type Schema = Json | undefined;
 
@@ -19,12 +19,19 @@ export function pruned(value: Json, schema: Schema, { isRoot = false, isInOpenLi
   if (!isObject(value)) return value;
   const isResource = isRoot || at(schema, 'x-kubernetes-embedded-resource') === true;
   const fields = Object.entries(value).flatMap(([key, given]): [string, Json][] => {
-    if (isResource && OBJECT_FIELDS.includes(key)) return [[key, given]];
+    if (isResource && OBJECT_FIELDS.includes(key)) return [[key, withoutEmptyFields(given)]];
     const field = schemaOf(key, schema);
     if (field === undefined) return isOpen ? [[key, given]] : [];
     return isInvalidNull(given, field) && at(field, 'default') === undefined ? [] : [[key, pruned(given, field)]];
   });
   return Object.fromEntries(fields);
+}
+
+/** Metadata passes through Go's ObjectMeta. After a server-side apply that happens only on the way to storage. */
+function withoutEmptyFields(metadata: Json): Json {
+  if (!isObject(metadata)) return metadata;
+  const isEmpty = (value: Json): boolean => [null, '', [], {}].some((empty) => jsonEqual(value, empty));
+  return Object.fromEntries(Object.entries(metadata).filter(([, value]) => !isEmpty(value)));
 }
 
 export function defaulted(given: Json, schema: Schema): Json {
