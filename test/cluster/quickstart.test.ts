@@ -16,7 +16,7 @@ interface Summary {
   readonly figures: Readonly<Record<string, number>>;
 }
 
-/** Environment of a machine without a control plane, on which `go` compiles kube-apiserver until the file `compiled` exists. */
+/** Environment of a machine without a control plane, on which conda-forge is unreachable and `go` compiles kube-apiserver until the file `compiled` exists. */
 async function freshMachine(dir: string): Promise<NodeJS.ProcessEnv> {
   const built = Object.entries(await ensureBinaries(['etcd', 'kube-apiserver', 'kubectl']));
   const cases = built.map(([name, file]) => `${describeBinary(name as BinaryName).goPackage}) file='${file}' ;;`);
@@ -29,6 +29,7 @@ case $1 in */kube-apiserver) until [ -e '${dir}/compiled' ]; do sleep 0.2; done 
 ln -s "$file" "$output"
 `;
   writeFileSync(join(dir, 'go'), go, { mode: 0o755 });
+  writeFileSync(join(dir, 'micromamba'), '#!/bin/sh\necho no network >&2\nexit 1\n', { mode: 0o755 });
   const PATH = `${dir}${delimiter}${process.env['PATH']}`;
   return { ...process.env, PATH, KUBECTL_CHAIN_BINARIES: join(dir, 'binaries'), KUBEBUILDER_ASSETS: '' };
 }
@@ -57,6 +58,7 @@ test(
     // After a failure, both outputs show where it stopped.
     const told = code === 0 ? '' : `${output.stderr}\n${output.stdout.slice(-4_000)}`;
     expect({ code, told }).toEqual({ code: 0, told: '' });
+    expect(output.stderr).toMatch(/A download is quicker[^]*no network/);
     expect(shownBefore).toMatch(/^prod-shop .* prod-shop/m);
     expect(shownBefore).toMatch(/alice .* cart +REFUSED/);
     expect(shownBefore).toMatch(/alice .* cart +ADMITTED/);

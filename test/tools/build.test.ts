@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { BINARY_NAMES, describeBinary, ETCD_VERSION } from '../../tools/control-plane/binaries.ts';
 import { ensureBinaries } from '../../tools/control-plane/build.ts';
+import { startCluster } from '../../tools/control-plane/cluster.ts';
+import { runKubectl } from '../../tools/control-plane/kubectl.ts';
+import { prebuiltBinaries } from '../../tools/control-plane/prebuilt.ts';
 
 let root: string;
 let cacheDir: string;
@@ -119,6 +122,34 @@ test.each([
   const found = await ensureBinaries(['kubectl'], { onProgress: () => {} });
   expect(found.kubectl === kubectl).toBe(expected === 0);
   expect(builds()).toBe(expected);
+});
+
+test('with a conda client, a control plane starts without a build', async () => {
+  const path = process.env['PATH'];
+  const builds = installGo('go1.26.8', 1);
+  vi.stubEnv('PATH', `${join(root, 'bin')}:${path}`);
+  const cluster = await startCluster({ dir: join(root, 'cluster'), mayDownload: true });
+  try {
+    expect((await runKubectl(cluster, ['create', 'configmap', 'a'])).stdout).toBe('configmap/a created\n');
+  } finally {
+    await cluster.stop();
+  }
+  expect(builds()).toBe(0);
+});
+
+test('without a conda client, the quicker way is named until the binaries are built', async () => {
+  const said = async (): Promise<string> => {
+    let text = '';
+    vi.stubEnv('PATH', join(root, 'empty'));
+    expect(await prebuiltBinaries({ onProgress: (line) => (text += line) })).toEqual({});
+    return text;
+  };
+  expect(await said()).toMatch(/quicker.*put one of micromamba, mamba, conda on the PATH/);
+  installGo('go1.26.8');
+  // Hides a kubectl of this machine, which would be taken instead of a built one.
+  writeFileSync(join(root, 'bin', 'kubectl'), '', { mode: 0o755 });
+  await ensureBinaries(['etcd', 'kube-apiserver', 'kubectl'], { onProgress: () => {} });
+  expect(await said()).toBe('');
 });
 
 /** A program with code of our own has a version of our own. */

@@ -20,6 +20,7 @@ import {
 import { ADMIN, createCredentials, createUserCredentials, WEBHOOK_CA, WEBHOOK_CLIENT } from './credentials.ts';
 import { COMPONENT_NAMES, layoutOf, type ComponentName, type Layout, type PairFiles } from './layout.ts';
 import { freePorts } from './ports.ts';
+import { prebuiltBinaries } from './prebuilt.ts';
 import { aggregateRoles } from './rbac.ts';
 import { ComponentStartError } from './readiness.ts';
 import { ensureRelease, type Release } from './releases.ts';
@@ -46,6 +47,8 @@ export interface ClusterOptions {
   readonly components?: readonly OptionalComponent[];
   /** Of the API server and its controllers. Default: the version of `binaries.ts`. */
   readonly release?: Release | undefined;
+  /** True: a cluster of only etcd and the API server takes the older versions of `prebuilt.ts` rather than compile. Default: false. */
+  readonly mayDownload?: boolean | undefined;
   /** True: the controller manager and the scheduler exit if they cannot renew their Leases. Default: false. */
   readonly leaderElection?: boolean | undefined;
   /** Instead of an etcd of its own. The API server starts when `ready` has resolved, which is called after `onConfigured`. */
@@ -92,8 +95,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const externalEtcd = options.externalEtcd?.address;
   const components = new Set<ComponentName>(externalEtcd ? ['kube-apiserver'] : ['etcd', 'kube-apiserver']);
   for (const name of options.components ?? []) components.add(name === 'kwok' ? name : `kube-${name}`);
-  const released = options.release === undefined ? {} : await ensureRelease(options.release);
-  const needed: readonly BinaryName[] = [...[...components].filter((name) => !(name in released)), 'kubectl'];
+  const released = await downloadedBinaries(options);
+  const needed = [...components, 'kubectl' as const].filter((name) => !(name in released));
   const binaries = await locateBinaries(needed);
   const built = ensureBinaries(needed, {
     signal: options.signal,
@@ -128,7 +131,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
       apiServerUrl,
       etcdEndpoint: etcd.endpoint,
       ...(externalEtcd && { externalEtcd }),
-      kubectl: binaries.kubectl,
+      kubectl: released.kubectl ?? binaries.kubectl,
       webhookClientCaFile,
       users: users.map(({ name, groups }) => ({ name, groups })),
       components: COMPONENT_NAMES.filter((name) => components.has(name)).map((name): ComponentState => ({
@@ -162,6 +165,13 @@ export function attachCluster(dir: string): Promise<Cluster> {
     readState(layout);
     return openCluster(layout, {});
   });
+}
+
+async function downloadedBinaries(options: ClusterOptions): Promise<Partial<Record<BinaryName, string>>> {
+  const { release, mayDownload = false, components = [], externalEtcd } = options;
+  if (release !== undefined) return ensureRelease(release);
+  // conda-forge has no kwok, and the store is tested with the compiled API server.
+  return mayDownload && components.length === 0 && externalEtcd === undefined ? prebuiltBinaries(options) : {};
 }
 
 function writeApiServerFiles(layout: Layout, options: ClusterOptions) {

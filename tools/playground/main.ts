@@ -80,6 +80,7 @@ async function up(dir: string, values: Values): Promise<void> {
     detached: true,
     onProgress,
     run: mustRun,
+    cluster: { mayDownload: true },
     signal: interrupted.signal,
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),

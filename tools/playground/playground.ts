@@ -70,7 +70,10 @@ export interface PlaygroundOptions {
   /** Default: embedded. With `cometbft`, the members vote for the move: that is proposal 1. */
   readonly engine?: EngineName;
   /** In addition to what the playground gives its control plane. */
-  readonly cluster?: Pick<ClusterOptions, 'components' | 'users' | 'extraApiServerArgs' | 'release' | 'leaderElection'>;
+  readonly cluster?: Pick<
+    ClusterOptions,
+    'components' | 'users' | 'extraApiServerArgs' | 'release' | 'mayDownload' | 'leaderElection'
+  >;
   /** Fills the cluster before the gate is installed. */
   readonly beforeInstall?: (playground: Playground) => Promise<void>;
   /** False: the observers get no audit log, as in a managed cluster. Default: true. */
@@ -173,7 +176,7 @@ export function startPlayground(options: PlaygroundOptions): Promise<Playground>
  * @throws Error if a node does not start; then nothing keeps running.
  */
 export async function startNodesFirst(
-  options: Pick<PlaygroundOptions, 'dir' | 'onProgress' | 'run' | 'store'>,
+  options: Pick<PlaygroundOptions, 'dir' | 'onProgress' | 'run' | 'store' | 'cluster'>,
 ): Promise<EarlyPlayground> {
   const layout = playgroundLayout(resolve(options.dir));
   const { playground, starting } = await foundChain(layout, options, false);
@@ -450,6 +453,7 @@ function startControlPlane(
     extraApiServerArgs: [...(externalEtcd ? [JSON_STORAGE] : []), ...(more.extraApiServerArgs ?? [])],
     components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : (more.components ?? []),
     release: more.release,
+    mayDownload: more.mayDownload,
     leaderElection: more.leaderElection,
     webhookHosts: hooks.map(({ port }) => `127.0.0.1:${port}`),
     ...(options.staticGuard

@@ -35,7 +35,7 @@ export async function foundingStep(stage: Stage, dir: string, say: (line: string
     shown.push({ line: words.join(' '), output: result.shown.replaceAll(`${dir}/`, '') });
     return result;
   };
-  const early = await startNodesFirst({ dir, run, onProgress: say });
+  const early = await startNodesFirst({ dir, run, onProgress: say, cluster: { mayDownload: true } });
   const { env, state } = early.chain;
   writeManifests(dir);
   // kubectl may still have to be built. For `kubectl chain` it only starts the plugin.

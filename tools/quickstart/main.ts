@@ -43,6 +43,7 @@ let isBuildShown = true;
 async function untilClusterRuns({ whole }: EarlyPlayground): Promise<Playground> {
   const notice = setTimeout(() => {
     stage.say(`The rest of the story needs a real API server. If this machine has none, it is being compiled: four to eleven minutes, only once.
+With micromamba, mamba or conda on the PATH, the quickstart downloads one instead.
 Meanwhile, try this in another terminal:
 ${useIt}
 kubectl-chain audit -A`);
