@@ -2,8 +2,8 @@
  * Bundles both programs into a folder. Each command is a separate chunk, so that help and completion load almost no code.
  * Only LMDB stays a package, because it is native code.
  */
-import { build, type Plugin } from 'esbuild';
-import { chmodSync, readFileSync, rmSync } from 'node:fs';
+import { build, type Metafile, type Plugin } from 'esbuild';
+import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -78,7 +78,7 @@ export async function compile(
   entryPoints: Readonly<Record<string, string>>,
   plugins: readonly Plugin[] = [],
 ): Promise<void> {
-  await build({
+  const { metafile } = await build({
     entryPoints,
     // The same sources give the same bytes in any folder.
     absWorkingDir: root,
@@ -100,7 +100,18 @@ export async function compile(
     plugins: [oneLanguage, compiledWorkers, copiedDefinitions, ...plugins],
     loader: { '.proto': 'copy' },
     logLevel: 'warning',
+    metafile: true,
   });
+  writeFileSync(join(outFolder, 'packages.json'), JSON.stringify(packagesIn(metafile)));
+}
+
+/** The packages with code in the output, by their paths below node_modules. A release derives its SBOM and licences from them. */
+function packagesIn({ outputs }: Metafile): string[] {
+  const packages = Object.values(outputs)
+    .flatMap(({ inputs }) => Object.entries(inputs))
+    .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
+    .flatMap(([file]) => /node_modules\/((?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? []);
+  return [...new Set(packages)].toSorted();
 }
 
 /** Returns the path of the executable. */

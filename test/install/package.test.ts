@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, describe, expect, test, vi } from 'vitest';
+import { version } from '../../src/version.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-install-'));
@@ -73,11 +74,28 @@ describe('the package', () => {
     });
   });
 
-  test('installs from an archive that contains only the programs, creates a chain that votes on its first policy, and runs the failover of its hook', async () => {
-    const packed = await run('npm', ['pack', root, '--json']);
-    const [{ filename, files }] = JSON.parse(packed.out) as [{ filename: string; files: { path: string }[] }];
-    expect(files.filter((file) => /^test\/|^manifests\/release\/|\.test\./.test(file.path))).toEqual([]);
-    const prefix = await installed('from-archive', join(folder, filename));
+  test('of a checkout contains no tests', async () => {
+    const packed = await run('npm', ['pack', root, '--json', '--dry-run']);
+    const [{ files }] = JSON.parse(packed.out) as [{ files: { path: string }[] }];
+    expect(files.filter((file) => /^(test|tools)\/|\.test\./.test(file.path))).toEqual([]);
+  });
+
+  test('of a release is prebuilt and pinned, creates a chain that votes on its first policy, and runs the failover of its hook', async () => {
+    const built = await run(process.execPath, [
+      join(root, 'tools', 'release', 'main.ts'),
+      '--only=npm',
+      '--out=release',
+    ]);
+    expect(built.code, built.err).toBe(0);
+    const archive = join(folder, 'release', `kubectl-chain-${version}-npm.tgz`);
+    expect((await run('tar', ['-tf', archive])).out).not.toMatch(/esbuild|compile\.mjs|\.(ts|c|cpp|gyp)$/m);
+    const prefix = await installed('from-release', archive);
+    const home = join(prefix, 'lib', 'node_modules', 'kubectl-chain');
+    const nodePackage = `node-linux-${process.arch}`;
+    expect(readdirSync(join(home, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual([nodePackage]);
+    const checked = await run('sh', ['-c', 'cd "$0" && sha256sum --check --ignore-missing node.sha256', home]);
+    expect(checked.out).toBe(`node_modules/${nodePackage}/bin/node: OK\n`);
+
     const ran = async (program: string, ...args: string[]): Promise<string> => {
       const { code, out, err } = await run(program, args, { prefix });
       expect({ code, args, err: code === 0 ? '' : err }).toEqual({ code: 0, args, err: '' });

@@ -2,16 +2,16 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Entry } from '../../src/files/tar.ts';
 import { describeBinary } from '../control-plane/binaries.ts';
 import { ensureBinaries, goEnvironment } from '../control-plane/build.ts';
-import { LICENSE_FILE } from './sources.ts';
+import { library } from './sbom.ts';
+import { LICENSE_FILE, type Contents } from './sources.ts';
 
 /** Debian keeps Go's licence apart from its sources. */
 const DEBIAN_DOCS = '/usr/share/doc';
 
 /** `architecture` is the name that Go and OCI use. @throws Error naming Go if it is missing or too old, or a program that is not current. */
-export async function cometbftFiles(architecture: string): Promise<Entry[]> {
+export async function cometbftFiles(architecture: string): Promise<Contents> {
   const name = architecture === 'arm64' ? 'cometbft-arm64' : 'cometbft-amd64';
   const { [name]: program } = await ensureBinaries([name]);
   const binary = describeBinary(name);
@@ -26,10 +26,15 @@ export async function cometbftFiles(architecture: string): Promise<Entry[]> {
     goVersion,
     ...modules.map((line) => line.replace(/\t.*/, '')),
   ]);
-  return [
+  const entries = [
     { path: 'bin/cometbft', content: readFileSync(program), mode: 0o755 },
     { path: 'app/LICENSES.cometbft', content: licenses(goRoot, modules) },
   ];
+  const components = [`stdlib ${goVersion.replace(/^go/, '')}`, ...modules].map((line) => {
+    const [path = '', version = ''] = line.split(/\s/);
+    return library('golang', path, version);
+  });
+  return { entries, components };
 }
 
 /**

@@ -4,12 +4,24 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { basename, extname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { cometbftFiles } from './cometbft.ts';
 import { fetchedLibraries, installedLibraries, libraryLicenses, type Arch } from './libraries.ts';
-import { filesOf, licenses, lockedPackage, requiredPackages, root } from './sources.ts';
+import { lmdbFiles, lmdbPackages, nativePackage } from './lmdb.ts';
+import type { Component } from './sbom.ts';
+import {
+  bundledPackages,
+  filesOf,
+  licenses,
+  lockedPackage,
+  nodeComponent,
+  npmComponent,
+  PROGRAMS,
+  root,
+  type Contents,
+} from './sources.ts';
 import { tar, type Entry } from '../../src/files/tar.ts';
 
 const USER_ID = 65532;
@@ -17,7 +29,6 @@ const USER_ID = 65532;
 const NATIVE_MODULE = 'node.napi.glibc.node';
 const MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
 const INDEX = 'application/vnd.oci.image.index.v1+json';
-const PROGRAMS = ['chain-node', 'kubectl-chain'] as const;
 
 export interface ImageSource {
   /** Folder of `buildPrograms`. */
@@ -40,6 +51,7 @@ interface Layer {
   readonly entry: Entry;
   /** Digest of its archive before the compression. */
   readonly diffId: string;
+  readonly components: readonly Component[];
 }
 
 export interface Image {
@@ -52,8 +64,9 @@ export interface Image {
 }
 
 export async function makeImage(source: ImageSource): Promise<Image> {
+  if (process.platform !== 'linux') throw new Error('images can be built only on Linux');
   // Nodes that have the previous release only fetch the second layer.
-  const layers = await Promise.all([system(source), application(source)].map((entries) => layerOf(entries)));
+  const layers = await Promise.all([system(source), application(source)].map(layerOf));
   return imageOf(source.version, source.version, source.arch === 'x64' ? 'amd64' : source.arch, layers);
 }
 
@@ -63,10 +76,14 @@ export async function withCometbft({ version, manifest: { platform }, layers }: 
   return imageOf(version, `${version}-cometbft`, platform.architecture, [...layers, layer]);
 }
 
-async function layerOf(entries: readonly Entry[]): Promise<Layer> {
+async function layerOf({ entries, components }: Contents): Promise<Layer> {
   const archive = tar(entries);
   const compressed = await promisify(gzip)(archive);
-  return { ...blob('application/vnd.oci.image.layer.v1.tar+gzip', compressed), diffId: `sha256:${sha256(archive)}` };
+  return {
+    ...blob('application/vnd.oci.image.layer.v1.tar+gzip', compressed),
+    diffId: `sha256:${sha256(archive)}`,
+    components,
+  };
 }
 
 function imageOf(version: string, tag: string, architecture: string, layers: readonly Layer[]): Image {
@@ -135,42 +152,37 @@ function pathOf({ digest }: Descriptor): string {
   return `blobs/${digest.replace(':', '/')}`;
 }
 
-function system({ arch, aside = '' }: ImageSource): Entry[] {
+function system({ arch, aside = '' }: ImageSource): Contents {
   const nodeFolder = lockedPackage(`node-linux-${arch}`, aside);
   const node = join(nodeFolder, 'bin', 'node');
-  const native = join(lockedPackage(nativePackage(arch), aside), NATIVE_MODULE);
-  return [
+  const native = join(lockedPackage(nativePackage(`linux-${arch}`), aside), NATIVE_MODULE);
+  const libraries = arch === process.arch ? installedLibraries([node, native]) : fetchedLibraries(arch as Arch, aside);
+  const entries: Entry[] = [
     { path: 'bin/node', content: readFileSync(node), mode: 0o755 },
     { path: 'app/LICENSE.node', content: readFileSync(join(nodeFolder, 'LICENSE')) },
-    ...(arch === process.arch ? installedLibraries([node, native]) : fetchedLibraries(arch as Arch, aside)),
+    ...libraries.entries,
     ...libraryLicenses(),
     { path: 'etc/passwd', content: `root:x:0:0::/:\nchain:x:${USER_ID}:${USER_ID}::/tmp:\n` },
     { path: 'etc/group', content: `root:x:0:\nchain:x:${USER_ID}:\n` },
     { path: 'etc/nsswitch.conf', content: 'hosts: files dns\n' },
     { path: 'tmp', isFolder: true, mode: 0o1777 },
   ];
+  return { entries, components: [nodeComponent(`node-linux-${arch}`), ...libraries.components] };
 }
 
-function application({ programs, arch, aside = '' }: ImageSource): Entry[] {
-  return [
+function application({ programs, arch, aside = '' }: ImageSource): Contents {
+  const platforms = [`linux-${arch}`];
+  const bundled = bundledPackages(programs, PROGRAMS);
+  const entries = [
     { path: 'app/LICENSE', content: readFileSync(join(root, 'LICENSE')) },
-    { path: 'app/LICENSES', content: licenses() },
+    { path: 'app/LICENSES', content: licenses([...bundled, ...lmdbPackages([])]) },
     ...PROGRAMS.flatMap((program) => [
       ...filesOf(join(programs, program), `app/${program}`).map(startedByNode),
       { path: `bin/${program}`, linkTo: `/app/${program}/${program}.mjs` },
     ]),
-    ...[...requiredPackages(['lmdb']), nativePackage(arch)].flatMap((name) =>
-      filesOf(lockedPackage(name, aside), `app/node_modules/${name}`).filter(
-        ({ path }) =>
-          (['.js', '.cjs', '.json'].includes(extname(path)) && !path.includes('/.')) ||
-          basename(path) === NATIVE_MODULE,
-      ),
-    ),
+    ...lmdbFiles(platforms, 'app', aside).filter(({ path }) => !path.endsWith('.musl.node')),
   ];
-}
-
-function nativePackage(arch: string): string {
-  return `@lmdb/lmdb-linux-${arch}`;
+  return { entries, components: [...bundled, ...lmdbPackages(platforms)].map(npmComponent) };
 }
 
 /** The image has no `env` that could search for node. */

@@ -1,8 +1,11 @@
 /** The C libraries that Node.js and LMDB need, as files of an image. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { parseEnv } from 'node:util';
 import type { Entry } from '../../src/files/tar.ts';
+import { library, type Component } from './sbom.ts';
+import type { Contents } from './sources.ts';
 
 /** The names that Debian uses. */
 const ARCHITECTURES = {
@@ -12,6 +15,7 @@ const ARCHITECTURES = {
 export type Arch = keyof typeof ARCHITECTURES;
 
 const PACKAGES = ['libc6', 'libgcc-s1', 'libstdc++6'];
+const SHOW = ['--show', '--showformat=${Package} ${Version} ${Architecture} ${source:Package}\n'];
 const LIBRARY = /^(ld-linux-.*|lib(c|dl|gcc_s|m|pthread|stdc\+\+))\.so\.\d+$/;
 
 /** Where distributions keep the notices of glibc and of the runtime of GCC: Debian and Ubuntu, then Fedora and Arch. */
@@ -41,18 +45,38 @@ export function libraryLicenses(): Entry[] {
 }
 
 /** The libraries on this machine that the programs need. */
-export function installedLibraries(programs: readonly string[]): Entry[] {
+export function installedLibraries(programs: readonly string[]): Contents {
   const files = programs.flatMap(
     (program) => execFileSync('ldd', [program], { encoding: 'utf8' }).match(/(?<=\s)\/\S+/g) ?? [],
   );
-  return [...new Set(files)].map((file) => ({ path: file.slice(1), content: readFileSync(file), mode: 0o755 }));
+  const entries = [...new Set(files)].map((file) => ({
+    path: file.slice(1),
+    content: readFileSync(file),
+    mode: 0o755,
+  }));
+  const names = PACKAGES.map((name) => `${name}:${ARCHITECTURES[process.arch as Arch].debian}`);
+  const { status, stdout } = spawnSync('dpkg-query', [...SHOW, ...names], { encoding: 'utf8' });
+  // Without dpkg, the SBOM names the libraries but not their versions.
+  const unversioned = Object.keys(NOTICES).map((name): Component => ({
+    type: 'library',
+    name,
+    purl: `pkg:generic/${name}`,
+  }));
+  return { entries, components: status === 0 ? stdout.trim().split('\n').map(debianComponent) : unversioned };
+}
+
+/** `line` is in the format of `SHOW`. */
+function debianComponent(line: string): Component {
+  const [name = '', version = '', arch, source] = line.trim().split(' ');
+  const { ID, VERSION_ID = 'unstable' } = parseEnv(readFileSync('/etc/os-release', 'utf8'));
+  return library(`deb/${ID}`, name, version, `?arch=${arch}&distro=${ID}-${VERSION_ID}&upstream=${source}`);
 }
 
 /**
  * The same libraries for another architecture. apt-get fetches them into `aside` and checks their signatures; the
  * package lists and packages of this machine do not change.
  */
-export function fetchedLibraries(arch: Arch, aside: string): Entry[] {
+export function fetchedLibraries(arch: Arch, aside: string): Contents {
   const { debian, folder, loader } = ARCHITECTURES[arch];
   const state = join(aside, `apt-${debian}`);
   const unpacked = join(state, 'unpacked');
@@ -71,14 +95,16 @@ export function fetchedLibraries(arch: Arch, aside: string): Entry[] {
     execFileSync('apt-get', [...options, '--quiet', ...args], { cwd: state, stdio: ['ignore', 'ignore', 'pipe'] });
   apt('update', '--error-on=any');
   apt('download', ...PACKAGES);
-  for (const file of readdirSync(state).filter((name) => name.endsWith('.deb')))
-    execFileSync('dpkg-deb', ['--extract', join(state, file), unpacked]);
+  const archives = readdirSync(state).filter((name) => name.endsWith('.deb'));
+  const dpkg = (...args: string[]): string => execFileSync('dpkg-deb', args, { cwd: state, encoding: 'utf8' });
+  for (const archive of archives) dpkg('--extract', archive, unpacked);
   const files = readdirSync(unpacked, { recursive: true, encoding: 'utf8' })
     .filter((file) => LIBRARY.test(basename(file)) && basename(file) !== basename(loader))
     .map((file) => ({ path: `${folder}/${basename(file)}`, from: file }));
-  return [...files, { path: loader, from: join(folder, basename(loader)) }].map(({ path, from }) => ({
+  const entries = [...files, { path: loader, from: join(folder, basename(loader)) }].map(({ path, from }) => ({
     path,
     content: readFileSync(join(unpacked, from)),
     mode: 0o755,
   }));
+  return { entries, components: archives.map((archive) => debianComponent(dpkg(...SHOW, archive))) };
 }

@@ -1,135 +1,111 @@
-/**
- * `npm run release [-- --out DIR --base-url URL]` writes all files of a release into one folder, with checksums. The
- * same sources give the same bytes.
- */
-import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+/** `npm run release` writes the files of a release into one folder, with an SBOM and checksums. The same sources give the same bytes. */
+import { hash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
+import { join } from 'node:path';
 import { buildPrograms } from '../../cmd/build.ts';
 import { version } from '../../src/version.ts';
 import { chartArchive } from './chart.ts';
 import { imageArchive, imageIndexArchive, makeImage, withCometbft, type Image } from './image.ts';
+import { npmPackage } from './npm.ts';
+import { readOptions, type Options, type Part } from './options.ts';
 import { krewManifest, pluginArchive, PLATFORMS, type PublishedArchive } from './plugin.ts';
-import { lockedPackage, root } from './sources.ts';
+import { sbom, type ReleaseFile } from './sbom.ts';
+import type { Artifact } from './sources.ts';
 
-/** Only these files are ever deleted. */
-const RELEASE_FILE = /^(kubectl-chain-.+|chain\.yaml|SHA256SUMS)$/;
+const PREFIX = `kubectl-chain-${version}`;
 
-interface Options {
-  readonly out: string;
-  readonly baseUrl: string;
+interface Build extends Options {
+  /** Folder of `buildPrograms`. */
+  readonly programs: string;
+  /** Folder for temporary files. */
+  readonly aside: string;
+  readonly wants: (part: Part) => boolean;
+  /** Adds a file to the release, and returns its checksum. */
+  readonly write: (name: string, artifact: Artifact) => string;
 }
 
-function readOptions(): Options {
-  const { values } = parseArgs({
-    options: {
-      out: { type: 'string', default: join(root, 'dist', 'release') },
-      // The later location of the archives: krew fetches them from there, unless it gets a file.
-      'base-url': { type: 'string', default: 'https://base-url-of-this-release.invalid' },
-    },
-  });
-  const out = resolve(values.out);
-  const baseUrl = values['base-url'].replace(/\/$/, '');
-  if (!/^https?:\/\/./.test(baseUrl)) throw new Error(`--base-url ${baseUrl} must begin with https://`);
-  const other = existsSync(out) && readdirSync(out).find((name) => !RELEASE_FILE.test(name));
-  if (other)
-    throw new Error(`${out} contains ${other}, which is not part of a release: set --out to an empty or a new folder`);
-  return { out, baseUrl };
-}
-
-/** Writes into `folder`, and uses `aside` for temporary files. */
-async function writeRelease(folder: string, aside: string, baseUrl: string): Promise<void> {
-  const sums: string[] = [];
-  /** Returns the checksum. */
-  const write = (name: string, content: Buffer | string): string => {
+async function writeRelease(folder: string, aside: string, options: Options): Promise<void> {
+  const files: ReleaseFile[] = [];
+  const write: Build['write'] = (name, { content, components }) => {
     writeFileSync(join(folder, name), content);
-    const sha256 = createHash('sha256').update(content).digest('hex');
-    sums.push(`${sha256}  ${name}\n`);
+    const sha256 = hash('sha256', content);
+    files.push({ name, sha256, components });
     console.log(`${(content.length / 1e6).toFixed(1).padStart(6)} MB  ${name}`);
     return sha256;
   };
+  const wants = (part: Part): boolean => options.only?.includes(part) ?? true;
   const programs = join(aside, 'programs');
   await buildPrograms(programs);
-  const prefix = `kubectl-chain-${version}`;
+  const build = { ...options, programs, aside, wants, write };
 
-  const images = await imagesOf(programs, aside);
-  for (const ofOneTag of [images, await imagesWithCometbft(images)]) {
-    for (const image of ofOneTag)
-      write(`kubectl-chain-${image.tag}-image-linux-${image.manifest.platform.architecture}.tar`, imageArchive(image));
-    const [first, second] = ofOneTag;
-    if (first && second) write(`kubectl-chain-${first.tag}-image.tar`, imageIndexArchive([first, second]));
-  }
+  if (wants('image') || wants('cometbft-image')) await writeImages(build);
+  if (wants('plugin')) await writePlugin(build);
+  if (wants('chart')) write(`${PREFIX}-chart.tgz`, { content: await chartArchive(version), components: [] });
+  if (wants('npm')) write(`${PREFIX}-npm.tgz`, await npmPackage(programs, aside));
+  write(`${PREFIX}-sbom.cdx.json`, { content: sbom(files), components: [] });
+  writeFileSync(join(folder, 'SHA256SUMS'), files.map(({ name, sha256 }) => `${sha256}  ${name}\n`).join(''));
+}
 
-  const plugin = join(programs, 'kubectl-chain');
+async function writePlugin({ programs, aside, baseUrl, write }: Build): Promise<void> {
   const archives: PublishedArchive[] = [];
   for (const [platform, node] of PLATFORMS) {
-    const name = `${prefix}-${platform.os}-${platform.arch}.tar.gz`;
-    const sha256 = write(name, await pluginArchive(plugin, lockedPackage(node, aside)));
+    const name = `${PREFIX}-${platform.os}-${platform.arch}.tar.gz`;
+    const sha256 = write(name, await pluginArchive(programs, aside, node));
     archives.push({ platform, url: `${baseUrl}/${name}`, sha256 });
   }
-  write(`${prefix}-darwin.tar.gz`, await pluginArchive(plugin));
-  write('chain.yaml', krewManifest(version, archives));
-
-  if (existsSync(join(root, 'manifests', 'chart'))) write(`${prefix}-chart.tgz`, await chartArchive(version));
-  execFileSync('npm', ['pack', '--silent', '--pack-destination', aside], { cwd: root });
-  write(`${prefix}-npm.tgz`, readFileSync(join(aside, `${prefix}.tgz`)));
-  writeFileSync(join(folder, 'SHA256SUMS'), sums.join(''));
+  write(`${PREFIX}-darwin.tar.gz`, await pluginArchive(programs, aside));
+  write('chain.yaml', { content: krewManifest(version, archives), components: [] });
 }
 
-/** The image for the architecture of this machine and, if apt-get has the libraries, the one for the other architecture. */
-async function imagesOf(programs: string, aside: string): Promise<Image[]> {
-  if (process.platform !== 'linux') {
-    console.warn('skipping the images: they can be built only on Linux');
-    return [];
+/** A whole release skips the images that need a missing Linux, apt-get or Go. An image that `--only` names is never skipped. */
+async function writeImages({ programs, aside, only, arch, wants, write }: Build): Promise<void> {
+  const skip =
+    (what: string) =>
+    (error: unknown): Image[] => {
+      if (only !== undefined) throw error;
+      console.warn(`skipping ${what}: ${error instanceof Error ? error.message : String(error)}`);
+      return [];
+    };
+  const make = async (arch: string): Promise<Image[]> => [await makeImage({ programs, version, arch, aside })];
+  const first = make(arch === 'amd64' ? 'x64' : (arch ?? process.arch));
+  const images = await (process.platform === 'linux' ? first : first.catch(skip('the images')));
+  if (only === undefined && images.length > 0) {
+    const other = process.arch === 'x64' ? 'arm64' : 'x64';
+    images.push(...(await make(other).catch(skip(`the image for ${other}`))));
   }
-  const images = [await makeImage({ programs, version, arch: process.arch })];
-  const other = process.arch === 'x64' ? 'arm64' : 'x64';
-  try {
-    images.push(await makeImage({ programs, version, arch: other, aside }));
-  } catch (error) {
-    console.warn(`skipping the image for ${other}: ${error instanceof Error ? error.message : String(error)}`);
-  }
-  return images;
+  if (wants('image')) writeTag(images, write);
+  if (wants('cometbft-image'))
+    writeTag(await Promise.all(images.map(withCometbft)).catch(skip('the images with CometBFT')), write);
 }
 
-/** Only these need Go. */
-async function imagesWithCometbft(images: readonly Image[]): Promise<Image[]> {
-  try {
-    return await Promise.all(images.map(withCometbft));
-  } catch (error) {
-    console.warn(`skipping the images with CometBFT: ${error instanceof Error ? error.message : String(error)}`);
-    return [];
+/** An archive for each architecture, and one for both. */
+function writeTag(images: readonly Image[], write: Build['write']): void {
+  const componentsOf = ({ layers }: Image) => layers.flatMap(({ components }) => components);
+  for (const image of images) {
+    const name = `kubectl-chain-${image.tag}-image-linux-${image.manifest.platform.architecture}.tar`;
+    write(name, { content: imageArchive(image), components: componentsOf(image) });
   }
+  const [first, second] = images;
+  if (first === undefined || second === undefined) return;
+  const content = imageIndexArchive([first, second]);
+  write(`kubectl-chain-${first.tag}-image.tar`, { content, components: images.flatMap(componentsOf) });
 }
 
-const aside = mkdtempSync(join(tmpdir(), 'kubectl-chain-release-'));
 try {
-  const { out, baseUrl } = readOptions();
+  const options = readOptions();
+  const aside = mkdtempSync(join(tmpdir(), 'kubectl-chain-release-'));
   // The folder has either the complete new release, or still the previous one.
-  const unfinished = `${out}.${process.pid}`;
-  mkdirSync(unfinished, { recursive: true });
+  const unfinished = `${options.out}.${process.pid}`;
   try {
-    await writeRelease(unfinished, aside, baseUrl);
-    rmSync(out, { recursive: true, force: true });
-    renameSync(unfinished, out);
+    mkdirSync(unfinished, { recursive: true });
+    await writeRelease(unfinished, aside, options);
+    rmSync(options.out, { recursive: true, force: true });
+    renameSync(unfinished, options.out);
   } finally {
-    rmSync(unfinished, { recursive: true, force: true });
+    for (const folder of [aside, unfinished]) rmSync(folder, { recursive: true, force: true });
   }
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;
-} finally {
-  rmSync(aside, { recursive: true, force: true });
 }

@@ -4,7 +4,16 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { stringify } from 'yaml';
-import { filesOf, licenses, root } from './sources.ts';
+import {
+  bundledPackages,
+  filesOf,
+  licenses,
+  lockedPackage,
+  nodeComponent,
+  npmComponent,
+  root,
+  type Artifact,
+} from './sources.ts';
 import { tar, type Entry } from '../../src/files/tar.ts';
 
 /** Labels by which krew chooses an archive. */
@@ -22,24 +31,28 @@ export const PLATFORMS: readonly (readonly [Platform, nodePackage: string])[] = 
 ];
 
 /**
- * `compiled` is the folder of the compiled plugin, and `node` that of a package with Node.js. Without `node`, the
- * plugin uses the Node.js of the machine.
+ * `programs` is the folder of `buildPrograms`, and `aside` one for downloads. Without `nodePackage`, the plugin uses the Node.js of the machine.
  */
-export async function pluginArchive(compiled: string, node?: string): Promise<Buffer> {
+export async function pluginArchive(programs: string, aside: string, nodePackage?: string): Promise<Artifact> {
+  const bundled = bundledPackages(programs, ['kubectl-chain']);
+  const components = bundled.map(npmComponent);
   const file = (path: string, from: string, mode?: number): Entry => {
     const content = readFileSync(from);
     return mode === undefined ? { path, content } : { path, content, mode };
   };
   const entries = [
     file('LICENSE', join(root, 'LICENSE')),
-    { path: 'LICENSES', content: licenses() },
+    { path: 'LICENSES', content: licenses(bundled) },
     file('kubectl-chain', join(import.meta.dirname, 'kubectl-chain'), 0o755),
     file('kubectl_complete-chain', join(root, 'cmd', 'kubectl_complete-chain'), 0o755),
-    ...filesOf(compiled, 'lib'),
+    ...filesOf(join(programs, 'kubectl-chain'), 'lib'),
   ];
-  if (node !== undefined)
+  if (nodePackage !== undefined) {
+    const node = lockedPackage(nodePackage, aside);
     entries.push(file('node', join(node, 'bin', 'node'), 0o755), file('LICENSE.node', join(node, 'LICENSE')));
-  return promisify(gzip)(tar(entries));
+    components.push(nodeComponent(nodePackage));
+  }
+  return { content: await promisify(gzip)(tar(entries)), components };
 }
 
 export interface PublishedArchive {

@@ -3,8 +3,55 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { Entry } from '../../src/files/tar.ts';
+import { library, type Component } from './sbom.ts';
 
 export const root = resolve(import.meta.dirname, '..', '..');
+export const PROGRAMS = ['chain-node', 'kubectl-chain'] as const;
+
+/** A file of a release, and the third-party software in it. */
+export interface Artifact {
+  readonly content: Buffer | string;
+  readonly components: readonly Component[];
+}
+
+/** The same for files of an image. */
+export interface Contents {
+  readonly entries: readonly Entry[];
+  readonly components: readonly Component[];
+}
+
+const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
+  packages: Record<string, { version: string; integrity: string; license?: string }>;
+};
+
+function pinOf(name: string) {
+  const pin = lock.packages[`node_modules/${name}`];
+  if (pin === undefined) throw new Error(`package-lock.json does not pin ${name}: run npm ci`);
+  return pin;
+}
+
+/** `path` is the package's folder below node_modules. */
+export function npmComponent(path: string): Component {
+  const { version, integrity, license } = pinOf(path);
+  const sha512 = Buffer.from(integrity.slice('sha512-'.length), 'base64').toString('hex');
+  return {
+    ...library('npm', path.replace(/.*\/node_modules\//, ''), version),
+    ...(license !== undefined && { licenses: [{ expression: license }] as const }),
+    hashes: [{ alg: 'SHA-512', content: sha512 }],
+  };
+}
+
+/** Scanners know Node.js by its CPE, not by the npm package that carries it. */
+export function nodeComponent(name: string): Component {
+  const cpe = `cpe:2.3:a:nodejs:node.js:${pinOf(name).version}:*:*:*:*:*:*:*`;
+  return { ...npmComponent(name), type: 'application', cpe };
+}
+
+/** The packages whose code is in the named programs. `folder` is that of `buildPrograms`. */
+export function bundledPackages(folder: string, programs: readonly string[]): string[] {
+  return programs.flatMap((name) => JSON.parse(readFileSync(join(folder, name, 'packages.json'), 'utf8')) as string[]);
+}
 
 /** The files of a folder, with their paths below `path`. */
 export function filesOf(folder: string, path: string): { path: string; content: Buffer }[] {
@@ -23,10 +70,7 @@ export function lockedPackage(name: string, aside: string): string {
   if (existsSync(installed)) return installed;
   const folder = join(aside, name);
   if (existsSync(folder)) return folder;
-  const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
-    packages: Record<string, { version: string; integrity: string }>;
-  };
-  const { version, integrity } = lock.packages[`node_modules/${name}`]!;
+  const { version, integrity } = pinOf(name);
   const fetched = execFileSync('npm', ['pack', `${name}@${version}`, '--silent', '--pack-destination', aside], {
     cwd: root,
     encoding: 'utf8',
@@ -58,9 +102,10 @@ const COMPILED_IN: Readonly<Record<string, readonly string[]>> = {
   ),
 };
 
-/** The licenses of all packages whose code is in the compiled programs. */
-export function licenses(): string {
-  return requiredPackages(Object.keys(describePackage(root).dependencies ?? {}))
+/** The licenses of installed packages. */
+export function licenses(packages: readonly string[]): string {
+  return [...new Set(packages)]
+    .toSorted()
     .map((name) => {
       const folder = join(root, 'node_modules', name);
       const { version, license } = describePackage(folder);
