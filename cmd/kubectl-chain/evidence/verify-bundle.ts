@@ -13,7 +13,7 @@ import {
 } from '../../../src/client/bundle.ts';
 import { configTitle } from '../../../src/client/config-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../src/files/documents.ts';
 import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { openGenesis, subjectNameOf } from '../../../src/ledger/index.ts';
@@ -29,9 +29,10 @@ import { fileKey } from '../../../src/modules/notary/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { Payload } from '../../../src/types/transaction.ts';
-import { durationOption, withSession } from '../chain/session.ts';
+import { durationOption, type Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { approvalText } from './approval-text.ts';
+import { currentAmendment, ifReachable, retractedIn } from './since-export.ts';
 import { RECORD_FOLDER } from './export.ts';
 import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
 import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts';
@@ -43,7 +44,6 @@ import type { GlobalOptions } from '../output/options.ts';
 import { canonicaliseLocally, equalIgnoringRedacted } from '../prediction/canonical.ts';
 import { digestOf, filesIn, readText } from '../terminal/files.ts';
 import { contentError, homeFolder, readHomeConfig, type PinnedChain } from '../terminal/home.ts';
-import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export interface BundleOptions extends GlobalOptions, PeriodOptions {
@@ -68,6 +68,12 @@ export async function verifyBundleIn(
 ): Promise<Verification> {
   const pinned = readHomeConfig(homeFolder(terminal.env)).chains;
   const maxAgeMs = durationOption('--max-age', options.maxAge, Number.POSITIVE_INFINITY);
+  const askNodes = async <T>(hash: Hash, ask: (session: Session) => Promise<T>): Promise<T | undefined> => {
+    const chain = pinned.find(({ genesisHash }) => genesisHash === hash);
+    return options.offline === true || chain === undefined
+      ? undefined
+      : ifReachable(terminal, { ...options, chain: chain.name }, ask);
+  };
   if (isPeriod(folder)) {
     if (options.file !== undefined) throw new ChainError('CLI_USAGE', { problem: '--file: a period is about no file' });
     if (!existsSync(join(folder, PERIOD.log))) throw wrong(PERIOD.log, 'it is missing');
@@ -77,7 +83,9 @@ export async function verifyBundleIn(
     const period = periodIn(ends, trustedHash(ends, pinned, options));
     const found = await verifyPeriod(terminal, folder, period, options);
     const isStale = found.outcome === 'MATCH' && terminal.nowMs() - period.untilMs > maxAgeMs;
-    return isStale ? { ...found, outcome: 'STALE' } : found;
+    const retracted = (await askNodes(period.genesis.hash, (session) => retractedIn(session, period))) ?? [];
+    const news = retracted.length === 0 ? '' : `; the nodes show as retracted by now: record ${retracted.join(', ')}`;
+    return { ...found, outcome: isStale ? 'STALE' : found.outcome, reason: found.reason + news };
   }
   const hasApprovals = existsSync(join(folder, RECORD_FOLDER, BUNDLE.genesis));
   const [foreign] = hasApprovals ? filesIn(folder, [RECORD_FOLDER, APPROVALS_FOLDER]).keys() : [];
@@ -100,9 +108,7 @@ export async function verifyBundleIn(
     approval === undefined
       ? content
       : { outcome: isUnproven ? 'UNPROVEN' : content.outcome, reason: `${content.reason}; ${approvalText(approval)}` };
-  const chain = pinned.find(({ genesisHash }) => genesisHash === proven.genesis.hash);
-  const mayAsk = record !== undefined && options.offline !== true && chain !== undefined;
-  const current = mayAsk ? await askNodes(terminal, record, atMs, { ...options, chain: chain.name }) : undefined;
+  const current = record && (await askNodes(proven.genesis.hash, (session) => currentAmendment(session, record, atMs)));
   const amendment = record && documentOf<Amendment>(current ?? proven.values, amendmentKey(record.index));
   // A sender can leave an amendment out, or send a bundle from before it.
   const unchecked = record !== undefined && current === undefined ? '; later amendments were not checked' : '';
@@ -237,35 +243,6 @@ function isAsRecorded(file: string, { attributes }: MutationPayload['attestation
     comparedForm(withAccountAsRecorded(whole.new, object, recorded.new)),
     comparedForm(recorded.new),
   );
-}
-
-/**
- * The record's amendment entry as the nodes have it; undefined if their state is too old to tell, or older than the bundle's (`atMs`). Throws
- * CLIENT_BUNDLE if their log has another record there.
- */
-function askNodes(
-  terminal: Terminal,
-  { index, transaction }: ProvenRecord,
-  atMs: number,
-  options: GlobalOptions,
-): Promise<Proven['values'] | undefined> {
-  return withSession(terminal, options, async ({ reader }) => {
-    const [leaf] = await reader.leaves([index]);
-    if (leaf?.decoded.kind !== 'transaction' || Buffer.compare(leaf.decoded.tx, transaction.bytes) !== 0)
-      throw new ChainError('CLIENT_BUNDLE', {
-        file: BUNDLE.record,
-        problem: 'the log of the nodes has another record there',
-      });
-    const { isFresh } = await reader.freshness();
-    const { head, values } = await reader.state([amendmentKey(index)]);
-    const isAmended = values.get(amendmentKey(index)) !== undefined;
-    return (isFresh || isAmended) && head.header.timeMs >= atMs ? values : undefined;
-  }).catch((error: unknown) => {
-    // The bundle has proven the record without them.
-    if (!isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
-    terminal.stderr(`note: the nodes were not asked: ${printable(error.message)}; --offline skips this\n`);
-    return undefined;
-  });
 }
 
 function settled({ values, atMs }: Proven, statement: Statement, { file }: BundleOptions): Verdict {

@@ -70,6 +70,13 @@ test('every verdict on a retracted record says so, or says that it could not kno
   expect(await verdict('--bundle', after)).toContain('corrected by proposal/2');
 });
 
+test('the nodes tell of a retraction that came after the export of a period', async () => {
+  const period = join(world.home, 'period');
+  await world.run('export', '--since=2001-01-01', '--out', period);
+  await amend(1, '--retract', 'wrong cluster');
+  expect(await verdict('--bundle', period)).toContain(`retracted by now: record ${record}`);
+});
+
 test('a file counts as notarised only by records that are not retracted', async () => {
   const file = join(world.home, 'contract');
   writeFileSync(file, 'terms');
