@@ -20,6 +20,9 @@ export interface Change {
   readonly isUncertain?: boolean;
 }
 
+/** A vote takes effect within its block, or at the end of an epoch. */
+const ENFORCED_WITHIN_MS = 10_000;
+
 const namesOf = (policies: readonly Policy[]): readonly string[] => policies.map(({ name }) => name);
 
 /** Says why a change got in, and who made it, from what was known at its time. */
@@ -118,6 +121,7 @@ export class Admissions {
 
   #unmatched(attributes: ChangeAttributes, timeMs: number): Partial<Row> {
     const { policies } = this.#decisions.configuration;
+    const isFree = (policy: Policy): boolean => matchedPolicies([policy], attributes).length === 0;
     const excluding = policies
       .allAt(timeMs)
       .filter(
@@ -125,11 +129,8 @@ export class Admissions {
           mode !== 'warn' && isAbout({ clusters, match, exclude: [] }, attributes),
       )
       // The chain says that no policy matched. So a version that would match came into force just after the record.
-      .flatMap((one) =>
-        matchedPolicies([one], attributes).length === 0
-          ? one
-          : (policies.at(one.name, Date.parse(one.since) - 1) ?? []),
-      );
+      .flatMap((one) => (isFree(one) ? one : (policies.at(one.name, timeMs - ENFORCED_WITHIN_MS) ?? [])))
+      .filter(isFree);
     const forAnybody = excluding.map((one) => {
       const exclude = one.spec.exclude.filter(({ users, groups }) => users === undefined && groups === undefined);
       return { ...one, spec: { ...one.spec, exclude } };

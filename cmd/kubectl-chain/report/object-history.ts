@@ -57,7 +57,11 @@ export class ObjectHistory {
     if (timeMs - this.#intervalMs > RETRY_MS)
       [this.#requests, this.#intervalMs] = [[new Map(), ...this.#requests.slice(0, 1)], timeMs];
     let retried: number | undefined;
-    for (const object of new Set(changesOf(payload).map(auditKey.object))) {
+    // A controller's write of the status undoes no request: it is the usual cause of a conflict.
+    const changes = changesOf(payload).filter(
+      ({ subresource }) => payload.kind === 'mutation' || subresource !== 'status',
+    );
+    for (const object of new Set(changes.map(auditKey.object))) {
       if (result.binding === 'result' && !this.#recent.has(object)) {
         if (this.#recent.size >= OBJECTS_MAX) this.#recent.clear();
         this.#recent.set(object, { steps: [], before: prev.object });

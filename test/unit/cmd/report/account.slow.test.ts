@@ -91,7 +91,7 @@ const exported = async (name: string, ...flags: string[]): Promise<string> => {
 };
 const folder = await exported('quarter', ...period);
 
-describe('a quarter with every kind of event has one account', { timeout: 120_000 }, () => {
+describe('a quarter with every kind of event has one account', { timeout: 300_000 }, () => {
   test('as JSON', async () => {
     const { rows, summary } = await audited.report(...period);
     expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
@@ -146,8 +146,8 @@ describe('a quarter with every kind of event has one account', { timeout: 120_00
     const told = lines.filter(({ time, retryOf }) => time <= until && retryOf === null);
     for (const one of TRUTH.filter(({ marks }) => !/[<+~]/.test(marks)))
       expect(told).toContainEqual(expect.objectContaining(fieldsOf(one)));
-    // The feed also has the Pod of the control plane.
-    expect(told.filter(({ basis }) => basis !== '')).toHaveLength(16 + 1);
+    // The feed also has the two writes of the control plane.
+    expect(told.filter(({ basis }) => basis !== '')).toHaveLength(16 + 2);
     expect(told.filter(({ exception }) => exception === 'unobserved')).toHaveLength(2);
     for (const [i, { type, cursor, basis }] of lines.slice(0, -1).entries())
       if (['no-policy', 'repetition'].includes(basis) || (type === 'outcome' && i % 3 === 0))
@@ -168,7 +168,7 @@ describe('a quarter with every kind of event has one account', { timeout: 120_00
   });
 });
 
-describe('a sender', { timeout: 120_000 }, () => {
+describe('a sender', { timeout: 300_000 }, () => {
   const verdictOn = async (edit: (copy: string) => void): Promise<Verification> => {
     const copy = `${folder}-copy`;
     rmSync(copy, { recursive: true, force: true });

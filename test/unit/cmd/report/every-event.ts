@@ -124,8 +124,12 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
   release('v1', adopted);
   put('v0', 'ann@gamma', adopted);
   for (const name of ['one', 'two']) admit(changeOf(name, { name, user: 'admin' }));
-  for (const resourceVersion of ['1', '1', '2', '2'])
-    admit(changeOf('scale', { namespace: 'dev', subresource: 'scale', resourceVersion }));
+  for (const resourceVersion of ['1', '2', '3', '4']) {
+    const scale = changeOf('scale', { namespace: 'dev', subresource: 'scale', resourceVersion });
+    admit(scale);
+    if (resourceVersion === '2')
+      spool('d', written({ ...scale.attributes, subresource: 'status', user: 'controller' }));
+  }
   admit(changeOf('warned', { namespace: 'staging', name: 'warned' }));
   const own = admit(opened(changeOf('own', { namespace: 'lab', name: 'own' }), 'alpha'));
   admit(opened(changeOf('injector', { ...MUTATORS, namespace: '', name: 'injector' }), 'beta', 'gamma'));
