@@ -71,6 +71,7 @@ export {
 export { hasAllocations, hasRandomSuffix, isTokenVolume } from './canonical/server-made.ts';
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } from './json.ts';
+export { APP_ARMOR, appArmorProfileOf } from './workloads/app-armor.ts';
 export { isGovernedMutator, workloadNamespaces } from './workloads/governed-mutators.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
 export {

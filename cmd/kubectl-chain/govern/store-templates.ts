@@ -1,6 +1,7 @@
 /** Whether the policy of a namespace gets `templates: enforce`. */
-import { followsTemplate, keepsPrograms, ownersOf, textAt } from '../../../src/change/index.ts';
+import { at, followsTemplate, keepsPrograms, mapAt, ownersOf, textAt } from '../../../src/change/index.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
+import type { JsonObject } from '../../../src/types/json.ts';
 import type { Inventory } from '../cluster/inventory.ts';
 import { when } from '../config/change-review.ts';
 
@@ -50,7 +51,19 @@ function refusedPod({ inventory, governsMutators }: Situation): string | undefin
   const pod = workloads.find((object) => {
     const [controller] = object['kind'] === 'Pod' ? ownersOf({ object, oldObject: null }) : [];
     const owner = controller && byUid.get(controller.uid);
-    return controller?.kind === 'Node' || (owner !== undefined && !fits(object, owner));
+    return (
+      controller?.kind === 'Node' ||
+      (owner !== undefined && !versionsOf(owner, workloads).some((version) => fits(object, version)))
+    );
   });
   return pod && textAt(pod, 'metadata', 'name');
+}
+
+/** A StatefulSet or DaemonSet can have Pods of its earlier templates. */
+function versionsOf(owner: JsonObject, objects: readonly JsonObject[]): readonly JsonObject[] {
+  const earlier = objects
+    .filter(({ kind }) => kind === 'ControllerRevision')
+    .filter((object) => ownersOf({ object, oldObject: null })[0]?.uid === textAt(owner, 'metadata', 'uid'))
+    .map(({ data }) => mapAt(owner, ['spec', 'template'], () => at(data, 'spec', 'template') ?? {}));
+  return [owner, ...earlier];
 }

@@ -2,7 +2,8 @@
 import { canonicalText } from '../../codec/index.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { replaceTokenVolume } from '../canonical/server-made.ts';
-import { isObject, jsonEqual, textAt } from '../json.ts';
+import { isObject, jsonEqual, textAt, without } from '../json.ts';
+import { APP_ARMOR, appArmorProfileOf } from './app-armor.ts';
 
 /** Resources that are compared with the template of their owner, as `group/resource`. */
 export const TEMPLATED = ['/pods', 'apps/replicasets', 'batch/jobs'] as const;
@@ -93,6 +94,7 @@ function podWorkload(spec: JsonObject, owner: JsonObject, name: string | undefin
   const containers = (key: string): Json =>
     list(spec[key]).map((container) => ({
       ...picked(container, CONTAINER),
+      securityContext: securityContextOf(container, owner),
       volumeMounts: list(container['volumeMounts']).filter((mount) => !isToken(mount)),
       env: list(container['env']).filter((one) => owner['kind'] !== 'Job' || textAt(one, 'name') !== JOB_INDEX),
     }));
@@ -103,6 +105,15 @@ function podWorkload(spec: JsonObject, owner: JsonObject, name: string | undefin
     initContainers: containers('initContainers'),
     volumes: list(spec['volumes']).filter((volume) => !isToken(volume) && !isClaim(volume)),
   };
+}
+
+/** Without the AppArmor profile that an annotation of the template asks for. */
+function securityContextOf(container: JsonObject, owner: JsonObject): Json {
+  const context = part(container, 'securityContext');
+  const annotation = textAt(templateOf(owner), 'metadata', 'annotations', APP_ARMOR + textAt(container, 'name'));
+  const isAsked = jsonEqual(context['appArmorProfile'], appArmorProfileOf(annotation));
+  const rest = without(context, isAsked ? ['appArmorProfile'] : []);
+  return Object.keys(rest).length === 0 ? null : rest;
 }
 
 function picked(object: JsonObject, keys: readonly string[]): Readonly<Record<string, Json>> {

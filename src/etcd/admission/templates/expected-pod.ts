@@ -1,11 +1,10 @@
 /** The Pod that a controller and the API server make of a template. Values that only they know are taken from the created Pod. */
-import { at, isTokenVolume, jsonEqual, listAt, textAt } from '../../../change/index.ts';
+import { APP_ARMOR, appArmorProfileOf, at, isTokenVolume, jsonEqual, listAt, textAt } from '../../../change/index.ts';
 import type { Json, JsonObject } from '../../../types/json.ts';
 import { expectedMetadata, fieldsAt, only, type Draft } from './content.ts';
 
 const JOB_INDEX = 'batch.kubernetes.io/job-completion-index';
 const TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
-const APP_ARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 const TOPOLOGY = ['topology.kubernetes.io/region', 'topology.kubernetes.io/zone'];
 
 const CONTROLLER_LABELS: Readonly<Record<string, readonly string[]>> = {
@@ -138,12 +137,4 @@ function appArmorAnnotations(asked: JsonObject, pod: JsonObject): readonly strin
     const stated = appArmorProfileOf(textAt(pod, 'metadata', 'annotations', key));
     return stated !== undefined && jsonEqual(stated, profileIn(container) ?? profileIn(asked)) ? [key] : [];
   });
-}
-
-/** The API server copies the deprecated annotation into the field. */
-function appArmorProfileOf(annotation: string): JsonObject | undefined {
-  if (annotation === 'unconfined') return { type: 'Unconfined' };
-  if (annotation === 'runtime/default') return { type: 'RuntimeDefault' };
-  const [, localhostProfile] = /^localhost\/(.+)$/.exec(annotation) ?? [];
-  return localhostProfile === undefined ? undefined : { type: 'Localhost', localhostProfile };
 }

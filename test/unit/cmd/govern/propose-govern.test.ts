@@ -1,6 +1,8 @@
 /** What `propose govern` does to a chain. There is no API server here: test/cluster/govern has what it reads from one. */
 import { expect, test } from 'vitest';
+import { withTemplates } from '../../../../cmd/kubectl-chain/govern/store-templates.ts';
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { genesisOf, type ChainOptions } from '../../app/test-chain.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
@@ -61,6 +63,33 @@ test('a new policy enforces templates only in the store, and a repetition keeps 
   expect(await decide('shop --templates observe')).toContain('templates are no longer enforced');
   expect(await decide('shop --mode warn')).toContain('--templates enforce refuses it');
   expect(chosen()).toBeUndefined();
+});
+
+test.each([
+  ['ReplicaSet', 'web:1', 'enforce'],
+  ['ReplicaSet', 'mirror.example/web:1', undefined],
+  ['Node', 'web:1', undefined],
+])('templates stop no Pod that runs today: of a %s, with image %s', (kind, image, chosen) => {
+  const podWith = (image: string) => ({ spec: { containers: [{ name: 'web', image }] } });
+  const resource = { group: '', version: 'v1', resource: '', kind: '', isNamespaced: true };
+  const objects = [
+    {
+      apiVersion: 'apps/v1',
+      kind: 'ReplicaSet',
+      metadata: { uid: 'ReplicaSet' },
+      spec: { template: podWith('web:1') },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web-1', ownerReferences: [{ kind, name: 'web', uid: kind }] },
+      ...podWith(image),
+    },
+  ].map((object) => ({ resource, object }));
+  const inventory = { namespace: 'shop', objects, forbidden: [], errors: [] };
+  const draft = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 8);
+  const situation = { flag: undefined, isInStore: true, isNew: true, governsMutators: true, inventory };
+  expect(withTemplates('shop', draft, situation).spec.templates).toBe(chosen);
 });
 
 test.each([
