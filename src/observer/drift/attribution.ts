@@ -246,12 +246,12 @@ export class Attribution implements ObjectSink {
       while (this.#again) {
         this.#again = false;
         await this.#round();
+        // After each round: while rounds are slower than new calls, this loop never ends. The next call reports an error.
+        void this.#judge.catchUp(() => this.evaluate().catch(() => undefined));
       }
     } finally {
       this.#working = false;
     }
-    // The next call reports an error.
-    void this.#judge.catchUp(() => this.evaluate().catch(() => undefined));
   }
 
   async #round(): Promise<void> {

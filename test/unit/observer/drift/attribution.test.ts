@@ -67,6 +67,7 @@ let accepted = 10n;
 let records: { attestation: ChangeAttestation; body: Uint8Array }[] = [];
 let isShown = true;
 let held: Promise<void> | undefined;
+let onBody: (() => void) | undefined;
 let isCaughtUp = true;
 let isLate = false;
 /** Those that are open and ungoverned. */
@@ -123,6 +124,7 @@ beforeEach(() => {
   records = [];
   isShown = true;
   held = undefined;
+  onBody = undefined;
   isCaughtUp = true;
   isLate = false;
   freeOperations = [];
@@ -157,6 +159,7 @@ function withCaughtUp(
         .filter(({ attestation }) => attestation.attributes.name === name)
         .map(({ attestation }, leaf) => ({ leaf: leaf as LeafIndex, height: 1, mayBeLate, attestation, nodes: [] })),
     body: async ({ attestation: { bodyHash } }) => {
+      onBody?.();
       await held;
       return (
         (isShown ? records.find(({ attestation }) => attestation.bodyHash === bodyHash)?.body : undefined) ?? 'withheld'
@@ -931,4 +934,14 @@ test("a controller's write after a move to server-side apply is no finding", asy
   expect(await check()).toEqual([]);
   attribution.changed(deployments, web('14', { [revision]: '4', other: 'x' }), false, 'fourth');
   expect(await check()).toEqual(['web no-record 14']);
+});
+
+test('P4 an object is found although each round of comparisons lasts until the next is asked for', async () => {
+  listed([]);
+  admit('CREATE', configMap(1_001), null);
+  changed(configMap(1_001, { data: { key: 'other' } }));
+  let calls = 0;
+  onBody = () => void (++calls < 50 && attribution.evaluate());
+  expect(await check()).toEqual(['x other-content 1001']);
+  expect(calls).toBeLessThan(50);
 });
