@@ -26,6 +26,12 @@ import { normalSides, reviewOf, type ObjectWrite } from './object-write.ts';
 
 const { sha256 } = nativeBackend;
 
+/** An approval of a deletion may bind its options, which the store does not see. */
+const DELETE_OPTIONS = [
+  null,
+  ...['Background', 'Foreground', 'Orphan'].map((propagationPolicy) => ({ propagationPolicy })),
+];
+
 export const GATE_STAYS =
   'a cluster in the store keeps its gate, because without it no governed object could be changed; to uninstall, move the cluster to etcd first: `chain-node store export`';
 
@@ -59,8 +65,14 @@ export function isPermittedConfiguration(
     if (jsonEqual(after, before)) return true;
   }
   const rules = { ...context, policies: governance.policies, appVersion: main.info().appVersion };
-  return [...new Set([write.resource.version, 'v1'])].some((version) => {
-    const { attestation } = attest(reviewOf(write, version), rules);
+  const reviews = [...new Set([write.resource.version, 'v1'])].flatMap((version) =>
+    (write.operation === 'DELETE' ? DELETE_OPTIONS : [null]).map((options) => ({
+      ...reviewOf(write, version),
+      options,
+    })),
+  );
+  return reviews.some((review) => {
+    const { attestation } = attest(review, rules);
     return (
       !holdsForAnybody(governance.policies, attestation.attributes) || main.evaluate(attestation).kind === 'approved'
     );

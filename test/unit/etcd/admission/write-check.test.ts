@@ -288,6 +288,16 @@ describe('the configuration of admission', () => {
     expect(await signer.verdict(KEY, withMetadata(GATE, { labels: { a: 'b' } }))).toBe('free');
   });
 
+  test('an approved deletion passes, although its approval binds options that the store does not see', async () => {
+    const signer = await Signer.start([{ ...policyOf('admissionregistration.k8s.io', '*'), binding: 'diff' }]);
+    const [key, hook] = [
+      'mutatingwebhookconfigurations/m',
+      objectOf(GATE['apiVersion'], 'MutatingWebhookConfiguration', 'm', {}),
+    ];
+    await signer.approve('mutatingwebhookconfigurations', hook, null, { options: { propagationPolicy: 'Background' } });
+    expect(await signer.has(key, hook).verdict(key, null)).toBe('free');
+  });
+
   test('P1: needs an approval where a policy asks for one, but not to repair the gate', async () => {
     const signer = await Signer.start([policyOf('admissionregistration.k8s.io', '*')]);
     expect(await signer.has(KEY, withEntry({ failurePolicy: 'Ignore' })).verdict(KEY, GATE)).toBe('free');
