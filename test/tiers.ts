@@ -42,6 +42,7 @@ export const EXCLUSIVE_FILES = [
   ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'store-signers', 'zones'].map(
     (name) => `test/cluster/${name}.test.ts`,
   ),
+  'test/cluster/histories/histories.test.ts',
   'test/fault/etcd/storage.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);

@@ -61,6 +61,7 @@ export interface ClusterOptions {
   readonly staticManifests?: StaticManifests;
   readonly featureGates?: Readonly<Record<string, boolean>>;
   readonly extraApiServerArgs?: readonly string[];
+  readonly extraControllerArgs?: readonly string[];
   /** True: the processes continue after this one, and `attachCluster` finds them. Default: false, they end with this process. */
   readonly detached?: boolean;
   /** A complete audit.k8s.io/v1 Policy. Default: level Metadata at ResponseComplete for everything except leases and events. */
@@ -121,7 +122,10 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
         etcd,
         hasControllerManager: components.has('kube-controller-manager'),
       }),
-      'kube-controller-manager': controllerManagerArguments(layout, leaderElection),
+      'kube-controller-manager': [
+        ...controllerManagerArguments(layout, leaderElection),
+        ...(options.extraControllerArgs ?? []),
+      ],
       'kube-scheduler': schedulerArguments(layout, leaderElection),
       kwok: kwokArguments(layout),
     };

@@ -72,7 +72,7 @@ export interface PlaygroundOptions {
   /** In addition to what the playground gives its control plane. */
   readonly cluster?: Pick<
     ClusterOptions,
-    'components' | 'users' | 'extraApiServerArgs' | 'release' | 'mayDownload' | 'leaderElection'
+    'components' | 'users' | 'extraApiServerArgs' | 'extraControllerArgs' | 'release' | 'mayDownload' | 'leaderElection'
   >;
   /** Fills the cluster before the gate is installed. */
   readonly beforeInstall?: (playground: Playground) => Promise<void>;
@@ -452,6 +452,7 @@ function startControlPlane(
     ...(externalEtcd && { externalEtcd }),
     extraApiServerArgs: [...(externalEtcd ? [JSON_STORAGE] : []), ...(more.extraApiServerArgs ?? [])],
     components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : (more.components ?? []),
+    extraControllerArgs: more.extraControllerArgs ?? [],
     release: more.release,
     mayDownload: more.mayDownload,
     leaderElection: more.leaderElection,

@@ -1,0 +1,36 @@
+import { proposalIn } from '../../harness/committee.ts';
+import { typeOf } from '../kinds/catalogue.ts';
+import { AUTHOR, VOTERS, WAIT_MS } from '../run.ts';
+import type { Act, Actor } from './actor.ts';
+import { serverSideApply } from './writes.ts';
+
+async function afterVotes(
+  { run }: Actor,
+  args: readonly string[],
+  stdin: string,
+  write: () => Promise<{ readonly ok: boolean }>,
+): Promise<void> {
+  if (!run.isGoverned) return void (await write());
+  const command = ['propose', ...args, `--context=${AUTHOR}`, '--yes', '--output=name'];
+  const { stdout, stderr } = await run.playground.chain(AUTHOR, command, { stdin, timeoutMs: WAIT_MS });
+  const { id } = await run.committee.approve(proposalIn(stdout + stderr), VOTERS);
+  run.journal.count('votes');
+  if ((await write()).ok) await run.committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED');
+}
+
+/** The API server calls no webhook for admission configuration, so an honest user proposes each change of it first. */
+export const PROPOSED: readonly Act[] = [
+  {
+    name: 'propose, then apply or delete',
+    weight: 1,
+    creates: true,
+    async play(actor) {
+      const { kind, name } = actor.subject;
+      const manifest = actor.manifest();
+      if (actor.random.chance(0.3) && (await actor.read()) !== undefined)
+        return afterVotes(actor, ['delete', `${typeOf(kind)}/${name}`], '', () => actor.send('DELETE', actor.path));
+      const args = ['change', '--filename=-', '--server-side', '--force-conflicts', '--field-manager=pipeline'];
+      return afterVotes(actor, args, JSON.stringify(manifest), () => serverSideApply(actor, manifest));
+    },
+  },
+];

@@ -1,0 +1,30 @@
+/** P1, P4: a random history of honest acts causes no finding, no DRIFT and no refusal; each write around the gate among them is found or refused. */
+import * as z from 'zod';
+import { playHistory } from '../cluster/histories/history.ts';
+import { SEED } from '../seed.ts';
+
+const settings = z.object({
+  SOAK_HISTORIES_ACTS: z.coerce.number().int().min(300).default(10_000),
+  SOAK_HISTORIES_STORES: z
+    .string()
+    .default('etcd,chain')
+    .transform((list) => list.split(','))
+    .pipe(z.array(z.enum(['etcd', 'chain']))),
+});
+
+export async function soak(): Promise<Readonly<Record<string, number>>> {
+  const { SOAK_HISTORIES_ACTS: acts, SOAK_HISTORIES_STORES: stores } = settings.parse(process.env);
+  const figures: Record<string, number> = { seed: SEED };
+  const failed: string[] = [];
+  for (const store of stores) {
+    try {
+      const counts = await playHistory({ store, seed: SEED, acts });
+      for (const [name, count] of Object.entries(counts)) figures[`${store} ${name}`] = count;
+    } catch (error) {
+      console.error((error as Error).message);
+      failed.push(store);
+    }
+  }
+  if (failed.length > 0) throw new Error(`seed ${SEED} fails on ${failed.join(' and ')}; the failures are above`);
+  return figures;
+}
