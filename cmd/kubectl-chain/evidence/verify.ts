@@ -24,6 +24,7 @@ import { approvalOf } from './approval.ts';
 import { hasHiddenValues, reviewOf, withAccountAsRecorded } from './as-recorded.ts';
 import { comparedWithRecord } from './compared-sides.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
+import { isAutoRegistered, lossOf } from './lost-writes.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
@@ -58,6 +59,8 @@ export interface VerifyOptions extends ListOptions, KeyOptions, BundleOptions {
 /** Records of an object that are read at first, and at most. */
 const historyMin = 500;
 const historyMax = 10_000;
+/** Admitted changes in a row that are passed over as not stored. Each costs one comparison. */
+const lostMax = 8;
 
 /** Exit code: 0 valid, 1 tampered with, 2 unknown. */
 export async function verify(terminal: Terminal, words: readonly string[], options: VerifyOptions): Promise<number> {
@@ -189,14 +192,24 @@ async function verifyLive(
   return verified.outcome === 'MATCH' ? withPods(session, object, verified) : verified;
 }
 
-/** Compares the object in the cluster with its newest recorded change. */
+/** Compares the object in the cluster with its newest recorded change. `lost`: records to pass over, because they may not have been stored. */
 async function verifyObject(
   session: Session,
   object: ObjectName,
   subject: string,
   options: VerifyOptions,
+  lost: readonly number[] = [],
 ): Promise<Verification> {
-  const { found: latest, isComplete, records } = await searchHistory(session, object, latestChange);
+  const {
+    found: latest,
+    isComplete,
+    records,
+  } = await searchHistory(session, object, (all) =>
+    latestChange(
+      all.filter(({ index }) => !lost.includes(index)),
+      object,
+    ),
+  );
   if (latest === undefined && !isComplete)
     return {
       subject,
@@ -229,6 +242,8 @@ async function verifyObject(
   if (adopted?.outcome === 'MATCH') return { ...result('MATCH', adopted.reason), proposal: null, adopted: true };
   const kube = new KubeApi(session.terminal, session.options);
   const live = await liveObject(kube, attributes);
+  if (isAutoRegistered(live))
+    return result('BODY_UNAVAILABLE', 'the API server maintains this APIService itself, without records');
   if (attributes.operation === 'DELETE') return result(...afterDeletion(live, attributes));
   if (live === undefined) {
     const { found } = await searchHistory(session, object, deletionIn);
@@ -276,7 +291,15 @@ async function verifyObject(
       'BODY_UNAVAILABLE',
       `cannot compare: the record is in version ${attributes.version}, which the API server no longer serves, and the object looks different in ${textAt(live, 'apiVersion')}`,
     );
-  if (unexplained.length > 0) return result('DRIFT', `the object differs from the record: ${unexplained.join(', ')}`);
+  if (unexplained.length > 0) {
+    const differs = `the object differs from the record: ${unexplained.join(', ')}`;
+    const loss = lost.length < lostMax ? lossOf(latest, live, records) : undefined;
+    const earlier = loss && (await verifyObject(session, object, subject, options, [...lost, record.index]));
+    if (earlier === undefined || outcomeCode[earlier.outcome] === exitCode.refused) return result('DRIFT', differs);
+    return loss === 'certain'
+      ? { ...earlier, reason: `${earlier.reason}; record ${record.index} was admitted later, but not stored` }
+      : result('UNPROVEN', `${differs}; that write may have lost a conflict, and without it: ${earlier.reason}`);
+  }
   if (!isExact && hasHiddenValues(recorded))
     return result(
       'UNPROVEN',

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { writesAfter } from '../../../../cmd/kubectl-chain/evidence/controller-writes.ts';
+import { lossOf } from '../../../../cmd/kubectl-chain/evidence/lost-writes.ts';
 import {
   afterDeletion,
   deletionIn,
@@ -108,4 +109,19 @@ test('P4 a new last-applied-configuration explains no drift', () => {
     writesAfter([record(5, written({ ...is, operation: 'UPDATE', paths: [path] }))], 2, attributes);
   expect(explaining('/metadata/annotations/other')).toHaveLength(1);
   expect(explaining(LAST_APPLIED_PATH)).toEqual([]);
+});
+
+test.each([
+  ['a creation of an object that existed', { operation: 'CREATE', uid: 'other' }, '', 'certain'],
+  ['the creation of this object', { operation: 'CREATE' }, '', undefined],
+  ['an update whose base is still current', { resourceVersion: '9' }, '', 'certain'],
+  ['an update whose base a controller also wrote', { resourceVersion: '7' }, '7', 'possible'],
+  ['the only update of its base', { resourceVersion: '7' }, '8', undefined],
+] as const)('P4 whether an admitted change was lost: %s', (_title, change, rivalBase, loss) => {
+  const update = { ...is, resource: 'services', operation: 'UPDATE' } as const;
+  const attestation = changeOf('x', { ...update, ...change });
+  const own = recordOf(2, { kind: 'mutation', attestation }, 'ADMITTED');
+  const records = [record(3, written({ ...update, resourceVersion: rivalBase })), own];
+  const live = { metadata: { uid: is.uid, resourceVersion: '9' } };
+  expect(lossOf({ record: own, attributes: attestation.attributes, attestation }, live, records)).toBe(loss);
 });
