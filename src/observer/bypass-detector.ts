@@ -59,7 +59,7 @@ export class BypassDetector {
     const isPartOfGate = gate.isPartOfGate.bind(gate);
     const drift = new DriftDetector(context, { ...deps, isPartOfGate, onFound: onChange });
     const { attribution } = drift;
-    const auditDeps = { log: deps.log, attribution, isGateOpen: () => gate.isOpen, recordPassed, onChange };
+    const auditDeps = { ...deps, attribution, isGateOpen: () => gate.isOpen, recordPassed, onChange };
     const audit = file === undefined ? undefined : new AuditLogDetectors(context, { file, ...auditDeps });
     const reports: ReportLoop = new ReportLoop(context, {
       detectors: [...gate.detectors, drift.detector, ...(audit?.detectors ?? [])],

@@ -8,7 +8,7 @@ import type { DetectorContext } from '../context.ts';
 import type { Detector } from '../detectors/detector.ts';
 import type { Attribution } from '../drift/attribution.ts';
 import { progressOf, type WatchProgress } from '../health.ts';
-import type { RecordSources } from '../log/record-reader.ts';
+import { RecordReader, type RecordSources } from '../log/record-reader.ts';
 import { attestationAt } from '../../views/stored-leaf.ts';
 import { leafOfTransaction } from '../log/transaction-leaf.ts';
 import { hasRead, type ResourceWatch } from '../watch/resource-watch.ts';
@@ -16,6 +16,7 @@ import { AuditDetector } from './audit-detector.ts';
 import { admittedWrite, isDryRun, refusedWithProposal, requestIn } from './audit-event.ts';
 import { AuditTail, type AuditPosition } from './audit-tail.ts';
 import { ControllerTokens } from './controller-tokens.ts';
+import { wasBeingDeleted } from './repeated-deletion.ts';
 import { API_SERVICES, isAggregatedApi, UnaskedDetector } from './unasked-detector.ts';
 
 /** Node-local values. */
@@ -25,7 +26,9 @@ const tokensName = 'guard/taken-tokens';
 interface Deps {
   /** The audit log of the API server. */
   readonly file: string;
-  readonly log: Pick<RecordSources, 'cluster' | 'reader' | 'store'>;
+  readonly log: RecordSources;
+  /** True once everything that was decided before the call is executed here. */
+  readonly caughtUp: () => Promise<boolean>;
   /** What it finds in the objects themselves is not reported again. */
   readonly attribution: Pick<Attribution, 'hasJudged' | 'isNamed'>;
   /** Whether the entry of a hook is currently missing or changed. */
@@ -113,7 +116,7 @@ function auditDetector(
 
 function unaskedDetector(
   { http, watches, findings, exclusions, now }: DetectorContext,
-  { attribution, isGateOpen }: Deps,
+  { attribution, isGateOpen, log, caughtUp }: Deps,
   progress: () => WatchProgress,
   apiServices: Informer,
 ): UnaskedDetector {
@@ -137,6 +140,10 @@ function unaskedDetector(
     },
     hasJudged: (untilMs) => attribution.hasJudged(untilMs),
     isNamed: (object) => attribution.isNamed(object),
+    wasBeingDeleted: async (object, atMs) => {
+      await caughtUp();
+      return wasBeingDeleted(new RecordReader(log), object, atMs);
+    },
     progress: () => (apiServices.isSynced ? progress() : progressOf(apiServices)),
     now,
   });

@@ -48,6 +48,8 @@ interface Deps {
   readonly hasJudged: (untilMs: number) => boolean;
   /** A finding already names an object with this name. */
   readonly isNamed: (object: Pick<FoundObject, 'group' | 'resource' | 'namespace' | 'name'>) => boolean;
+  /** Whether a recorded deletion of the object had begun at this time of the API server. */
+  readonly wasBeingDeleted: (object: FoundObject, atMs: number) => Promise<boolean>;
   /** How far the audit log was read. */
   readonly progress: () => WatchProgress;
   /** Milliseconds of a clock that never jumps. */
@@ -59,6 +61,10 @@ interface Write {
   readonly detail: string;
   readonly seenMs: number;
   readonly isCollection: boolean;
+  /** Only for a DELETE: when the API server received it. */
+  readonly deletedMs: number | undefined;
+  /** It deleted an object that was already terminating. */
+  isRepetition?: boolean;
   /**
    * The version up to which its resource must have been read here, so that other detectors had their chance; null if
    * nobody follows the resource.
@@ -110,7 +116,9 @@ export class UnaskedDetector implements Detector {
     if (!isGated(this.#deps.namespaces(), object)) return;
     const detail = `the API server asked no hook about what ${username.slice(0, 200)} and others wrote`;
     const isCollection = verb === 'deletecollection';
-    if (this.#waiting.length < keptMax) this.#waiting.push({ object, detail, seenMs: this.#deps.now(), isCollection });
+    const deletedMs = verb === 'delete' ? Date.parse(event.requestReceivedTimestamp ?? '') : undefined;
+    if (this.#waiting.length < keptMax)
+      this.#waiting.push({ object, detail, seenMs: this.#deps.now(), isCollection, deletedMs });
     else this.#count += 1;
   }
 
@@ -141,6 +149,7 @@ export class UnaskedDetector implements Detector {
   #settle(): void {
     const { now, isNamed, isServedElsewhere, isGateOpen } = this.#deps;
     for (const write of this.#waiting.splice(0)) {
+      if (write.isRepetition === true) continue;
       const { object, isCollection, seenMs } = write;
       const isChecked = this.#isJudged(write) || now() - seenMs >= waitMaxMs;
       if (!isChecked || isServedElsewhere(object.group) === undefined) this.#waiting.push(write);
@@ -164,6 +173,8 @@ export class UnaskedDetector implements Detector {
   async #ask(write: Write): Promise<void> {
     if (write.isAsking === true) return;
     write.isAsking = true;
+    if (write.deletedMs !== undefined && !this.#deps.isGateOpen())
+      write.isRepetition ??= await this.#deps.wasBeingDeleted(write.object, write.deletedMs).catch(() => false);
     write.through = await this.#deps.revision(write.object).catch(() => undefined);
     write.isAsking = false;
   }

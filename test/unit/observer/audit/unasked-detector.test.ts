@@ -32,6 +32,7 @@ const detector = () =>
     revision: () => Promise.resolve(7n),
     hasRead: (_object, through) => through <= readTo,
     hasJudged: (untilMs) => untilMs <= judgedMs,
+    wasBeingDeleted: ({ name }) => Promise.resolve(name === 'terminating'),
     isNamed: ({ name }) => named.includes(name),
     progress: () => ({ throughMs: 0, obstacle: '' }),
     now: () => nowMs,
@@ -50,13 +51,13 @@ async function found(unasked: UnaskedDetector): Promise<readonly string[]> {
   nowMs += 1_000;
   // The first check finds out how far the resource must be read.
   unasked.problems();
-  await Promise.resolve();
-  await Promise.resolve();
+  await new Promise(setImmediate);
   return unasked.problems().flatMap(({ objects }) => objects.map(({ name, reason }) => `${name} ${reason}`));
 }
 
 test.each<[string, object, string[]]>([
   ['a write that no hook was asked about', {}, ['bare unasked']],
+  ['nothing of a second deletion, for which the API server calls no webhook', { objectRef: { resource: 'pods', namespace: 'prod', name: 'terminating' } }, []],
   ['nothing where a hook answered', { annotations: { 'east.gate.kubectl-chain.dev/outcome': 'admitted' } }, []],
   ['nothing where its open entry answered', { annotations: { 'east.open.gate.kubectl-chain.dev/outcome': 'spooled' } }, []],
   ['a write that only the record hook saw, which left it to the gate', { annotations: { 'record.kubectl-chain.dev/outcome': 'excluded' } }, ['bare unasked']],
