@@ -30,6 +30,7 @@ export { BOOTSTRAP_WRITES } from './exclusions/bootstrap-writes.ts';
 export { CONTROLLER_ACCOUNTS, mayRequestToken } from './exclusions/controller-accounts.ts';
 export { difference, type Change, type ElementKey, type Segment } from './diff/difference.ts';
 export { classOf, excludedBy, mayCover, preconditionOf } from './exclusions/exclusion-match.ts';
+export { explainingExclusions } from './exclusions/explaining-exclusions.ts';
 export { usersOf, type ChangeClass, type Exclusion } from './exclusions/exclusion.ts';
 export { EXCLUSIONS, exclusionsFor, type ExclusionSettings } from './exclusions/exclusion-list.ts';
 export {

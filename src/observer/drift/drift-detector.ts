@@ -1,4 +1,4 @@
-import type { AttestContext } from '../../change/index.ts';
+import { explainingExclusions, type AttestContext } from '../../change/index.ts';
 import { holdsForAnybody } from '../../governance/match.ts';
 import { apiServerProcess } from '../../kube/api-server-process.ts';
 import { readObject } from '../../kube/consistent-read.ts';
@@ -157,7 +157,7 @@ function attributionOf(
       isPartOfGate: ({ object }) => isPartOfGate(object),
       isFound,
     },
-    exclusions: exclusions.list,
+    exclusions: explainingExclusions(exclusions.list),
     operators: () => exclusions.operators().known,
     namespaces: () => findings.namespaces(),
     acceptedThrough: (uid) => findings.acceptedThrough(uid),

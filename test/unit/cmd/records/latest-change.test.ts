@@ -123,5 +123,5 @@ test.each([
   const own = recordOf(2, { kind: 'mutation', attestation }, 'ADMITTED');
   const records = [record(3, written({ ...update, resourceVersion: rivalBase })), own];
   const live = { metadata: { uid: is.uid, resourceVersion: '9' } };
-  expect(lossOf({ record: own, attributes: attestation.attributes, attestation }, live, records)).toBe(loss);
+  expect(lossOf({ record: own, attributes: attestation.attributes, attestation: undefined }, live, records)).toBe(loss);
 });
