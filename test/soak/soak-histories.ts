@@ -18,7 +18,7 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
   const failed: string[] = [];
   for (const store of stores) {
     try {
-      const counts = await playHistory({ store, seed: SEED, acts });
+      const counts = await playHistory({ store, seed: SEED, acts }, (line) => console.error(`${store}, ${line}`));
       for (const [name, count] of Object.entries(counts)) figures[`${store} ${name}`] = count;
     } catch (error) {
       console.error((error as Error).message);

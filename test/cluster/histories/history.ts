@@ -20,16 +20,20 @@ export interface History {
 }
 
 /**
- * Plays a history on a playground of its own, and returns what it counted.
+ * Plays a history on a playground of its own, and returns what it counted. `log` gets events and failures as they happen.
  * @throws Error with all distinct failures, the acts on their objects, and the command that plays the history again.
  */
-export async function playHistory(history: History): Promise<Journal['counts']> {
+export async function playHistory(
+  history: History,
+  log: (line: string) => void = () => {},
+): Promise<Journal['counts']> {
   const { store, seed, acts } = history;
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-history-'));
   const cluster = { extraControllerArgs: ['--horizontal-pod-autoscaler-sync-period=2s'] };
   const playground = await startPlayground({ dir, store, controlPlane: 'full', cluster });
   const committee = new Committee(playground);
-  const journal = new Journal((line) => appendFileSync(join(dir, 'acts.log'), `${new Date().toISOString()} ${line}\n`));
+  const trace = (line: string) => appendFileSync(join(dir, 'acts.log'), `${new Date().toISOString()} ${line}\n`);
+  const journal = new Journal(trace, log);
   const run: Run = {
     playground,
     committee,

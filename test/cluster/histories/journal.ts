@@ -15,9 +15,15 @@ export class Journal {
   readonly #failures = new Map<string, Map<string, string>>();
   readonly #counts = new Map<string, number>();
   readonly #trace: (line: string) => void;
+  readonly #log: (line: string) => void;
 
-  constructor(trace: (line: string) => void) {
+  /** `trace` gets everything, `log` only events and failures. */
+  constructor(trace: (line: string) => void, log: (line: string) => void) {
     this.#trace = trace;
+    this.#log = (line) => {
+      trace(line);
+      log(`after ${this.#counts.get('acts') ?? 0} acts: ${line}`);
+    };
   }
 
   /** Adds a line to the history of an object. Only the trace gets `content`. */
@@ -31,7 +37,7 @@ export class Journal {
   /** Adds a line to the histories of all objects. */
   announce(event: string): void {
     for (const lines of this.#lines.values()) lines.push(`-- ${event}`);
-    this.#trace(`-- ${event}`);
+    this.#log(`-- ${event}`);
   }
 
   count(what: string): void {
@@ -45,7 +51,7 @@ export class Journal {
     if (examples.has(name)) return;
     const lines = this.#lines.get(name) ?? this.#lines.entries().find(([owner]) => name.includes(owner))?.[1] ?? [];
     examples.set(name, [`${name}: ${detail}`, ...lines.slice(-LINES_MAX)].join('\n    '));
-    this.#trace(`FAILED ${title}: ${name}: ${detail}`);
+    this.#log(`FAILED ${title}: ${name}: ${detail}`);
   }
 
   get counts(): Readonly<Record<string, number>> {
