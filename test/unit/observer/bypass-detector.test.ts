@@ -101,7 +101,7 @@ beforeEach(() => {
   const log = {
     cluster,
     reader: reader as unknown as LedgerReader,
-    store: { getBody: () => undefined, readLeaf: () => undefined } as unknown as Store,
+    store: { getBody: () => undefined, readLeaf: () => undefined, index: () => [] } as unknown as Store,
     findBody: async () => undefined,
     connected: () => [],
     bodyOrgs: () => [],
