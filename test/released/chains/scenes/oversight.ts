@@ -86,6 +86,13 @@ function canaries(chain: Recorder): void {
   report([['closed', chain.nowMs]]);
 }
 
+function enforcedTemplates(chain: Recorder): void {
+  const name = chain.fresh('templates');
+  const mutations = { paths: ['/spec/volumes/**'], images: ['proxy:*'] };
+  const rule = { clusters: [CLUSTER], match: [{ namespaces: [name] }], require: { approvals: 2 } };
+  chain.decide({ type: 'policy-put', name, spec: { ...rule, templates: 'enforce', mutations }, replaces: null });
+}
+
 function baseline(chain: Recorder): void {
   const policy = chain.fresh('adopting');
   const match = [{ resources: [{ group: `${policy}.example`, resource: '*' }] }];
@@ -224,5 +231,6 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'conversation', since: 7, play: conversation },
   { name: 'periods of a scope', since: 8, play: gateScopes },
   { name: 'baseline', since: 8, play: baseline },
+  { name: 'enforced templates', since: 8, play: enforcedTemplates },
   { name: 'canaries', since: 8, play: canaries },
 ];
