@@ -1,7 +1,7 @@
 import { isEviction } from '../../governance/effects.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { hasStatusSubresource, losesEmptyLists } from './built-in-resources.ts';
-import { isList, isObject, member, newObject, textAt, without, withMember } from '../json.ts';
+import { isList, isObject, mapAt, member, newObject, textAt, without, withMember } from '../json.ts';
 import type { Review } from '../review.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -74,6 +74,13 @@ function withoutEmptyLists(value: Json): Json {
   const result = newObject();
   for (const key of Object.keys(value)) result[key] = withoutEmptyLists(value[key] as Json);
   return result;
+}
+
+/** A key without a value in a map of bytes is null in its review, and empty when it is read back from protobuf. */
+export function withEmptyBytes(object: JsonObject, field: string): JsonObject {
+  return mapAt(object, [field], (map) =>
+    isObject(map) ? Object.fromEntries(Object.entries(map).map(([key, bytes]) => [key, bytes ?? ''])) : map,
+  );
 }
 
 function stripsStatus(review: Review): boolean {

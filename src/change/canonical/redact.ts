@@ -6,6 +6,7 @@ import type { Json, JsonObject } from '../../types/json.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { at, isObject, mapAt, member, newObject, textAt } from '../json.ts';
 import type { Review } from '../review.ts';
+import { withEmptyBytes } from './normalise.ts';
 import { stableName } from './server-made.ts';
 
 /** HMAC-SHA-256 under the redaction sub-key of K_cluster. */
@@ -42,8 +43,8 @@ export function redact(
   return objects.map((object) => {
     if (object === null) return null;
     if (!isSecret(review, object)) return redactRequest(object, review, hide);
-    const redacted = redactSecret(object, leaks, hide);
-    return appVersion < SINCE_VERSION.governedNamespaces ? redacted : withAccountOf(object, redacted);
+    if (appVersion < SINCE_VERSION.governedNamespaces) return redactSecret(object, leaks, hide);
+    return withAccountOf(object, redactSecret(withEmptyBytes(object, 'data'), leaks, hide));
   });
 }
 

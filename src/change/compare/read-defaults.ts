@@ -5,6 +5,7 @@
  */
 import { quantityThousandths } from '../../codec/quantity.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
+import { withEmptyBytes } from '../canonical/normalise.ts';
 import { at, isObject, listAt, mapAt, textAt, withMember, without } from '../json.ts';
 
 type Rule = (object: JsonObject) => JsonObject;
@@ -43,6 +44,7 @@ const STATUS_ANNOTATIONS = [
 ];
 
 const RULES: Readonly<Record<string, readonly Rule[]>> = {
+  'v1 ConfigMap': [(map) => withEmptyBytes(map, 'binaryData')],
   'v1 PersistentVolumeClaim': [
     fill(['spec'], ({ spec }) => ({
       dataSourceRef: at(spec, 'dataSource'),
@@ -68,6 +70,8 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
       podReplacementPolicy: at(spec, 'podFailurePolicy') === undefined ? 'TerminatingOrFailed' : 'Failed',
     })),
   ],
+  'resource.k8s.io/v1 ResourceClaim': [fill(['spec', 'devices'], () => ({ requests: [] }))],
+  'resource.k8s.io/v1 ResourceClaimTemplate': [fill(['spec', 'spec', 'devices'], () => ({ requests: [] }))],
   'storage.k8s.io/v1 CSIDriver': [
     fill(['spec'], () => ({ seLinuxMount: false, preventPodSchedulingIfMissing: false })),
   ],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { comparableSides, CustomResource, jsonEqual } from '../../../../src/change/index.ts';
-import type { Plain } from '../reviews.ts';
+import { attestReview, bytesOf, context, secret, secretUpdate, type Plain } from '../reviews.ts';
 
 const of =
   (apiVersion: string, kind: string) =>
@@ -41,6 +41,11 @@ test.each<[string, boolean, read: Plain, admitted: Plain]>([
 ])('on read, %s', (_what, isSame, read, admitted) => {
   expect(jsonEqual(...comparableSides(read, admitted))).toBe(isSame);
 }); // prettier-ignore
+
+test('a key of a Secret without a value is the same as the empty one that is read back', () => {
+  const review = secretUpdate(secret({ key: '' }), secret({ key: null }));
+  expect(attestReview(bytesOf(review), { ...context, appVersion: 8 }).empty).toBe(true);
+});
 
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
 
