@@ -17,7 +17,7 @@ import { contentText } from '../watch/normalised-object.ts';
 import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
 import { matchTemplate, type TemplateDeps, type TemplateMatch } from './template-match.ts';
-import { controllerOf, trace, type TraceDeps } from './owner-chain.ts';
+import { controllerOf, isStrayClaim, trace, type TraceDeps } from './owner-chain.ts';
 import {
   wasTerminating,
   type ObjectName,
@@ -108,7 +108,7 @@ async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: Obje
     return needsOwner && (await trace(deps, tracked.name, resource, object)) === 'absent' ? 'absent' : 'derived';
   }
   const isExcluded = base === undefined && isExcludedWrite(deps.exclusions, 'CREATE', resource, object, null);
-  if (isExcluded && !isBootstrapRole(tracked, version)) {
+  if (isExcluded && !isBootstrapRole(tracked, version) && !(await isStrayClaim(deps, tracked.name, resource, object))) {
     const found = await trace(deps, tracked.name, resource, object);
     if (isUnseen && isDeleting && (found === 'absent' || found === 'untraced')) return 'uncompared';
     if (found === 'untraced') return 'unjustified';

@@ -66,6 +66,33 @@ export async function trace(
   return trace(deps, owner, served, live, depth + 1);
 }
 
+/** The claims of a StatefulSet have no owner, but are named `TEMPLATE-SET-ORDINAL`. True for a claim whose name fits no set that may have existed. */
+export async function isStrayClaim(
+  deps: TraceDeps & { readonly operators: readonly Exclusion[] },
+  { namespace, name }: ObjectName,
+  resource: ApiResource,
+  object: JsonObject,
+): Promise<boolean> {
+  const sets = deps.resourceOf('apps/v1', 'StatefulSet');
+  if (
+    resource.kind !== 'PersistentVolumeClaim' ||
+    sets === undefined ||
+    controllerOf(resource, name, object) !== undefined
+  )
+    return false;
+  const words = /-\d+$/.test(name) ? name.split('-').slice(1, -1) : [];
+  for (const first of words.keys()) {
+    const set = { group: sets.group, resource: sets.resource, namespace, name: words.slice(first).join('-') };
+    const mayLackRecords =
+      deps.needsNoRecord?.({ ...set, operation: 'CREATE', subresource: '' }) === true ||
+      deps.operators.some(({ resources }) => resources.includes(sets.resource) || resources.includes('*'));
+    if (mayLackRecords || (await deps.live(sets, set)) !== undefined) return false;
+    for await (const record of deps.records(set))
+      if (record === null || record.attestation.attributes.subresource === '') return false;
+  }
+  return true;
+}
+
 export interface ControllerRef {
   readonly apiVersion: string;
   readonly kind: string;
