@@ -40,7 +40,9 @@ export class ChainWalk {
 
   /** The next older record. Throws CLIENT_INCOMPLETE. */
   step(record: VerifiedRecord): void {
-    const { index } = record;
+    const { index, leaf } = record;
+    // A review that expired before its block is listed, but was never executed: it has no links.
+    if (leaf.result.decision === 'EXPIRED' && index > (this.#expected ?? this.#latest ?? -1)) return;
     if (this.#expected !== undefined && index !== this.#expected) throw this.#missing(this.#expected ?? index);
     if (this.#latest !== null) {
       if (index < this.#latest) throw this.#missing(this.#latest);

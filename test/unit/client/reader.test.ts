@@ -106,6 +106,32 @@ describe('a reader that pins only the genesis', () => {
     expect(reader.liars[0]?.code).toBe('CLIENT_INCOMPLETE');
   });
 
+  test('takes an expired review in a history for no gap, and for no excuse of one', async () => {
+    const chain = writtenChain();
+    for (const content of ['four', 'five']) {
+      chain.review(changeOf(content, { namespace: 'dev' }));
+      const late = chain.attest(changeOf('late', { namespace: 'dev' }), 'alpha');
+      chain.advance(8_001).block(late);
+    }
+    const node = new FakeNode(chain);
+    const { records } = await readerOf(chain, new FakeTransport().add(honest, node)).history(
+      'object',
+      webKey,
+      webLatest,
+      50,
+    );
+    expect(records.map(({ leaf }) => leaf.result.decision).join(' ')).toBe(
+      'EXPIRED ADMITTED EXPIRED ADMITTED ADMITTED ADMITTED ADMITTED',
+    );
+
+    const older = {
+      ...bound(node),
+      records: (query: RecordQuery) => node.records({ ...query, before: records[1]!.index }),
+    };
+    const reader = readerOf(chain, new FakeTransport().add(liar, older));
+    await expect(reader.history('object', webKey, webLatest, 1)).rejects.toThrow('CLIENT_INCOMPLETE');
+  });
+
   test('gets a proof that an object has no history', async () => {
     const chain = chainOfChanges();
     const reader = readerOf(chain, new FakeTransport().add(honest, new FakeNode(chain)));
