@@ -13,17 +13,12 @@ export function comparable(object: JsonObject): JsonObject {
 }
 
 /**
- * Two states of an object in forms that differ only where somebody changed it. `through`: other versions in which a custom resource was written between
- * them. The later state is never pruned: a field that the schema hides today would take effect as soon as the schema gains it.
+ * Two states of an object in forms that differ only where somebody changed it. The later state is never pruned:
+ * a field that the schema hides today would take effect as soon as the schema gains it.
  */
-export function comparableSides(
-  later: JsonObject,
-  earlier: JsonObject,
-  custom?: CustomResource,
-  through: readonly string[] = [],
-): Sides {
+export function comparableSides(later: JsonObject, earlier: JsonObject, custom?: CustomResource): Sides {
   if (custom === undefined || jsonEqual(later, earlier)) return [comparable(later), comparable(earlier)];
-  const decodings = custom.decodings(earlier, [versionOf(later), ...through]);
+  const decodings = custom.decodings(earlier, versionOf(later));
   const decoded = nearest(later, earlier, decodings) as JsonObject;
   return [comparable(later), comparable({ ...decoded, apiVersion: later['apiVersion'] ?? null })];
 }

@@ -77,16 +77,18 @@ export class CustomResource {
     return this.#convert(object, this.#storageVersion);
   }
 
-  /** What decoding and storing can have made of an object without anybody changing it. Other versions on its way only prune. */
-  decodings(object: JsonObject, through: readonly string[]): readonly Json[] {
+  /**
+   * What decoding and storing can have made of an object without anybody changing it. A write in any served version drops the fields that this version
+   * lacks, even if its review shows no change.
+   */
+  decodings(object: JsonObject, readIn: string): readonly Json[] {
     const own = versionOf(object);
     const stored = new Set([own, ...this.#editions.map((edition) => edition.#storageVersion)]);
     const decoders = this.#editions.flatMap((edition) =>
       [...stored].filter((version) => !edition.converts(own, version)).map((version) => edition.#schema(version)),
     );
-    const versions = new Set([...stored, ...through]);
     const prunings = this.#editions.flatMap((edition) =>
-      [...versions].map((version) => edition.#convert(object, version)),
+      [...new Set([...stored, readIn, ...edition.#servedVersions])].map((version) => edition.#convert(object, version)),
     );
     const distinct = prunings.filter((one, i) => prunings.findIndex((other) => jsonEqual(one, other)) === i);
     return distinct.flatMap((one) => [one, ...decoders.map((schema) => defaulted(one, schema))]);
@@ -99,8 +101,8 @@ export class CustomResource {
     );
   }
 
-  get versions(): readonly string[] {
-    return this.#versions.map((version) => textAt(version, 'name'));
+  get #servedVersions(): readonly string[] {
+    return this.#versions.filter((version) => at(version, 'served') === true).map((version) => textAt(version, 'name'));
   }
 
   #convert(object: JsonObject, version: string): JsonObject {

@@ -29,8 +29,6 @@ export interface ObjectWrite {
   readonly after: JsonObject | null;
   /** The compared revision, which is the resourceVersion of `before`. */
   readonly revision: number;
-  /** The version of the request, once a record names it. A write loses the fields that this version lacks; a deletion may come through any. */
-  readonly reviewedIn?: string;
 }
 
 const SCALABLE = ['apps/deployments', 'apps/replicasets', 'apps/statefulsets', '/replicationcontrollers'];
@@ -68,8 +66,7 @@ export function normalSides(write: ObjectWrite): readonly [after: JsonObject, be
   const review = { ...reviewOf(write, resource.version), operation: 'UPDATE' as const };
   const normal = (object: JsonObject): JsonObject =>
     withMember(normalise(inVersion(object, resource.group, resource.version), review), 'status', object['status']);
-  const through = write.operation === 'DELETE' ? custom?.versions : [write.reviewedIn ?? resource.version];
-  const sides = comparableSides(after ?? {}, before ?? {}, custom, through);
+  const sides = comparableSides(after ?? {}, before ?? {}, custom);
   return [normal(sides[0]), normal(sides[1])];
 }
 

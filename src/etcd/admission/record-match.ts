@@ -44,12 +44,11 @@ const WRITABLE: ReadonlyMap<string, Paths> = new Map<string, Paths>([
  */
 export function admits(
   record: RecentRecord,
-  stored: ObjectWrite,
+  write: ObjectWrite,
   { context, bodies }: { readonly context: AttestContext; readonly bodies: RecordBodies },
 ): boolean {
   const { attributes, commitment } = record.attestation;
   const { operation, subresource, version, options } = attributes;
-  const write = { ...stored, reviewedIn: version };
   if (subresource === 'binding') return isBinding(attributes, write);
   if (operation !== write.operation || attributes.uid !== uidOf(write)) return false;
   if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;

@@ -161,10 +161,7 @@ export function isSameContent(
   const results = [...version.objects].flatMap(([served, { resource, object }]) => {
     const before = base?.get(served)?.object;
     if (before === undefined) return [];
-    const [now, then] = withoutPartialWrites(
-      partial,
-      ...comparableSides(object, before, deps.custom, partial.isDeleting ? deps.custom?.versions : []),
-    );
+    const [now, then] = withoutPartialWrites(partial, ...comparableSides(object, before, deps.custom));
     return [storedText(deps, { resource, object: now }) === storedText(deps, { resource, object: then })];
   });
   return results.length > 0 && results.every(Boolean);
