@@ -38,7 +38,6 @@ export {
   type OwnerReference,
   type ControllerPrecondition,
 } from './exclusions/controller-precondition.ts';
-export { sameContentExcept } from './exclusions/update-conditions.ts';
 export { isOpenFinding, isRepairable } from './finding-state.ts';
 export { operatorExclusion } from './exclusions/operator-writes.ts';
 export {

@@ -23,7 +23,8 @@ export const emergencyErrors = {
   ),
   GOVERNANCE_BREAK_GLASS_REFUNDED: entry<{ proposal: number }>(
     409,
-    (p) => `a node reports that the store refused the last change of proposal ${p.proposal}, so its break-glass is open again`,
+    (p) =>
+      `a node reports that the store refused the last change of proposal ${p.proposal}, so its break-glass is open again`,
     'Nothing: another vote begins when the break-glass ends.',
   ),
   GOVERNANCE_TICKET: entry<{ ticket: string; reason: string }>(
