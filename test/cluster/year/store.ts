@@ -1,5 +1,5 @@
 /** Events of a cluster that is kept in the store. */
-import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
@@ -97,7 +97,9 @@ async function prepareJoiner({ playground }: Year): Promise<NodeState> {
   copyFileSync(founder.observerKubeconfig, files.observerKubeconfig);
   const agents = nodeAgents(state.controlPlane);
   writeNodeConfig(layout, joiner, cluster.webhookClientCaFile, agents, cluster.auditLog, undefined, storeOf(joiner));
-  appendFileSync(files.config, 'joining: true\n');
+  // The joiner only observes: it belongs to no hook.
+  const joining = { ...parse(readFileSync(files.config, 'utf8')), joining: true, webhook: undefined };
+  writeFileSync(files.config, stringify(joining));
   await setUpStore(layout, joiner);
   for (const [index, node] of state.nodes.entries()) {
     const { config } = layout.org(node.org);
