@@ -111,6 +111,8 @@ async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: Obje
   if (isExcluded && !isBootstrapRole(tracked, version) && !(await isStrayClaim(deps, tracked.name, resource, object))) {
     const found = await trace(deps, tracked.name, resource, object);
     if (isUnseen && isDeleting && (found === 'absent' || found === 'untraced')) return 'uncompared';
+    // It was listed between the deletion of its owner and its own.
+    if (isUnseen && found === 'absent' && tracked.waiting.some(({ isDeleted }) => isDeleted)) return 'uncompared';
     if (found === 'untraced') return 'unjustified';
     if (found !== 'traced') return found;
     const match = await matchOwner(deps, tracked.name, first, version, whole);

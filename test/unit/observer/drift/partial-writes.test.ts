@@ -281,6 +281,17 @@ describe('P4 a terminating object', () => {
     for (const object of [owned, ending]) watched(object);
     expect((await found()).toSorted()).toEqual(['no-record 30', 'unjustified 20']);
   });
+
+  test('that was listed just before the garbage collector removed it is no finding, but one that stays is', async () => {
+    const owners = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'gone', uid: 'gone', controller: true }];
+    const owned = patched(pod, { metadata: { ownerReferences: owners } });
+    listed(owned);
+    watched(patched(owned, at(31)), true);
+    expect(await found()).toEqual([]);
+    restart();
+    listed(owned);
+    expect(await found()).toEqual(['unjustified 20']);
+  });
 });
 
 describe('P4 a deletion', () => {
