@@ -14,6 +14,7 @@ import { putOnCall } from './harness/on-call.ts';
 import { twoApprovals } from './harness/policies.ts';
 import { filesWith, formsOf } from './harness/search.ts';
 import { withPlayground } from './harness/with-playground.ts';
+import { enforcedTemplates } from './store/templates.ts';
 
 const PODS = 300;
 const WAIT = { timeout: 300_000, interval: 500 };
@@ -207,6 +208,8 @@ test('uninstall is refused with the way out, and removes nothing', async () => {
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('move the cluster to etcd first') });
   expect(await installed()).toBe(before);
 });
+
+enforcedTemplates(world);
 
 test('status shows the replicas of the store, and the way out when they have no quorum', async () => {
   const { playground } = world;
