@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
 import { FAIL_CLOSED_MODES } from '../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
+import { findOnPath } from '../control-plane/found-binary.ts';
 import { attachPlayground, startPlayground, stopPlayground } from './playground.ts';
 import { mustRun } from './run-command.ts';
 import { PROFILES, type Profile } from './organisations.ts';
@@ -80,7 +81,8 @@ async function up(dir: string, values: Values): Promise<void> {
     detached: true,
     onProgress,
     run: mustRun,
-    cluster: { mayDownload: true },
+    // The download is an older Kubernetes, and scripts rely on the playground's version.
+    cluster: { mayDownload: findOnPath('go') === undefined },
     signal: interrupted.signal,
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
