@@ -54,11 +54,20 @@ test('an object is compared with its last change, however many records came afte
 
 test('a change that was admitted and never stored does not count, if enough observers say so', async () => {
   const record = admit('v1', 'v2');
-  const lost = admit('v2', 'v3');
+  const lost = admit('v2', 'v3', { oldObject: deployment('v2', '2', 'dev') });
   made.chain.observe('beta', [notPersisted(lost)]);
   expect(await verified()).toMatchObject({ code: 1, outcome: 'DRIFT', record: lost });
   made.chain.observe('gamma', [notPersisted(lost)]);
   expect(await verified()).toMatchObject({ code: 0, outcome: 'MATCH', record });
+});
+
+test.each([
+  ['the present revision was not stored', '7', 'MATCH'],
+  ['the same revision as another may have lost the conflict', '1', 'UNPROVEN'],
+])('an admitted change of %s', async (_, base, outcome) => {
+  admit('v1', 'v2');
+  admit('v2', 'v3', { oldObject: deployment('v2', base, 'dev') });
+  expect(await verified()).toMatchObject({ outcome });
 });
 
 test.each([
