@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { isOnStore } from '../../tiers.ts';
 import { actualLines, expectedLines } from './compare.ts';
 import type { MutationLeaf } from './mutation-log.ts';
 import type { Played } from './play.ts';
@@ -23,7 +24,10 @@ export function expectRefused(row: Row, played: Played, decisions: readonly Muta
     expectedLines(records, 'REFUSED', played.ns),
   );
   if (records.length === 0) {
-    for (const { ok, said } of played.attempts) expect(`${ok} ${said}`).toMatch(row.ends ?? /^true /);
+    for (const [i, { ok, said }] of played.attempts.entries()) {
+      const isDenied = isOnStore && row.deniedByStore?.includes(i) === true;
+      expect(`${ok} ${said}`).toMatch(isDenied ? /^false .*etcdserver: permission denied/ : (row.ends ?? /^true /));
+    }
     return;
   }
   expect(played.attempts.map(({ ok }) => ok)).toEqual(played.attempts.map(() => false));

@@ -55,6 +55,8 @@ export interface Row {
   readonly records: readonly Recorded[];
   /** The result of every attempt without a policy. Default: success. Otherwise the text of an error that does not come from the chain. */
   readonly ends?: RegExp;
+  /** The attempts without a record that the store refuses under a policy, by their index. */
+  readonly deniedByStore?: readonly number[];
   /** The records with a policy. Default: `records`, each once, refused. Empty: nothing reaches the chain, so nothing is refused. */
   readonly refused?: readonly Recorded[];
   /**

@@ -1,6 +1,5 @@
 import { EXCLUSIONS, usersOf } from '../../../../src/change/index.ts';
 import { nodeAgents } from '../../../../tools/playground/full-control-plane.ts';
-import { isOnStore } from '../../../tiers.ts';
 import type { Row } from '../row.ts';
 import { isAvailable, isThere, type Attempt, type Identity, type Stage } from '../stage.ts';
 import { configMap, MERGE_PATCH, pod, secret, workload } from './manifests.ts';
@@ -63,8 +62,6 @@ async function reach(s: Stage): Promise<Attempt[]> {
     ...(workload('ReplicaSet', 'y') as object),
     metadata: { name: 'y', ...ownedBy('apps/v1', 'Deployment') },
   };
-  // Without an autoscaler, the store refuses another number.
-  const spec = isOnStore ? {} : { replicas: 0 };
   return [
     await s.raw('POST', '/apis/apps/v1/namespaces/$/replicasets', {
       as: controller('deployment-controller'),
@@ -77,7 +74,7 @@ async function reach(s: Stage): Promise<Attempt[]> {
     await s.raw('PATCH', '/apis/apps/v1/namespaces/$/deployments/x/scale', {
       as: controller('horizontal-pod-autoscaler'),
       contentType: MERGE_PATCH,
-      body: { spec },
+      body: { spec: { replicas: 0 } },
     }),
     await s.raw('DELETE', '/api/v1/namespaces/$/pods/x', { as: controller('pod-garbage-collector') }),
     await s.raw('POST', '/api/v1/namespaces/$/endpoints', {
@@ -113,6 +110,8 @@ export const IMPERSONATION: readonly Row[] = [
       await s.until(`${CM}/kube-root-ca.crt`, isThere);
     },
     change: reach,
+    // All but the deletion of the Pod.
+    deniedByStore: [0, 1, 2, 4, 5, 6],
     records: [],
     note: 'of the list below: found out, not prevented',
   },
