@@ -86,17 +86,18 @@ export class Narrator {
     );
     const changed: Row[] = [];
     for (const cluster of new Set(clusters)) {
-      const upTo = async (leaf: number): Promise<readonly Row[]> => {
-        const args = [
-          this.#source,
-          scopeUpTo({ ...block, index: leaf }),
-          cluster,
-          this.#decisions.configuration,
-        ] as const;
-        return [...((await openZoneGaps(...args)) ?? []), ...(await openGates(...args)).rows];
+      const upTo = async (leaf: number, timeMs: number): Promise<readonly Row[]> => {
+        const scope = scopeUpTo({ ...block, index: leaf });
+        const gaps = await openZoneGaps(this.#source, scope, cluster, this.#decisions.configuration);
+        return [
+          ...(gaps ?? []),
+          ...(await openGates(this.#source, scopeUpTo({ ...block, index: leaf, timeMs }), cluster)),
+        ];
       };
-      const before = new Set((await upTo(index - records.length - 1)).map((row) => JSON.stringify(row)));
-      for (const row of await upTo(index))
+      const before = new Set(
+        (await upTo(index - records.length - 1, block.timeMs - 1)).map((row) => JSON.stringify(row)),
+      );
+      for (const row of await upTo(index, block.timeMs))
         if (!before.has(JSON.stringify(row))) changed.push({ ...row, operation: row.until === null ? 'BEGIN' : 'END' });
     }
     return changed;

@@ -7,7 +7,8 @@ import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
 import { when } from '../config/change-review.ts';
 import { resourceCell } from '../records/record.ts';
-import { approversOf, authorOf, selfApprovals, unprovenBallots, votesBefore } from './approvals.ts';
+import { approversOf, authorOf, selfApprovals } from './approvals.ts';
+import { Ballots } from './ballots.ts';
 import type { Decisions } from './decisions.ts';
 import { isNoOp, ObjectHistory } from './object-history.ts';
 import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
@@ -29,12 +30,12 @@ const namesOf = (policies: readonly Policy[]): readonly string[] => policies.map
 export class Admissions {
   /** Callers must add each record to it before they ask about that record. */
   readonly history: ObjectHistory;
-  readonly #source: Source;
+  readonly #ballots: Ballots;
   readonly #decisions: Decisions;
 
   constructor(source: Source, decisions: Decisions) {
     this.history = new ObjectHistory(source);
-    this.#source = source;
+    this.#ballots = new Ballots(source);
     this.#decisions = decisions;
   }
 
@@ -154,7 +155,7 @@ export class Admissions {
           notes: ['approved, but its proposal is not available'],
         },
       };
-    const votes = await votesBefore(this.#source, proposal, record.index);
+    const votes = await this.#ballots.before(proposal, record.index);
     const own = selfApprovals(proposal, votes);
     const { basis, earlier } = await this.history.useOf(record, attestation, proposal);
     // Observers attest such a change under the name in its proposal.
@@ -173,7 +174,6 @@ export class Admissions {
         ...when(earlier !== undefined, `${again}; the votes and the reason are from then`),
         ...when(isObserved, 'observers found the approved change in the cluster; nobody knows who made it'),
         ...own,
-        ...unprovenBallots(proposal, votes, record.index),
       ],
     };
     return { row: approved, isUncertain: proposal.uncertain > 0 };

@@ -207,15 +207,15 @@ export class Report {
     const [source, scope, { configuration, findings }] = [this.#source, this.scope, this.decisions];
     for (const change of this.#approved) this.#observers.get(change.row.cluster)?.expectReport(change);
     const openZones: string[] = [];
-    const searched = [await recordingGaps(source, scope)];
+    const unrecorded = await recordingGaps(source, scope);
     for (const [cluster, observers] of this.#observers) {
       const gaps = await openZoneGaps(source, scope, cluster, configuration);
       if (gaps !== undefined) openZones.push(cluster);
       this.#others.push(...observers.gaps(), ...(gaps ?? []));
-      searched.push(await openGates(source, scope, cluster, configuration));
+      this.#others.push(...(await openGates(source, scope, cluster)));
     }
-    this.#others.push(...searched.flatMap(({ rows }) => rows), ...(await this.#findings.rows(source, scope, findings)));
-    this.#problems.push(...searched.flatMap(({ problems }) => problems));
+    this.#others.push(...unrecorded.rows, ...(await this.#findings.rows(source, scope, findings)));
+    this.#problems.push(...unrecorded.problems);
     return openZones;
   }
 

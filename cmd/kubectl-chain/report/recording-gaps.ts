@@ -15,7 +15,7 @@ export async function recordingGaps(source: Source, scope: Scope): Promise<Searc
     for (const [i, row] of gap.entries())
       if (coversCluster(scope, row.cluster)) rows.push({ ...row, unresolved: i === 0 && untilMs > scope.untilMs });
   };
-  for (const record of count.isComplete ? [] : await source.search('spool-gaps')) {
+  for (const record of count.isComplete ? [] : await source.gapMarks()) {
     count.add(record);
     const { payload } = record.transaction;
     if (payload.kind !== 'spooled-record' || record.index >= scope.head.state.logSize) continue;

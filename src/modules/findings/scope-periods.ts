@@ -53,9 +53,9 @@ export function keepFirstScope(x: Execution, before: ClusterRecord): void {
     beginPeriod(x, before.name, { scope: unreportedScope(before), isInstalled: true, sinceVersion: '0' });
 }
 
-function beginPeriod(x: Execution, cluster: string, period: ScopePeriod): void {
+function beginPeriod(x: Execution, cluster: string, period: Omit<ScopePeriod, 'sinceMs'>): void {
   const { periods, lastInstalled } = scopeHistoryOf(x.docs, cluster);
-  x.docs.put(scopePeriodKey(cluster, periods), period);
+  x.docs.put(scopePeriodKey(cluster, periods), { ...period, sinceMs: x.timeMs } satisfies ScopePeriod);
   const history = { periods: periods + 1, lastInstalled: period.isInstalled ? periods : lastInstalled, reports: [] };
   x.docs.put(scopeHistoryKey(cluster), history satisfies ScopeHistory);
 }
@@ -64,7 +64,10 @@ export function scopeHistoryOf(docs: ReadDocuments, cluster: string): ScopeHisto
   return docs.get<ScopeHistory>(scopeHistoryKey(cluster)) ?? { periods: 0, lastInstalled: null, reports: [] };
 }
 
-export function scopeReportHash(sha256: Sha256, { scope, isInstalled }: Omit<ScopePeriod, 'sinceVersion'>): Hash {
+export function scopeReportHash(
+  sha256: Sha256,
+  { scope, isInstalled }: Pick<ScopePeriod, 'scope' | 'isInstalled'>,
+): Hash {
   return domainHashHex(sha256, 'gate-scope', canonicalText({ scope, isInstalled }));
 }
 

@@ -181,7 +181,7 @@ export interface ExpectedHooks {
 }
 
 /** The scope that an observer derives from the record and the policies. From version 8 on. Natural key (cluster, node, sequence). */
-export interface ScopeSeenPayload extends NodePayload, Omit<ScopePeriod, 'sinceVersion'> {
+export interface ScopeSeenPayload extends NodePayload, Pick<ScopePeriod, 'scope' | 'isInstalled'> {
   readonly kind: 'scope-seen';
   readonly cluster: ClusterId;
   readonly sequence: number;
@@ -198,6 +198,8 @@ export interface ScopePeriod {
   readonly isInstalled: boolean;
   /** The last resourceVersion before the period. */
   readonly sinceVersion: string;
+  /** The time of the block that stored it. */
+  readonly sinceMs: number;
 }
 
 /** As stored under `scope/<cluster>`. */

@@ -24,7 +24,7 @@ import type { Json } from '../../../../src/types/json.ts';
 import type { BlockEnd } from '../scope.ts';
 import { DiskMap } from '../spool.ts';
 import { linesIn } from './log-file.ts';
-import { topicOf, type Source, type Topic } from './source.ts';
+import { marksGap, type Source } from './source.ts';
 
 const { sha256 } = nativeBackend;
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
@@ -43,7 +43,7 @@ export class ExportSource implements Source {
   readonly #ends: BlockEnd[] = [];
   /** Some ends of blocks in `log.jsonl`, with the first byte of their line. */
   readonly #marks: (BlockEnd & { readonly start: number })[] = [];
-  readonly #topics = new Map<Topic, Set<number>>();
+  readonly #gapMarks = new Set<number>();
 
   /** `checkLeaves` must have accepted the log. */
   static async with<T>(folder: string, period: Period, use: (source: ExportSource) => Promise<T>): Promise<T> {
@@ -106,10 +106,9 @@ export class ExportSource implements Source {
     return end.timeMs;
   }
 
-  async search(topic: Topic): Promise<readonly LoggedRecord[]> {
+  async gapMarks(): Promise<readonly LoggedRecord[]> {
     const found: LoggedRecord[] = [];
-    for (const index of [...(this.#topics.get(topic) ?? [])].toSorted((a, b) => a - b))
-      found.push(await this.record(index));
+    for (const index of [...this.#gapMarks].toSorted((a, b) => a - b)) found.push(await this.record(index));
     return found;
   }
 
@@ -151,7 +150,7 @@ export class ExportSource implements Source {
       to: Infinity,
     })) {
       for (const record of records) {
-        this.#noteTopic(record);
+        this.#noteGap(record);
         start += record.bytes.length + 1;
       }
       if (index - (this.#marks.at(-1)?.index ?? -Infinity) >= LEAVES_PER_MARK)
@@ -160,9 +159,8 @@ export class ExportSource implements Source {
     }
   }
 
-  #noteTopic(record: LoggedRecord): void {
-    const topic = topicOf(record);
-    if (topic !== undefined) this.#topics.set(topic, (this.#topics.get(topic) ?? new Set<number>()).add(record.index));
+  #noteGap(record: LoggedRecord): void {
+    if (marksGap(record)) this.#gapMarks.add(record.index);
   }
 
   async #readAccount(): Promise<void> {
@@ -185,7 +183,7 @@ export class ExportSource implements Source {
     const leaf = { index: proven.index, bytes: verifyProvenLeaf(proven, this.#period.log) };
     this.#proven.set(leaf.index, leaf.bytes);
     const decoded = decodeLeaf(leaf.bytes);
-    if (decoded.kind !== 'block') return this.#noteTopic(recordIn(leaf) as LoggedRecord);
+    if (decoded.kind !== 'block') return this.#noteGap(recordIn(leaf) as LoggedRecord);
     const { height, timeMs } = decoded.leaf.block;
     this.#ends.push({ index: leaf.index, height, timeMs });
   }

@@ -1,6 +1,5 @@
 import { recordOf } from '../../../../src/client/answer.ts';
 import type { TimedSet } from '../../../../src/client/approvals/period.ts';
-import type { RecordQuery } from '../../../../src/client/history.ts';
 import { blocksIn, type LoggedBlock, type LoggedRecord, type LogRange } from '../../../../src/client/log-range.ts';
 import type { ArchivedState, ChainReader } from '../../../../src/client/reader.ts';
 import { documentOf, type StateValues } from '../../../../src/client/state-values.ts';
@@ -9,7 +8,7 @@ import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Progress } from '../progress.ts';
 import { GapCount } from './gap-count.ts';
-import { documentsOf, topicOf, type Source, type Topic } from './source.ts';
+import { documentsOf, marksGap, type Source } from './source.ts';
 
 const READ_AHEAD = 50;
 const CACHED_MAX = 2_000;
@@ -44,8 +43,8 @@ export class NodeSource implements Source {
     return (await this.reader.blockAt(this.head, timeMs))?.state.logSize ?? 0;
   }
 
-  blocks(range: LogRange): AsyncIterable<LoggedBlock> {
-    return blocksIn(this.reader.range(this.head, range));
+  blocks({ from, to }: LogRange): AsyncIterable<LoggedBlock> {
+    return blocksIn(this.reader.range(this.head, { from, to: Math.min(to, this.head.state.logSize) }));
   }
 
   async record(index: number, object?: string): Promise<LoggedRecord> {
@@ -61,18 +60,6 @@ export class NodeSource implements Source {
 
   async timeOf(record: LoggedRecord): Promise<number> {
     return (await this.reader.times([record])).get(record.leaf.height) as number;
-  }
-
-  async search(topic: Topic): Promise<readonly LoggedRecord[]> {
-    if (topic === 'spool-gaps') return this.#gapMarks();
-    const query = topic === 'scopes' ? { kind: 'scope-seen' } : { proposal: topic.slice('ballots/'.length) };
-    const found: LoggedRecord[] = [];
-    for (let before: RecordQuery | undefined = {}; before !== undefined;) {
-      const { records, next } = await this.reader.records({ ...query, limit: '500', blocks: '1', ...before });
-      found.push(...records.filter((record) => topicOf(record) === topic));
-      before = next === null ? undefined : { before: String(next) };
-    }
-    return found.toReversed();
   }
 
   async state(keys: readonly string[]): Promise<StateValues['values']> {
@@ -92,12 +79,12 @@ export class NodeSource implements Source {
   }
 
   /** No index has them, so this reads the log up to the last one that the state counts. */
-  async #gapMarks(): Promise<readonly LoggedRecord[]> {
+  async gapMarks(): Promise<readonly LoggedRecord[]> {
     const count = await GapCount.of(this, this.head.header.timeMs);
     const head = (await this.reader.head()) ?? this.head;
     const found: LoggedRecord[] = [];
     for await (const { index, records } of blocksIn(this.reader.range(head, { from: 0, to: head.state.logSize }))) {
-      for (const record of records.filter((one) => topicOf(one) === 'spool-gaps')) {
+      for (const record of records.filter(marksGap)) {
         count.add(record);
         found.push(record);
       }

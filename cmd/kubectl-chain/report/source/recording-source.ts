@@ -9,7 +9,6 @@ import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import { Spool } from '../spool.ts';
 import { linesIn } from './log-file.ts';
 import { NodeSource } from './node-source.ts';
-import type { Topic } from './source.ts';
 
 const PER_REQUEST = 100;
 
@@ -30,7 +29,10 @@ export class RecordingSource extends NodeSource {
 
   override async *blocks({ from, to }: LogRange): AsyncGenerator<LoggedBlock> {
     const isEarlier = from < this.#first;
-    if (isEarlier) yield* super.blocks({ from, to: this.#first + 1 });
+    for await (const block of isEarlier ? super.blocks({ from, to: this.#first + 1 }) : []) {
+      for (const { index } of [...block.records, block]) this.#keepLeaf(index);
+      yield block;
+    }
     for await (const block of blocksIn(linesIn(this.#log, this.#first)))
       if (block.index >= (isEarlier ? this.#first + 1 : from) && block.index < to) yield block;
   }
@@ -53,8 +55,8 @@ export class RecordingSource extends NodeSource {
     return header.timeMs;
   }
 
-  override async search(topic: Topic): Promise<readonly LoggedRecord[]> {
-    const found = await super.search(topic);
+  override async gapMarks(): Promise<readonly LoggedRecord[]> {
+    const found = await super.gapMarks();
     for (const { index } of found) this.#keepLeaf(index);
     return found;
   }

@@ -4,22 +4,19 @@ import { documentOf, type StateValues } from '../../../../src/client/state-value
 import type { LoadedGenesis } from '../../../../src/ledger/index.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 
-/** Rare records that can be anywhere in the log. */
-export type Topic = 'scopes' | 'spool-gaps' | `ballots/${number}`;
-
 /** Everything that the account of a period reads: from nodes, or from an export. Each answer is proven. */
 export interface Source {
   genesis(): Promise<LoadedGenesis>;
   validatorSets(): Promise<readonly TimedSet[]>;
   /** The size of the log at this time. */
   sizeAt(timeMs: number): Promise<number>;
-  /** A block whose beginning is not in the range lacks these records. */
+  /** Up to the last block at most. A block whose beginning is not in the range lacks these records. */
   blocks(range: LogRange): AsyncIterable<LoggedBlock>;
   /** `object`: the audit key of an object whose earlier records will be asked for next. */
   record(index: number, object?: string): Promise<LoggedRecord>;
   timeOf(record: LoggedRecord): Promise<number>;
-  /** Oldest first. A source can omit some, so callers must compare them with the state. */
-  search(topic: Topic): Promise<readonly LoggedRecord[]>;
+  /** The records that mark a gap of a spool, oldest first. A source can omit some, so callers must compare them with the state. */
+  gapMarks(): Promise<readonly LoggedRecord[]>;
   /** As of the last block or any later one, so callers must ignore what happened after that block. */
   state(keys: readonly string[]): Promise<StateValues['values']>;
   /** Like `state`, also for those that have left it; without those that the source lacks. */
@@ -32,12 +29,6 @@ export async function documentsOf<T>(source: Source, keys: readonly string[]): P
   return keys.map((key) => documentOf<T>(values, key));
 }
 
-export function topicOf({ leaf: { result }, transaction: { payload } }: LoggedRecord): Topic | undefined {
-  if (payload.kind === 'spooled-record') return payload.entries.some((one) => 'gap' in one) ? 'spool-gaps' : undefined;
-  if (result.decision !== 'DONE') return undefined;
-  return payload.kind === 'ballot'
-    ? `ballots/${payload.proposal}`
-    : payload.kind === 'scope-seen'
-      ? 'scopes'
-      : undefined;
+export function marksGap({ transaction: { payload } }: LoggedRecord): boolean {
+  return payload.kind === 'spooled-record' && payload.entries.some((one) => 'gap' in one);
 }

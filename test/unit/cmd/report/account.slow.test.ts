@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Verification } from '../../../../cmd/kubectl-chain/evidence/verification.ts';
 import { BASIS_TEXT, EXCEPTIONS, type Basis, type Row } from '../../../../cmd/kubectl-chain/report/row.ts';
+import { notPersisted } from '../../app/test-chain.ts';
+import { attested, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp } from '../fake-terminal.ts';
+import { Audited } from './quarter.ts';
 import { everyEvent } from './every-event.ts';
 
 cleanUp();
@@ -189,6 +192,32 @@ describe('a sender', { timeout: 300_000 }, () => {
       );
       if (found.outcome === 'MATCH') expect(found.account).toEqual(account);
     }
+  });
+
+  test('cannot hide an approver from before the period who has changed his mind since', async () => {
+    const other = Audited.found();
+    const { chain } = other;
+    const { change } = attested(updateRequest('v1', 'v2', 'ann@alpha'));
+    const proposal = chain.review(change).result.proposal!;
+    chain.held(proposal);
+    for (const org of ['beta', 'gamma']) chain.vote(org, proposal);
+    const ballot = chain.proposal(proposal).votes.find(({ org }) => org === 'beta')!.leaf;
+    for (const _ of [1, 2]) chain.advance(2 * 3_600_000).block();
+    const from = `--since=${new Date(chain.nowMs).toISOString()}`;
+    const { leaf } = chain.advance(1_000).review(change);
+    for (const org of ['beta', 'gamma']) chain.observe(org, [notPersisted(leaf)]);
+    expect(chain.vote('beta', proposal, { choice: 'reject', sequence: 2 })).toBe('DONE OK');
+    const times = [from, `--until=${new Date(chain.nowMs).toISOString()}`];
+    chain.advance(2 * 3_600_000).block();
+    const out = join(other.world.home, 'export');
+    await other.world.run('export', ...times, `--out=${out}`);
+    const verify = () => other.world.run('verify', `--bundle=${out}`, '--offline', '--rows', ...times);
+    const row = parsed<Row>((await verify()).out).find(({ record }) => record === leaf);
+    expect(row?.approvers).toMatchObject([{ member: 'beta/ann' }, { member: 'gamma/ann' }]);
+
+    const file = join(out, 'account.jsonl');
+    writeFileSync(file, readFileSync(file, 'utf8').replace(new RegExp(`^\\{"index":${ballot},.*\n`, 'm'), ''));
+    expect(await verify()).toMatchObject({ code: 1, out: having(`leaf ${ballot} is missing`) });
   });
 
   test('cannot hide a ratification behind another state', async () => {

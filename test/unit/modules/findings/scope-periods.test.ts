@@ -64,7 +64,12 @@ test('P4 one observer can neither confirm a scope nor move its beginning into th
   expect(report('alpha', 1_000_001)).toContain('LEDGER_GUARD');
   expect(scopes.current().confirmed).toEqual({});
   report('delta', 7);
-  expect(scopes.periods()[1]).toEqual({ scope: scopes.current().required, isInstalled: true, sinceVersion: '7' });
+  expect(scopes.periods()[1]).toEqual({
+    scope: scopes.current().required,
+    isInstalled: true,
+    sinceVersion: '7',
+    sinceMs: expect.any(Number),
+  });
   for (const node of ['beta', 'gamma']) report(node, 9, { period: 1, scope: {} });
   expect(scopes.current().confirmed).toEqual(scopes.current().required);
 });
