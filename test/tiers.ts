@@ -42,7 +42,6 @@ export const EXCLUSIVE_FILES = [
   ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'store-signers', 'zones'].map(
     (name) => `test/cluster/${name}.test.ts`,
   ),
-  'test/cluster/histories/histories.test.ts',
   'test/fault/etcd/storage.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
