@@ -199,11 +199,11 @@ describe('a sender', { timeout: 300_000 }, () => {
     const { chain } = other;
     const { change } = attested(updateRequest('v1', 'v2', 'ann@alpha'));
     const proposal = chain.review(change).result.proposal!;
-    chain.held(proposal);
-    for (const org of ['beta', 'gamma']) chain.vote(org, proposal);
+    chain.held(proposal).vote('beta', proposal);
     const ballot = chain.proposal(proposal).votes.find(({ org }) => org === 'beta')!.leaf;
     for (const _ of [1, 2]) chain.advance(2 * 3_600_000).block();
     const from = `--since=${new Date(chain.nowMs).toISOString()}`;
+    chain.vote('gamma', proposal);
     const { leaf } = chain.advance(1_000).review(change);
     for (const org of ['beta', 'gamma']) chain.observe(org, [notPersisted(leaf)]);
     expect(chain.vote('beta', proposal, { choice: 'reject', sequence: 2 })).toBe('DONE OK');
