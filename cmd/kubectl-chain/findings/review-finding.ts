@@ -50,7 +50,7 @@ function acceptedWith({ kind, subject, value, objectCount, throughVersion }: Fin
     ...when(objectCount > 0, `it accepts ${counted(objectCount, 'object')} that bypassed the log`),
     ...when(
       kind === 'unattributed' && throughVersion !== '',
-      `every object that has not changed since resourceVersion ${throughVersion} is accepted as it is, unless another open finding lists it`,
+      `every object that has not changed since resourceVersion ${throughVersion} is accepted as it is, unless observers have confirmed it in another open finding`,
     ),
   ];
 }

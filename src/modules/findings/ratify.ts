@@ -29,7 +29,8 @@ export function ratifyFinding(
   if (!isOpenFinding(finding)) throw invalidConfig(type, `${title} is ${finding.state}`);
   const facts = factsOf(finding, cluster.observers, observersNeeded(x.validators.length, cluster));
   checkReplaces(type, title, factsHash(x.chain.sha256, facts), replaces);
-  const earlier = acceptedUnseen(x, cluster, finding);
+  const full = otherFullFindings(x, cluster, finding);
+  const earlier = full.find((other) => other.id < id);
   if (earlier !== undefined)
     throw invalidConfig(
       type,
@@ -39,18 +40,19 @@ export function ratifyFinding(
   // A finding that too few organisations have confirmed changes nothing else.
   if (finding.state !== 'CONFIRMED') return;
   if (facts.kind === 'webhook') expectHook(x, name, facts.subject, facts.value as Hash | '');
-  if (facts.kind === 'unattributed' && facts.throughVersion !== '') acceptThrough(x, name, facts.throughVersion);
+  // A refusal because of a later finding would let two block each other. Observers still accept the listed versions.
+  if (facts.kind === 'unattributed' && facts.throughVersion !== '' && full.length === 0)
+    acceptThrough(x, name, facts.throughVersion);
 }
 
-/** Observers accept every older version except those that an open finding lists. Returns an earlier finding whose list is full. */
-function acceptedUnseen(
+/** Observers accept every older version except those that an open finding lists. So a vote could accept what these count beyond their lists. */
+function otherFullFindings(
   x: Execution,
   cluster: ClusterRecord,
   { id, kind, subject, state }: Finding,
-): Finding | undefined {
-  if (x.appVersion < SINCE_VERSION.separateFindings || kind !== 'unattributed' || state !== 'CONFIRMED')
-    return undefined;
-  return openEpisodes(x, cluster.name, { finding: kind, subject }).find(
-    (other) => other.id < id && other.state === 'CONFIRMED' && other.objects.length >= FINDING_OBJECTS_MAX,
+): readonly Finding[] {
+  if (x.appVersion < SINCE_VERSION.separateFindings || kind !== 'unattributed' || state !== 'CONFIRMED') return [];
+  return openEpisodes(x, cluster.name, { finding: kind, subject }).filter(
+    (other) => other.id !== id && other.state === 'CONFIRMED' && other.objects.length >= FINDING_OBJECTS_MAX,
   );
 }

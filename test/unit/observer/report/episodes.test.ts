@@ -125,6 +125,14 @@ describe('unrelated bypasses keep their own objects and times (P4)', () => {
     ]);
   });
 
+  test('a further write of an earlier object lets no vote accept what a later finding cannot list', async () => {
+    const chain = guarded();
+    await observe(chain, [first]);
+    await observe(chain.advance(TEN_MINUTES), [...many, at('first', 900)]);
+    expect(ratify(chain, 1)).toBe('EXECUTED');
+    expect(new ClusterFindings(chain.app, CLUSTER).acceptedThrough(many.at(-1)?.uid)).toBe(10n);
+  });
+
   test('observers who disagree about the end of an incident follow the first report', async () => {
     const chain = guarded();
     await observe(chain, [first]);
