@@ -26,7 +26,11 @@ export const SERVICES: readonly Entry[] = [
   {
     kinds: ['EndpointSlice'],
     operations: WRITE,
-    changes: { fields: ['endpoints', 'ports', 'metadata.ownerReferences', 'metadata.generateName'], labels: ['*'], annotations: ['*'] },
+    changes: {
+      fields: ['endpoints', 'ports', 'metadata.ownerReferences', 'metadata.generateName'],
+      labels: ['*'],
+      annotations: ['*'],
+    },
     text: 'a built-in controller manages it, and each new address is that of a selected Pod, or is in the mirrored Endpoints',
     when: (slice) =>
       [SLICER, MIRRORER].includes(textAt(slice.write.before ?? slice.after, ...MANAGER)) &&
