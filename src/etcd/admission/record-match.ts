@@ -10,6 +10,8 @@ import {
   type AttestContext,
   type Review,
 } from '../../change/index.ts';
+import { matchedPolicies } from '../../governance/match.ts';
+import type { Policy } from '../../governance/policy.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -78,6 +80,14 @@ export function admits(
   const body = bodies.get(record);
   if (body === undefined || (subresource === '' && !isComplete(body.new))) return false;
   return rules.some((one) => showsSame(body, redactedPair(review, one), write));
+}
+
+/** The gate judges a generated Namespace by its prefix. But a sender can choose the "random" suffix, and so the name that a policy spells out. */
+export function escapesByGeneratedName(attributes: ChangeAttributes, policies: readonly Policy[]): boolean {
+  const { generatedName, group, resource, namespace, name } = attributes;
+  if (!generatedName || group !== '' || resource !== 'namespaces' || namespace === '') return false;
+  const judgedBy = matchedPolicies(policies, attributes);
+  return matchedPolicies(policies, { ...attributes, namespace: name }).some((policy) => !judgedBy.includes(policy));
 }
 
 /** The review may have defaults that the stored value lacks, another version of a custom resource, or fields of a newer Kubernetes. */

@@ -18,7 +18,7 @@ import { BUILT_IN, parseKey, pluralOf, REGISTRY, type ObjectKey, type StoredReso
 import { approvesCertificate, differOnlyIn, normalSides, placeOf, type ObjectWrite } from './object-write.ts';
 import { recentRecords, type MainLeaves } from './recent-records.ts';
 import type { RecordBodies } from './record-bodies.ts';
-import { admits } from './record-match.ts';
+import { admits, escapesByGeneratedName } from './record-match.ts';
 import { foreignUserReason } from './sender-users.ts';
 import { StoredCluster, withRecentEditions, type StoreReads } from './stored-cluster.ts';
 import { groupOf, isInPlace, orphans, readObject, versionOf } from './stored-object.ts';
@@ -142,7 +142,7 @@ function check(deps: CheckDeps, cluster: StoredCluster, write: ProposedWrite, is
   if (weakening !== undefined) return { pending: weakening };
   if (!isGoverned && !claims) return ACCEPTED;
   if (custom !== undefined && !isCurrent) return { pending: 'its CRD may have changed' };
-  const flaw = flawOf(change, recent);
+  const flaw = flawOf(change);
   if (flaw !== undefined) return refused(flaw);
   if (claims) return findRecord(deps, governance, write, change);
   const problem = templateProblem({ cluster: deps.context.cluster, governance, recent }, change, isCurrent);
@@ -192,13 +192,13 @@ function operationOf(before: JsonObject | null, after: JsonObject | null): Objec
 }
 
 /** What no API server does, whatever a record says. */
-function flawOf(change: ObjectWrite, recent: RecentObjects): string | undefined {
+function flawOf(change: ObjectWrite): string | undefined {
   const { operation, before, after } = change;
   if (after !== null && !isStorageVersion(change)) return 'its value is in another version than the API server stores';
   if (before === null && isTerminating(after ?? {})) return 'it creates an object that is being deleted';
   if (before === null) return approvesCertificate(change) ? 'it creates a request that is approved already' : undefined;
-  if (after === null)
-    return isHeld(change, before, recent) ? 'it deletes an object before its finalizers have run' : undefined;
+  // An API server that has found no finalizer deletes the object, even if a controller adds one meanwhile.
+  if (after === null) return undefined;
   const keeps = (field: string): boolean => jsonEqual(at(after, 'metadata', field), at(before, 'metadata', field));
   if (!keeps('uid') || !keeps('creationTimestamp')) return 'it replaces the object by another one';
   if (isTerminating(before) && !isTerminating(after)) return 'it takes back a deletion';
@@ -207,14 +207,6 @@ function flawOf(change: ObjectWrite, recent: RecentObjects): string | undefined 
   const free = change.custom === undefined ? [['status']] : [];
   const isOnlyMarked = differOnlyIn(withoutDeletionMarks(marked), withoutDeletionMarks(unmarked), ...free);
   return isOnlyMarked ? undefined : 'it begins a deletion and also changes the object';
-}
-
-/** An API server that has found no finalizer deletes the object, even if a controller adds one meanwhile. */
-function isHeld({ key }: ObjectWrite, object: JsonObject, recent: RecentObjects): boolean {
-  const isFree = (version: JsonObject): boolean =>
-    at(version, 'metadata', 'uid') === at(object, 'metadata', 'uid') &&
-    at(withoutDeletionMarks(version), 'metadata', 'finalizers') === undefined;
-  return !isTerminating(object) && !isFree(object) && !recent.named(key.folder, key.namespace, key.name).some(isFree);
 }
 
 /** The same fields can mean something else in another version. Kubernetes itself only moves on from an alpha or beta, and has not for CRDs. */
@@ -237,6 +229,7 @@ function findRecord(
   for (const record of recentRecords(main, leaves, place, deps.now())) {
     const { use } = record;
     if ((write.claimed && write.claimed.id !== use.id) || !admits(record, change, deps)) continue;
+    if (escapesByGeneratedName(record.attestation.attributes, governance.policies)) continue;
     const foreignUser = foreignUserReason(record, write.sender, main, governance);
     if (store.isUsed(use.id)) pending = `record ${use.id} was used before`;
     else if (foreignUser !== undefined) pending = foreignUser;

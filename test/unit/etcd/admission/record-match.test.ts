@@ -52,11 +52,18 @@ test('P1: a custom resource that is reviewed in another version than it is store
     expect(await verdictOf(signer, KEY, widget('v1', other))).toContain(NO_RECORD);
 });
 
+const namespace = (name: string) =>
+  objectOf('v1', 'Namespace', name, {
+    metadata: { generateName: 'shop-', labels: { 'kubernetes.io/metadata.name': name } },
+  });
+
+test('P1: a chosen suffix does not create the Namespace that a policy names', async () => {
+  const signer = await Signer.start([{ match: [{ ...SHOP.match[0], namespaces: ['shop-pgdb2'] }] }], { appVersion: 8 });
+  expect(await signer.review('namespaces', null, namespace('shop-pgdb2'))).toBe('ADMITTED');
+  expect(await verdictOf(signer, 'namespaces/shop-pgdb2', namespace('shop-pgdb2'))).toContain(NO_RECORD);
+});
+
 test('P1: a Namespace with a generated name needs the votes of its prefix, which then hold for another suffix', async () => {
-  const namespace = (name: string) =>
-    objectOf('v1', 'Namespace', name, {
-      metadata: { generateName: 'shop-', labels: { 'kubernetes.io/metadata.name': name } },
-    });
   const signer = await Signer.start([SHOP], { appVersion: 8 });
   expect(await signer.review('namespaces', null, namespace('shop-bbbbb'))).toBe('REFUSED');
   await signer.approve('namespaces', null, namespace('shop-bbbbb'));

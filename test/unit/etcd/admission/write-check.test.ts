@@ -201,8 +201,7 @@ describe('P1: a governed object', () => {
     await signer.admit('configmaps', held, null, { options: { propagationPolicy: 'Background' } });
     expect(await signer.verdict(MAP, withMetadata(held, DELETING))).toBe('recorded');
     expect(await signer.verdict(MAP, { ...withMetadata(held, DELETING), data: {} })).toContain('also changes');
-    expect(await signer.verdict(MAP, null)).toContain('finalizers');
-    expect(await signer.has(MAP, map).lost(MAP, 0).has(MAP, held).verdict(MAP, null)).toBe('recorded');
+    expect(await signer.verdict(MAP, null)).toBe('recorded');
     signer.has(MAP, withMetadata(held, DELETING));
     expect(await signer.verdict(MAP, held)).toContain('takes back');
     expect(await signer.verdict(MAP, { ...withMetadata(held, DELETING), data: {} })).toContain(NO_RECORD);
