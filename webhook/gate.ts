@@ -3,6 +3,7 @@ import type { Answer, Answered, ReviewHook } from './answer.ts';
 import { failureAnswer, handleReview } from './handle.ts';
 import { InFlightReviews } from './in-flight.ts';
 import type { WebhookLogger } from './options.ts';
+import { withReattestation } from './reattest.ts';
 import { peekUid, peekUser, type ReviewReader } from './review/read-review.ts';
 import type { StepContext } from './steps/step.ts';
 import { overloadedAnswer, withUnknown } from './messages.ts';
@@ -72,13 +73,23 @@ export class Gate implements ReviewHook {
     within: (user: string, work: () => Promise<Answer>) => Promise<Answer>,
   ): Promise<Answered> {
     const { reader, context, logger } = this.#deps;
+    const [appVersion, policies] = [context.ledger.appVersion(), context.policies?.()];
     const read = await reader.read(bytes, answerByMs, 'gate');
     if (!read.ok) {
       if (read.uid === '') throw read.error;
       return { uid: read.uid, answer: failureAnswer(read.error, logger) };
     }
     const { review } = read;
-    const answer = await within(review.subject.user, () => handleReview(review, answerByMs, context, logger));
+    // The open route spools what is not decided, and the bytes of a large review have moved to another thread.
+    const isRepeatable = context.route === 'closed' && !bytes.buffer.detached;
+    const answer = await within(review.subject.user, () =>
+      withReattestation(review, {
+        isOutdated: () =>
+          isRepeatable && (appVersion !== context.ledger.appVersion() || policies !== context.policies?.()),
+        readAgain: () => reader.read(bytes, answerByMs, 'gate'),
+        handle: (one) => handleReview(one, answerByMs, context, logger),
+      }),
+    );
     return { uid: review.subject.admissionUid, answer: withUnknown(answer, review.unknown) };
   }
 }
