@@ -94,6 +94,18 @@ async function decided(...what: string[]): Promise<void> {
 const expectSoon = (read: () => Promise<string>) =>
   expect.poll(async () => (await read()).trim(), { timeout: 60_000, interval: 500 });
 
+/** Lets the Service of webhook b lead only to this release, or again to all. */
+function routeWebhookB(release: string | null): Promise<string> {
+  const patch = JSON.stringify({ spec: { selector: { 'app.kubernetes.io/instance': release } } });
+  return kubectl('patch', ...NAMESPACE, 'service/kubectl-chain-hook-b', '--type=merge', `--patch=${patch}`);
+}
+
+async function restartDelta(): Promise<void> {
+  await kubectl('delete', 'pod', 'delta-0', ...NAMESPACE);
+  await kubectl('wait', ...NAMESPACE, '--for=create', 'pod/delta-0', '--timeout=60s');
+  await kubectl('wait', ...NAMESPACE, '--for=condition=Ready', 'pod/delta-0', '--timeout=120s');
+}
+
 describe('the chart', () => {
   test('is valid for Helm, and refuses values that cannot work', async () => {
     expect(await must('helm', 'lint', '--strict', chart, '--set=org=alpha')).toContain('0 chart(s) failed');
@@ -199,6 +211,9 @@ describe('the chart', () => {
     }
     const withKeys = (release: string, keys: string): Promise<string> =>
       helm('install', release, `--set=org=delta,cluster.hook=b,keysSecret=${keys}`, '--set-file=genesis=genesis.json');
+    // Two pods with one key take the peers from each other, so neither can decide a review. The API server keeps its connections until a pod ends.
+    await routeWebhookB('gamma');
+    await restartDelta();
     const { refused } = await underLoad('beside', async () => {
       expect(await withKeys('without', 'none')).toContain('kubectl create secret generic none');
       await withKeys('others', 'beta-keys');
@@ -209,16 +224,10 @@ describe('the chart', () => {
       await Promise.any(['delta-0', 'second-0'].map((pod) => shows('logs', pod, twice)));
     });
     expect(refused).toEqual([]);
-    // Two pods with one key take the peers from each other, and the one that stops may still be asked. So Helm writes only when it is gone.
-    await kubectl('scale', ...NAMESPACE, 'statefulset/second', '--replicas=0');
+    await must('helm', 'uninstall', 'second', 'without', 'others', ...NAMESPACE);
     await kubectl('wait', ...NAMESPACE, '--for=delete', 'pod/second-0', '--timeout=120s');
-    await admitted('alone');
-    await must('helm', 'uninstall', 'second', ...NAMESPACE, '--wait');
-    await Promise.all([
-      must('helm', 'uninstall', 'without', 'others', ...NAMESPACE),
-      kubectl('delete', 'pod', 'delta-0', ...NAMESPACE),
-    ]);
-    await kubectl('rollout', 'status', ...NAMESPACE, 'statefulset/delta', '--timeout=120s');
+    await restartDelta();
+    await routeWebhookB(null);
     // It signs again when the chain is some blocks further.
     const observes = async (): Promise<boolean> =>
       (await machine.run('kubectl', ['chain', 'status'])).err.includes('signs nothing');
