@@ -178,10 +178,10 @@ const stages = stagesOf(process.argv.slice(2));
 let built: Promise<unknown> | undefined;
 for (const [i, stage] of stages.entries()) {
   await (built ?? ensureBinaries(binariesFor(stage)));
-  // The slow unit tests wait for much of their time, so the programs of the next stage are built meanwhile.
-  built = stage === PARTS.rest[0] ? ensureBinaries(binariesFor(stages[i + 1] ?? [])) : undefined;
+  // A build has the lowest priority, so the binaries of the next stage use the CPU time that this one leaves.
+  built = ensureBinaries(binariesFor(stages[i + 1] ?? []));
   // Awaited above: a failed build must not end the tests that need none.
-  built?.catch(() => {});
+  built.catch(() => {});
   // Only the test of the release needs it, and reports a failure. The tests before that one mostly wait.
   if (binariesFor(stage).includes('cometbft-amd64')) ensureBinaries(['cometbft-arm64']).catch(() => {});
   await Promise.all(stage.map(runJob));
