@@ -7,6 +7,7 @@ import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { CHART } from './kubectl-chain/node/chart-files.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -72,6 +73,16 @@ const copiedDefinitions: Plugin = {
   },
 };
 
+/** The compiled plugin has no chart beside it. */
+const embeddedChart: Plugin = {
+  name: 'embedded-chart',
+  setup: (building) => {
+    building.onLoad({ filter: /node\/chart-files\.ts$/ }, () => ({
+      contents: `export const CHART = ${JSON.stringify(CHART)};`,
+    }));
+  },
+};
+
 /** Each entry point becomes a program of this name in the folder. */
 export async function compile(
   outFolder: string,
@@ -97,7 +108,7 @@ export async function compile(
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
     },
-    plugins: [oneLanguage, compiledWorkers, copiedDefinitions, ...plugins],
+    plugins: [oneLanguage, compiledWorkers, copiedDefinitions, embeddedChart, ...plugins],
     loader: { '.proto': 'copy' },
     logLevel: 'warning',
     metafile: true,

@@ -15,6 +15,7 @@ import { governCommands } from './govern/commands.ts';
 import { keyCommands } from './keys/commands.ts';
 import { meteringCommands } from './metering/commands.ts';
 import { storeCommands } from './store/commands.ts';
+import { nodeCommands } from './node/commands.ts';
 import { notaryCommands } from './notary/commands.ts';
 import { parameterCommands } from './parameters/commands.ts';
 import { policyCommands } from './policies/commands.ts';
@@ -55,7 +56,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],
   'Metering Commands:': [meteringCommands],
   'Emergency Commands:': [emergencyCommands],
-  'Installation and Health Commands:': [trialCommands, foundingCommands, gateCommands, statusCommands],
+  'Installation and Health Commands:': [trialCommands, nodeCommands, foundingCommands, gateCommands, statusCommands],
   'Key and Trust Commands:': [keyCommands],
   'Other Commands:': [shellCommands],
 };

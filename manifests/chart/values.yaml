@@ -48,6 +48,8 @@ observe:
 peerAddress: '' # chain.alpha.example:7000
 apiUrl: '' # https://chain.alpha.example:7001
 
+# Port for peers. The API has this + 1, metrics + 2, and CometBFT + 6.
+port: 7000
 # Port of the pod for the API server. 0: 10250, which managed control planes reach; an installed node keeps its port, and a genesis with rules before 8 gives 7003.
 webhookPort: 0
 
@@ -62,6 +64,8 @@ engine:
 service:
   type: ClusterIP # use LoadBalancer if other nodes run outside this cluster
   annotations: {}
+  # Also publish the webhook, on port + 3: for the failover of a hook that has nodes on hosts.
+  webhook: false
 
 storage:
   size: 10Gi
@@ -102,6 +106,11 @@ broker:
 logLevel: info
 # Environment of the node, as in a container. For a proxy: [{name: HTTPS_PROXY, value: 'http://proxy.example:3128'}, {name: NO_PROXY, value: $(KUBERNETES_SERVICE_HOST)}]
 env: []
+# Merged into node.yaml, for fields of docs/operate.md that have no value here: {cluster: {nodeAgents: [kwok]}}
+config: {}
+# Further volumes of the node's pod, and their mounts in its container.
+extraVolumes: []
+extraVolumeMounts: []
 
 networkPolicy:
   enabled: true

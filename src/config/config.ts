@@ -35,6 +35,8 @@ const seen = {
   podsRewritten: z.boolean().optional(),
   /** This node also applies approved releases there, with the same identity, which needs the right to do so. */
   apply: z.boolean().optional(),
+  /** Users that act as the kubelet of every node (kwok), as in the webhook configuration; none in production. */
+  nodeAgents: z.array(z.string().regex(/^[A-Za-z0-9:._@/+-]+$/, 'must be the name of a user')).optional(),
   /** How often to test that each hook refuses a change, and after which silence of a hook to report a finding. */
   canary: z
     .strictObject({
@@ -99,7 +101,7 @@ const engineSchema = z.strictObject({
 });
 
 /** Configuration of one organisation's node. Paths are relative to the configuration file. */
-const schema = z.strictObject({
+export const nodeConfigSchema = z.strictObject({
   apiVersion: apiVersionSchema,
   kind: z.literal('NodeConfig'),
   org: z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a lowercase RFC 1123 label'),
@@ -130,8 +132,8 @@ const schema = z.strictObject({
             .max(1024 * 1024 * 1024),
         })
         .optional(),
-      /** Users that act as the kubelet of every node (kwok), as in the webhook configuration; none in production. */
-      nodeAgents: z.array(z.string().regex(/^[A-Za-z0-9:._@/+-]+$/, 'must be the name of a user')).optional(),
+      /** The default for every cluster that names none. */
+      nodeAgents: seen.nodeAgents,
     })
     .optional(),
   /** The cluster that this node answers for. Without a kubeconfig or ServiceAccount, it does not observe it. */
@@ -160,10 +162,13 @@ const schema = z.strictObject({
   log: logSchema,
 });
 
-export type NodeConfig = z.infer<typeof schema> & { readonly file: string };
+export type NodeConfig = z.infer<typeof nodeConfigSchema> & { readonly file: string };
 export type StoreSettings = z.infer<typeof storeSchema>;
 export type EngineSettings = z.infer<typeof engineSchema>;
 export type ClusterSettings = NonNullable<NodeConfig['cluster']>;
+
+export const nodeAgentsOf = ({ cluster, webhook }: NodeConfig): readonly string[] =>
+  cluster?.nodeAgents ?? webhook?.nodeAgents ?? [];
 
 /** The files of the store, which takes the place of etcd. */
 export const storeDirOf = (dataDir: string): string => resolve(dataDir, 'store');
@@ -209,7 +214,7 @@ export function readConfigFile<T>(
 /** Throws the errors of `readConfigFile`. */
 export function readNodeConfig(path: string): NodeConfig {
   const absolute = resolve(path);
-  const { config, fail } = readConfigFile('NodeConfig', absolute, schema);
+  const { config, fail } = readConfigFile('NodeConfig', absolute, nodeConfigSchema);
   const { webhook, cluster, observe } = config;
   if (webhook && (webhook.clientCa === undefined) === (webhook.pathSecretFile === undefined))
     fail(['webhook'], 'give exactly one of clientCa and pathSecretFile');
@@ -225,7 +230,7 @@ export function readNodeConfig(path: string): NodeConfig {
   return Object.freeze({ ...absolutePaths(config, dirname(absolute)), file: absolute });
 }
 
-function absolutePaths(config: z.infer<typeof schema>, base: string): z.infer<typeof schema> {
+function absolutePaths(config: z.infer<typeof nodeConfigSchema>, base: string): z.infer<typeof nodeConfigSchema> {
   const at = (path: string): string => (isAbsolute(path) ? path : resolve(base, path));
   const pair = <T extends { key: string; certificate: string }>(part: T): T => ({
     ...part,

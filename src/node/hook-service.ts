@@ -14,7 +14,7 @@ import { hookLedgers } from './hook-ledgers.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { CommandLines } from '../../webhook/ledger/command-lines.ts';
-import type { NodeConfig } from '../config/config.ts';
+import { nodeAgentsOf, type NodeConfig } from '../config/config.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { NodeIdentity } from '../config/identity.ts';
 import { bindAddress, listening } from '../config/listen.ts';
@@ -70,6 +70,8 @@ export class HookService {
   #summary: NodeJS.Timeout | undefined;
   #askedSinceMs: number | null = null;
   #leftHookMs: number | undefined;
+  #awaitsHook = false;
+  #lateStart: Promise<void> | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -82,8 +84,11 @@ export class HookService {
     if (webhook === undefined || cluster === undefined || tls === null) return;
     const name = cluster.name as ClusterId;
     const hookName = this.#hookOf(name);
+    // The block that gives a joining node its hook may be one that it has yet to fetch.
+    this.#awaitsHook = hookName === null && config.joining;
+    if (this.#awaitsHook) return;
     if (hookName === null) throw new ChainError('NODE_NO_HOOK', { org: self.org, cluster: name });
-    const exclusions = webhook.nodeAgents === undefined ? {} : { nodeAgents: webhook.nodeAgents };
+    const exclusions = { nodeAgents: nodeAgentsOf(config) };
     const left = operatorsOf(this.#deps.host.app, name);
     const operators = (): readonly OperatorWrites[] => left().known;
     const policies = policiesOf(this.#deps.host.app);
@@ -128,6 +133,11 @@ export class HookService {
     await listening('the webhook', webhook.listen, this.#webhook.listen(bindAddress(webhook.listen)));
   }
 
+  /** Starts the webhook of a joining node once the chain names it. Throws NODE_PORT_IN_USE. */
+  async onCommitted(): Promise<void> {
+    if (this.#awaitsHook) await (this.#lateStart = this.start());
+  }
+
   /** Submits changes for a decision; undefined while this node answers no hook. */
   get admission(): AdmissionLedger | undefined {
     return this.#admission;
@@ -135,6 +145,8 @@ export class HookService {
 
   /** Requests in progress are still answered. */
   async stop(): Promise<void> {
+    this.#awaitsHook = false;
+    await this.#lateStart;
     clearInterval(this.#summary);
     // Failovers must see that this node is not ready before it stops accepting requests.
     if (this.#webhook !== undefined) await sleep(unreadySeenMs);

@@ -314,6 +314,7 @@ export class ChainNode {
     if (executed.proposals.length > 0) this.#offChain.bodies.consider(executed.proposals);
     this.#offChain.retention.onCommitted(executed);
     for (const observer of this.#observers) observer.poke();
+    this.#hook.onCommitted().catch(this.#options.fatal);
   }
 
   onHistoryComplete(): void {

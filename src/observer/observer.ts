@@ -20,7 +20,7 @@ import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservedResult } from '../modules/admission/types.ts';
 import type { ObservedApprovals } from './drift/observed-approvals.ts';
 import { attestationAt } from '../views/stored-leaf.ts';
-import type { NodeConfig } from '../config/config.ts';
+import { nodeAgentsOf, type NodeConfig } from '../config/config.ts';
 import { BaselineReporter, type BaselineReport } from './baseline/baseline-reporter.ts';
 import { BypassDetector, type BypassOutputs } from './bypass-detector.ts';
 import { PendingDecisions } from './persistence/pending-decisions.ts';
@@ -126,7 +126,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
   const findings = new ClusterFindings(reader, cluster);
   const namespaces = (): readonly string[] | undefined => findings.namespaces();
   const isObserver = (): boolean => findings.isObserver(org);
-  const settings = config.webhook?.nodeAgents === undefined ? {} : { nodeAgents: config.webhook.nodeAgents };
+  const settings = { nodeAgents: nodeAgentsOf(config) };
   const writeCheck = new ControllerWriteCheck({
     resourceOf: (apiVersion, kind) => persistence.watches.resourceOf(apiVersion, kind),
     live: (resource, name) => readObject(http, resource, name),

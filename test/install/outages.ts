@@ -64,18 +64,16 @@ export async function drain(site: Site): Promise<void> {
 }
 
 export async function wrongImage(site: Site): Promise<void> {
-  const setImage = async (image: string): Promise<void> => {
-    for (const who of site.operators)
-      await site.people.must(who, `kubectl chain join production.invitation.json --image=${image} --yes`);
-  };
+  const join = (image: string): string => `kubectl chain join production.invitation.json --image=${image} --yes`;
   const cannotPull = /ErrImagePull|ImagePullBackOff/g;
-  await setImage('localhost/none:1');
+  assert.match((await run(site, join('localhost/none:1'))).out, /cannot run the image[^]*Nothing was changed/);
+  await must(site, 'kubectl set image statefulsets --all "*=localhost/none:1" -n chain');
   await untilAllPods(site, cannotPull);
   await assertDown(site);
   // The budget does not hold pods that cannot start.
   await must(site, `${drainCommand('')} && kubectl uncordon node1`);
   await untilAllPods(site, cannotPull);
-  await setImage(defaultImage);
+  for (const who of site.operators) await site.people.must(who, join(defaultImage));
   await assertRepaired(site);
 }
 

@@ -5,7 +5,7 @@ import { buildPrograms } from '../../cmd/build.ts';
 import { withLock } from '../control-plane/lock.ts';
 import { ROOT } from './paths.ts';
 
-const SOURCES = ['cmd', 'src', 'webhook', 'package-lock.json'];
+const SOURCES = ['cmd', 'src', 'webhook', 'manifests/chart', 'package-lock.json'];
 const CACHE = join(ROOT, 'node_modules', '.cache');
 const FOLDER = join(CACHE, 'programs');
 /** A playground that is still running may load parts of older ones. */

@@ -5,19 +5,21 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import type { HookGroup } from '../committee/genesis-plan.ts';
 import { observerRole } from '../gate/observer-rbac.ts';
+import {
+  hookName,
+  podWebhookPort,
+  portsFrom,
+  EVICT_UNHEALTHY,
+  NODE_LABEL,
+  podSecurity,
+  RESTRICTED,
+  spreadOverMachines,
+} from '../node/objects/parts.ts';
+import { hookObjects } from '../node/objects/shared.ts';
+import { DEFAULT_VALUES } from '../node/values.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { isOnHost, refuse, type NodeSecrets, type Request } from './exchange.ts';
-import { hookName, podWebhookPort, portsFrom } from './layout.ts';
-import {
-  applyAll,
-  evictUnhealthy,
-  hookLabel,
-  namespaceManifest,
-  nodeLabel,
-  podSecurity,
-  restricted,
-  spreadOverMachines,
-} from './pod-node.ts';
+import { applyAll, namespaceManifest } from './pod-node.ts';
 
 const rbac = 'rbac.authorization.k8s.io';
 const tokenMaxMs = 60_000;
@@ -88,14 +90,11 @@ async function secretValue(kube: KubeApi, namespace: string, name: string, key: 
 /** The Service leads to the ready nodes if all are pods, and otherwise to a failover that knows which are ready. */
 function hookManifests(side: ClusterSide, hook: HookGroup, path: string, failoverPort: number): readonly object[] {
   const nodes = side.requests.filter(({ node }) => hook.orgs.includes(node.org));
-  const metadata = { name: hookName(hook.name), namespace: side.namespace, labels: nodeLabel };
+  const metadata = { name: hookName(hook.name), namespace: side.namespace, labels: NODE_LABEL };
   const failover = { 'app.kubernetes.io/name': 'kubectl-chain-failover', 'kubectl-chain.dev/failover': hook.name };
   const hasHosts = nodes.some(isOnHost);
-  const selector = hasHosts ? failover : { [hookLabel]: hook.name };
-  const ports = [{ name: 'webhook', port: 443, targetPort: 'webhook' }];
   return [
-    { apiVersion: 'v1', kind: 'Secret', metadata, data: { path: Buffer.from(path).toString('base64') } },
-    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector, ports } },
+    ...hookObjects(side.namespace, hook.name, path, hasHosts ? failover : undefined),
     ...(hasHosts ? failoverManifests(side, metadata, failover, nodes, failoverPort) : []),
   ];
 }
@@ -119,12 +118,12 @@ function failoverManifests(
     ports: [{ name: 'webhook', containerPort: failoverPort }],
     readinessProbe: { tcpSocket: { port: 'webhook' }, periodSeconds: 2 },
     resources: { requests: { cpu: '20m', memory: '64Mi' } },
-    securityContext: restricted,
+    securityContext: RESTRICTED,
     volumeMounts: [{ name: 'config', mountPath: '/config', readOnly: true }],
   };
   const spec = {
     automountServiceAccountToken: false,
-    securityContext: podSecurity(isOpenShift),
+    securityContext: podSecurity({ ...DEFAULT_VALUES, assignedIds: isOpenShift }),
     topologySpreadConstraints: spreadOverMachines(labels),
     containers: [container],
     volumes: [{ name: 'config', configMap: { name: metadata.name } }],
@@ -139,7 +138,7 @@ function failoverManifests(
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata,
-      spec: { maxUnavailable: 1, selector, ...evictUnhealthy },
+      spec: { maxUnavailable: 1, selector, ...EVICT_UNHEALTHY },
     },
     {
       apiVersion: 'apps/v1',
@@ -153,7 +152,7 @@ function failoverManifests(
 /** `install` creates both roles. */
 function accessManifests({ namespace, canaries }: ClusterSide, request: Request): readonly object[] {
   const { org } = request.node;
-  const metadata = { name: `${observerRole}-${namespace}-${org}`, labels: nodeLabel };
+  const metadata = { name: `${observerRole}-${namespace}-${org}`, labels: NODE_LABEL };
   const binding = (kind: string): object => ({
     apiVersion: `${rbac}/v1`,
     kind: `${kind}Binding`,
@@ -163,12 +162,12 @@ function accessManifests({ namespace, canaries }: ClusterSide, request: Request)
   });
   const annotations = { 'kubernetes.io/service-account.name': org };
   const account = [
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: org, namespace, labels: nodeLabel } },
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: org, namespace, labels: NODE_LABEL } },
     {
       apiVersion: 'v1',
       kind: 'Secret',
       type: 'kubernetes.io/service-account-token',
-      metadata: { name: tokenName(org), namespace, labels: nodeLabel, annotations },
+      metadata: { name: tokenName(org), namespace, labels: NODE_LABEL, annotations },
     },
   ];
   return [...(isOnHost(request) ? account : []), binding('ClusterRole'), binding('Role')];

@@ -9,6 +9,7 @@ import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
+import { hookHost } from '../node/objects/parts.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { createClusterSide, observerAccess } from './cluster-side.ts';
@@ -22,7 +23,7 @@ import {
   type Terms,
 } from './exchange.ts';
 import { namedNamespaces, type GatePlanOptions } from './gate-plan.ts';
-import { defaultImage, foundingFolder, hookHost, namespaceOf } from './layout.ts';
+import { defaultImage, foundingFolder, namespaceOf } from './layout.ts';
 
 export interface FoundOptions extends GatePlanOptions {
   readonly image?: string;

@@ -5,19 +5,23 @@ import { parseDocument, stringify } from 'yaml';
 import { decodePrivateKeyPem } from '../../../src/crypto/index.ts';
 import { keygenOnce } from '../../../src/operate/keygen-once.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
+import { hookHost, portsFrom } from '../node/objects/parts.ts';
+import { engineConfig, nodeConfig, type NodeLayout } from '../node/objects/node-config.ts';
+import { valuesWith } from '../node/values.ts';
 import { readText } from '../terminal/files.ts';
 import { writePrivately } from '../terminal/home.ts';
 import { openSecrets, refuse, requestText, type Invitation, type NodeSecrets } from './exchange.ts';
-import {
-  engineConfig,
-  foundingFolder,
-  hookHost,
-  nodeConfig,
-  portsFrom,
-  type Duties,
-  type HostSettings,
-} from './layout.ts';
+import { dutyValues, foundingFolder, type Duties, type HostSettings } from './layout.ts';
 import { newSealingKey, publicSealingKey } from './sealed-box.ts';
+
+const HOST_LAYOUT: NodeLayout = {
+  keysDir: 'keys',
+  tlsDir: 'tls',
+  dataDir: 'data',
+  pathSecretFile: 'hook-path',
+  metricsHost: '127.0.0.1',
+  access: { kubeconfig: 'observer.kubeconfig' },
+};
 
 const sealingKeyFile = (dir: string): string => join(dir, 'keys', 'sealing.pem');
 
@@ -84,11 +88,17 @@ export async function configureHost(
     writePrivately(join(dir, 'observer.kubeconfig'), stringify(kubeconfigOf(secrets)));
   }
   const file = join(dir, 'node.yaml');
-  const access = { kubeconfig: 'observer.kubeconfig' };
-  const paths = { keys: '', data: 'data', hookPath: 'hook-path', metricsHost: '127.0.0.1', access };
-  if (!existsSync(file)) writePrivately(file, stringify(nodeConfig(settings, duties, paths)));
+  if (!existsSync(file)) writePrivately(file, stringify(hostConfig(settings, duties)));
   else if (settings.hasCometbft) addEngine(file, settings.port);
   return file;
+}
+
+function hostConfig({ org, port, hasCometbft }: HostSettings, duties: Duties): object {
+  const values = valuesWith(
+    { org, port, engine: { cometbft: hasCometbft }, cluster: { name: '' } },
+    dutyValues(duties),
+  );
+  return nodeConfig({ ...values, webhookPort: portsFrom(port).webhook }, HOST_LAYOUT);
 }
 
 function addEngine(file: string, port: number): void {

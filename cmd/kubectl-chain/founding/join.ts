@@ -19,17 +19,8 @@ import {
   type NodeSecrets,
 } from './exchange.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
-import {
-  acceptedFile,
-  defaultImage,
-  defaultImageWithCometbft,
-  foundingFolder,
-  preparedNodes,
-  rememberNode,
-  type Duties,
-  type PreparedNode,
-} from './layout.ts';
-import { configurePod } from './pod-node.ts';
+import { acceptedFile, foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
+import { configurePod, updateOnlyPod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
 import { describeInvitation } from './terms.ts';
 
@@ -74,9 +65,11 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
   const nodes = nodesToConfigure(home, invitation);
   await trust(terminal, invitation, options);
   writePrivately(acceptedFile(home, hash), invitationText({ ...content, secrets: {} }));
+  if (nodes.length === 0 && (options.image ?? options.cometbft) !== undefined)
+    await updateOnlyPod(terminal, new KubeApi(terminal, options), content, options);
   const steps = [];
   for (const { node, duties, secrets } of nodes) {
-    let settings: PreparedNode['settings'] = {
+    const settings: PreparedNode['settings'] = {
       ...node.settings,
       ...(options.cometbft === true && { hasCometbft: true }),
     };
@@ -87,10 +80,9 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
       const file = await configureHost(home, settings, duties, secrets);
       steps.push(`Next, start the node, or let systemd do it:\n  chain-node start --config ${file}\n${then}\n`);
     } else {
-      const needsOther = settings.hasCometbft === true && settings.image === defaultImage;
-      settings = { ...settings, image: options.image ?? (needsOther ? defaultImageWithCometbft : settings.image) };
       const context = options.context ?? settings.context;
-      await configurePod(new KubeApi(terminal, context === '' ? options : { ...options, context }), settings, duties);
+      const kube = new KubeApi(terminal, context === '' ? options : { ...options, context });
+      await configurePod(terminal, kube, settings, duties, options);
       steps.push(`The pod of ${settings.org} starts. ${then} Next, watch it:\n  kubectl chain status\n`);
     }
     rememberNode(home, { ...node, settings, joined: hash });

@@ -11,35 +11,10 @@ import { readIfExists, writePrivately } from '../terminal/home.ts';
 
 export const clusterName = 'main';
 export const defaultImage = `kubectl-chain:${version}`;
-export const defaultImageWithCometbft = `${defaultImage}-cometbft`;
 export const firstPort = 7000;
-/** The kubelet's port, which the default firewalls of EKS and of private GKE clusters open to the control plane. */
-export const podWebhookPort = 10250;
-
-export const portsFrom = (peer: number): Readonly<Record<'peer' | 'api' | 'metrics' | 'webhook', number>> => ({
-  peer,
-  api: peer + 1,
-  metrics: peer + 2,
-  webhook: peer + 3,
-});
-
-/** The ports on which a node listens. The Service of a pod has those of `portsFrom`. */
-export const listenPorts = ({ port, webhookPort }: NodeSettings): ReturnType<typeof portsFrom> => ({
-  ...portsFrom(port),
-  ...(webhookPort !== undefined && { webhook: webhookPort }),
-});
-
-/** The two before it are those of the broker and the store. */
-export const cometbftPortFrom = (peer: number): number => peer + 6;
-
-/** `engine` in node.yaml. For Go, this address includes IPv6 where there is any. */
-export const engineConfig = (peer: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peer)}` });
 
 export const namespaceOf = ({ chainNamespace = 'chain' }: GlobalOptions): string =>
   checkedLabel('--chain-namespace', chainNamespace);
-
-/** Of its Service and its Secret, as in the chart. */
-export const hookName = (hook: string): string => `kubectl-chain-hook-${hook}`;
 
 export function checkedLabel(what: string, name: string): string {
   if (LABEL_PATTERN.test(name)) return name;
@@ -119,42 +94,9 @@ export interface Duties {
   readonly cluster: { readonly name: string; readonly hook: string; readonly podsRewritten: boolean } | undefined;
 }
 
-interface NodePaths {
-  /** With `keys` and `tls`; empty, or ends with a slash. */
-  readonly keys: string;
-  readonly data: string;
-  readonly hookPath: string;
-  readonly metricsHost: string;
-  readonly access: object;
-}
-
-export function nodeConfig(settings: NodeSettings, duties: Duties | undefined, paths: NodePaths): object {
-  const { org, port, hasCometbft } = settings;
-  const ports = listenPorts(settings);
-  const server = (name: keyof typeof ports): object => ({
-    listen: `[::]:${ports[name]}`,
-    key: `${paths.keys}tls/${name}.key`,
-    certificate: `${paths.keys}tls/${name}.crt`,
-  });
-  const cluster = duties?.cluster;
-  return {
-    apiVersion: 'kubectl-chain.dev/v1alpha1',
-    kind: 'NodeConfig',
-    org,
-    genesisFile: 'genesis.json',
-    dataDir: paths.data,
-    joining: duties?.isJoining ?? false,
-    keys: Object.fromEntries(['vote', 'tx', 'checkpoint'].map((key) => [key, `${paths.keys}keys/${key}.pem`])),
-    peer: server('peer'),
-    api: server('api'),
-    metrics: { listen: `${paths.metricsHost}:${ports.metrics}` },
-    ...(cluster && {
-      webhook: { ...server('webhook'), pathSecretFile: paths.hookPath },
-      cluster: { name: cluster.name, podsRewritten: cluster.podsRewritten, ...paths.access },
-    }),
-    ...(hasCometbft && { engine: engineConfig(port) }),
-  };
-}
-
-/** The hook's name is in the certificate of each node that answers it. */
-export const hookHost = (hook: string, namespace: string): string => `${hookName(hook)}.${namespace}.svc`;
+/** The values of the chart that follow from the duties. */
+export const dutyValues = ({ genesis, isJoining, cluster }: Duties): object => ({
+  genesis,
+  joining: isJoining,
+  cluster,
+});

@@ -8,13 +8,13 @@ import { standInReview } from '../config/stand-in-review.ts';
 import { warnOfMissing } from '../govern/namespaces.ts';
 import { planPolicies, type GovernOptions } from '../govern/plan-policies.ts';
 import { standardSpec } from '../govern/standard-spec.ts';
+import { isOpenShift } from '../node/plan.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
 import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
-import { isOpenShift } from './pod-node.ts';
 import { describeTerms } from './terms.ts';
 
 type Options = GatePlanOptions & GovernOptions;

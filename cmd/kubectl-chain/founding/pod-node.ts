@@ -1,54 +1,23 @@
-/** A node as a pod, with the names and folders of the chart. It creates its keys on its volume: in a Secret, every observer could read them. */
-import { createHash } from 'node:crypto';
-import { stringify } from 'yaml';
+/** The two steps in which `prepare` and `join` install a node as a pod. After the first, its settings are those in the cluster. */
 import { textAt } from '../../../src/change/json.ts';
-import type { ConfigMap, Container, Pod, Service, StatefulSet } from '../../../src/kube/objects.ts';
+import type { Pod } from '../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { applyNode } from '../node/apply.ts';
+import { changeNode } from '../node/change.ts';
+import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
+import { imageOf, portsFrom } from '../node/objects/parts.ts';
+import { testImage } from '../node/preflight.ts';
+import { failureOf, pollUntil, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
+import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } from '../node/values.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse } from './exchange.ts';
-import {
-  cometbftPortFrom,
-  hookHost,
-  hookName,
-  listenPorts,
-  nodeConfig,
-  portsFrom,
-  type Duties,
-  type PodSettings,
-} from './layout.ts';
+import { dutyValues, type Duties, type PodSettings } from './layout.ts';
 
-export const nodeLabel = { 'app.kubernetes.io/name': 'kubectl-chain' };
-export const hookLabel = 'kubectl-chain.dev/hook';
-const revisionAnnotation = 'kubectl-chain.dev/configuration';
-const pollEveryMs = 1_000;
-/** The cluster may have to create a machine and a volume, and pull the image. */
-const startMaxMs = 240_000;
-
-export const restricted = {
-  allowPrivilegeEscalation: false,
-  readOnlyRootFilesystem: true,
-  capabilities: { drop: ['ALL'] },
-};
-
-/** OpenShift assigns ids from the range of the namespace, and refuses a pod that asks for others. */
-export const podSecurity = (isOpenShift: boolean): object => ({
-  runAsNonRoot: true,
-  ...(!isOpenShift && { runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, fsGroupChangePolicy: 'OnRootMismatch' }),
-  seccompProfile: { type: 'RuntimeDefault' },
-});
-
-export const spreadOverMachines = (matchLabels: Readonly<Record<string, string>>) => [
-  {
-    maxSkew: 1,
-    topologyKey: 'kubernetes.io/hostname',
-    whenUnsatisfiable: 'ScheduleAnyway',
-    labelSelector: { matchLabels },
-  },
-];
-
-/** For a disruption budget. By default, a pod that cannot start blocks the drain of its machine. */
-export const evictUnhealthy = { unhealthyPodEvictionPolicy: 'AlwaysAllow' };
+interface PodFlags {
+  readonly image?: string;
+  readonly cometbft?: boolean;
+}
 
 export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
   const args = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
@@ -61,9 +30,23 @@ export const namespaceManifest = (name: string): object => ({
   metadata: { name },
 });
 
-export async function isOpenShift(kube: KubeApi): Promise<boolean> {
-  const groups = ((await kube.get('/apis'))?.['groups'] ?? []) as readonly JsonObject[];
-  return groups.some((group) => textAt(group, 'name') === 'security.openshift.io');
+function preparedValues(settings: PodSettings): object {
+  const { org, host, port, votesRequired, hasCometbft } = settings;
+  const ports = portsFrom(port);
+  return {
+    org,
+    image: imageValues(settings.image, hasCometbft),
+    members: Object.fromEntries(settings.members.entries()),
+    votesRequired,
+    peerAddress: `${host}:${port}`,
+    apiUrl: `https://${host}:${ports.api}`,
+    port,
+    webhookPort: settings.webhookPort ?? ports.webhook,
+    cluster: { name: '', podsRewritten: settings.isOpenShift },
+    engine: { cometbft: hasCometbft },
+    service: { type: host.endsWith('.svc') ? 'ClusterIP' : 'LoadBalancer', webhook: true },
+    storage: { storageClassName: settings.storageClass },
+  };
 }
 
 /** Starts the pod, which waits for its genesis, and returns its descriptor. */
@@ -71,21 +54,22 @@ export async function preparePod(terminal: Terminal, kube: KubeApi, settings: Po
   const { org, namespace } = settings;
   const classes = ((await kube.get('/apis/storage.k8s.io/v1/storageclasses'))?.['items'] ?? []) as JsonObject[];
   checkStorageClass(classes, settings.storageClass);
-  await applyAll(kube, [namespaceManifest(namespace), ...nodeManifests(settings, undefined)]);
-  await deleteStuckPod(kube, settings, undefined);
+  const [installed] = await installedNodes(kube, namespace, org);
+  if (installed?.isHelmManaged === true)
+    refuse(
+      `Helm manages the node ${namespace}/${org}`,
+      'Go on as in docs/chart.md, or choose another --chain-namespace.',
+    );
+  const values = patched(installed?.values ?? DEFAULT_VALUES, { members: null }, preparedValues(settings));
+  const node = { name: org, namespace, values };
+  await applyNode(terminal, kube, node);
   terminal.stderr(`waiting for pod ${namespace}/${org}-0 to create its keys\n`);
-  const untilMs = terminal.nowMs() + startMaxMs;
-  for (;;) {
-    const pod = await kube.get(`/api/v1/namespaces/${namespace}/pods/${org}-0`);
-    const isCurrent = textAt(pod, 'metadata', 'annotations', revisionAnnotation) === revisionOf(settings, undefined);
-    if (isCurrent && hasKeys(pod, settings)) break;
-    if (terminal.nowMs() > untilMs)
-      refuse(
-        `pod ${namespace}/${org}-0 has not started within ${startMaxMs / 1000} s`,
-        `See why with \`kubectl describe pod ${org}-0 -n ${namespace}\`, and run this command again.`,
-      );
-    await terminal.sleep(pollEveryMs);
-  }
+  const isDone = async (): Promise<boolean> => hasKeys((await rolloutOf(kube, node))?.updated, settings);
+  if (!(await pollUntil(terminal, START_TIMEOUT_MS, isDone)))
+    refuse(
+      `pod ${namespace}/${org}-0 has not started within ${START_TIMEOUT_MS / 1000} s`,
+      `See why with \`kubectl describe pod ${org}-0 -n ${namespace}\`, and run this command again.`,
+    );
   const log = await kube.run(['logs', `${org}-0`, '--container=keys', `--namespace=${namespace}`]);
   return Buffer.from(log).toString('utf8').trim();
 }
@@ -102,193 +86,62 @@ function checkStorageClass(classes: readonly JsonObject[], wanted: string | unde
     );
 }
 
-interface KeysContainer {
-  readonly state?: {
-    readonly waiting?: { readonly reason?: string; readonly message?: string };
-    readonly terminated?: { readonly exitCode: unknown };
-  };
-  readonly lastState?: { readonly terminated?: { readonly message?: string } };
-}
-
-function hasKeys(pod: JsonObject | undefined, { org, image }: PodSettings): boolean {
-  const status = (pod?.['status'] ?? {}) as { readonly initContainerStatuses?: readonly KeysContainer[] };
-  const { state, lastState } = status.initContainerStatuses?.[0] ?? {};
-  const { reason = '', message = '' } = state?.waiting ?? {};
-  if (/Image/.test(reason))
+function hasKeys(pod: Pod | undefined, { org, image }: PodSettings): boolean {
+  const failure = failureOf(pod);
+  if (failure === undefined)
+    return pod?.status?.initContainerStatuses?.find(({ name }) => name === 'keys')?.state?.terminated?.exitCode === 0;
+  if (/^\w*Image/.test(failure))
     refuse(
-      `the cluster cannot pull the image ${image}: ${message}`,
+      `the cluster cannot pull the image ${image}: ${failure}`,
       'Load it into the cluster or push it to your registry (docs/packages.md), and run this command again with --image.',
     );
-  if (reason === 'CrashLoopBackOff')
-    refuse(
-      `the pod of ${org} cannot create its keys: ${lastState?.terminated?.message ?? message}`,
-      'Correct this, and run the command again. The image must have the version of this plugin.',
-    );
-  return String(state?.terminated?.exitCode) === '0';
+  return refuse(
+    `the pod of ${org} cannot create its keys: ${failure}`,
+    'Correct this, and run the command again. The image must have the version of this plugin.',
+  );
 }
 
-/** Restarts the pod with its genesis. One budget lets drains evict one node of the namespace at a time. */
-export async function configurePod(kube: KubeApi, settings: PodSettings, duties: Duties): Promise<void> {
-  const { namespace } = settings;
-  const selector = 'labelSelector=app.kubernetes.io%2Fname%3Dkubectl-chain';
-  const nodes = (await kube.get(`/apis/apps/v1/namespaces/${namespace}/statefulsets?${selector}`))?.['items'] ?? [];
-  const budget = {
-    apiVersion: 'policy/v1',
-    kind: 'PodDisruptionBudget',
-    metadata: { name: 'kubectl-chain', namespace, labels: nodeLabel },
-    spec: {
-      minAvailable: Math.max(0, (nodes as unknown[]).length - 1),
-      selector: { matchLabels: nodeLabel },
-      ...evictUnhealthy,
-    },
-  };
-  await applyAll(kube, [budget, ...nodeManifests(settings, duties)]);
-  await deleteStuckPod(kube, settings, duties);
+function withFlags(values: NodeValues, { image, cometbft = values.engine.cometbft }: PodFlags): NodeValues {
+  return patched(values, { engine: { cometbft }, ...(image !== undefined && { image: imageValues(image, cometbft) }) });
 }
 
-/** With the feature MaxUnavailableStatefulSet, Kubernetes never replaces an outdated pod that is not ready, as after a wrong image. */
-async function deleteStuckPod(kube: KubeApi, settings: PodSettings, duties: Duties | undefined): Promise<void> {
+/** Gives the pod its genesis. A pod that has it keeps its duties, which votes may have changed since. */
+export async function configurePod(
+  terminal: Terminal,
+  kube: KubeApi,
+  settings: PodSettings,
+  duties: Duties,
+  flags: PodFlags,
+): Promise<void> {
   const { org, namespace } = settings;
-  const pod = (await kube.get(`/api/v1/namespaces/${namespace}/pods/${org}-0`)) as Pod | undefined;
-  if (pod === undefined || pod.status?.containerStatuses?.every(({ ready }) => ready) === true) return;
-  const { annotations, labels, deletionTimestamp } = pod.metadata ?? {};
-  if (deletionTimestamp !== undefined || annotations?.[revisionAnnotation] === revisionOf(settings, duties)) return;
-  // By its revision, because its successor has the same name.
-  const outdated = `--selector=controller-revision-hash=${labels?.['controller-revision-hash']}`;
-  await kube.run(['delete', 'pod', outdated, `--namespace=${namespace}`, '--wait=false', '--ignore-not-found']);
+  const [installed] = await installedNodes(kube, namespace, org);
+  if (installed?.values.genesis === duties.genesis) return updatePod(terminal, kube, installed, flags);
+  if (installed !== undefined && installed.values.genesis !== '')
+    refuse(`the node ${namespace}/${org} belongs to another chain`, 'Check the kube context (--context).');
+  const before = installed?.values ?? valuesWith(preparedValues(settings));
+  const node = { name: org, namespace, values: withFlags(patched(before, dutyValues(duties)), flags) };
+  if (imageOf(node.values) !== imageOf(before)) await testImage(terminal, kube, node, START_TIMEOUT_MS);
+  await applyNode(terminal, kube, node);
 }
 
-const revisionOf = (settings: PodSettings, duties: Duties | undefined): string =>
-  createHash('sha256')
-    .update(JSON.stringify([settings, duties]))
-    .digest('hex');
-
-const portsOf = ({ port, hasCometbft }: PodSettings) => ({
-  ...portsFrom(port),
-  ...(hasCometbft && { cometbft: cometbftPortFrom(port) }),
-});
-
-function nodeManifests(settings: PodSettings, duties: Duties | undefined): readonly object[] {
-  const { org, namespace, members, storageClass } = settings;
-  const hook = duties?.cluster?.hook;
-  const selector = { ...nodeLabel, 'app.kubernetes.io/instance': org };
-  const metadata = { name: org, namespace, labels: selector };
-  const access = { serviceAccount: true };
-  const paths = { keys: '/data/node/', data: '/data/store', hookPath: '/hook/path', metricsHost: '[::]', access };
-  const files: ConfigMap = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata,
-    data: {
-      'node.yaml': stringify(nodeConfig(settings, duties, paths)),
-      ...(duties && { 'genesis.json': duties.genesis }),
-      ...Object.fromEntries(members.map((descriptor, i) => [`member-${i}.json`, descriptor])),
-    },
-  };
-  const { metrics: _private, ...published } = portsOf(settings);
-  const service: Service = {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata,
-    spec: {
-      type: settings.host.endsWith('.svc') ? 'ClusterIP' : 'LoadBalancer',
-      // The nodes need each other to become ready.
-      publishNotReadyAddresses: true,
-      selector: { ...selector, 'statefulset.kubernetes.io/pod-name': `${org}-0` },
-      ports: Object.entries(published).map(([name, port]) => ({ name, port, targetPort: name })),
-    },
-  };
-  const set: StatefulSet = {
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata,
-    spec: {
-      // Otherwise a pod that waits for its genesis would never be replaced by one that has it.
-      podManagementPolicy: 'Parallel',
-      serviceName: org,
-      selector: { matchLabels: selector },
-      template: {
-        metadata: {
-          labels: { ...selector, 'kubectl-chain.dev/org': org, ...(hook !== undefined && { [hookLabel]: hook }) },
-          annotations: { [revisionAnnotation]: revisionOf(settings, duties) },
-        },
-        spec: {
-          serviceAccountName: org,
-          enableServiceLinks: false,
-          terminationGracePeriodSeconds: duties === undefined ? 1 : 40,
-          securityContext: podSecurity(settings.isOpenShift),
-          topologySpreadConstraints: spreadOverMachines(nodeLabel),
-          initContainers: [keysContainer(settings, hook)],
-          containers: [nodeContainer(settings, hook)],
-          volumes: [
-            { name: 'config', configMap: { name: org } },
-            { name: 'tmp', emptyDir: {} },
-            ...(hook === undefined
-              ? []
-              : [{ name: 'hook', secret: { secretName: hookName(hook), defaultMode: 0o440 } }]),
-          ],
-        },
-      },
-      volumeClaimTemplates: [
-        {
-          metadata: { name: 'data' },
-          spec: {
-            accessModes: ['ReadWriteOnce'],
-            resources: { requests: { storage: '10Gi' } },
-            ...(storageClass !== undefined && { storageClassName: storageClass }),
-          },
-        },
-      ],
-    },
-  };
-  return [{ apiVersion: 'v1', kind: 'ServiceAccount', metadata }, files, service, set];
+/** `join --image` or `--cometbft` on a machine that has not prepared the pod. */
+export async function updateOnlyPod(
+  terminal: Terminal,
+  kube: KubeApi,
+  { genesis, namespace }: Pick<Duties, 'genesis' | 'namespace'>,
+  flags: PodFlags,
+): Promise<void> {
+  const nodes = (await installedNodes(kube, namespace)).filter(({ values }) => values.genesis === genesis);
+  const [node] = nodes;
+  if (node === undefined || nodes.length > 1)
+    refuse(
+      `no node was changed: this machine has prepared none, and the chain has ${nodes.length} pods in the namespace ${namespace}`,
+      'Name yours: `kubectl chain node upgrade --node NAME --image IMAGE`, or `node set --node NAME engine.cometbft=true`.',
+    );
+  await updatePod(terminal, kube, node, flags);
 }
 
-const mounts = [
-  { name: 'data', mountPath: '/data' },
-  { name: 'config', mountPath: '/config', readOnly: true },
-  { name: 'tmp', mountPath: '/tmp' },
-];
-
-const container = (name: string, image: string): Container => ({
-  name,
-  image,
-  imagePullPolicy: 'IfNotPresent',
-  terminationMessagePolicy: 'FallbackToLogsOnError',
-  securityContext: restricted,
-  resources: { requests: { cpu: '100m', memory: '384Mi' }, limits: { memory: '1Gi' } },
-  volumeMounts: mounts,
-});
-
-function keysContainer(settings: PodSettings, hook: string | undefined): Container {
-  const { org, namespace, host, port, members, votesRequired } = settings;
-  return {
-    ...container('keys', settings.image),
-    args: [
-      ...['keygen', '--once', `--org=${org}`, '--dir=/data/node', `--votes-required=${votesRequired}`],
-      ...[`--peer-address=${host}:${port}`, `--api-url=https://${host}:${portsFrom(port).api}`],
-      ...['--host', `${org}.${namespace}.svc`, ...(hook === undefined ? [] : [hookHost(hook, namespace)])],
-      ...['--member', ...members.map((_, i) => `/config/member-${i}.json`)],
-    ],
-  };
-}
-
-function nodeContainer(settings: PodSettings, hook: string | undefined): Container {
-  const live = { path: '/livez', port: 'metrics' };
-  const ready = { path: '/readyz', port: hook === undefined ? 'api' : 'webhook', scheme: 'HTTPS' };
-  const ports = { ...portsOf(settings), ...listenPorts(settings) };
-  return {
-    ...container('node', settings.image),
-    args: ['start', '--config=/config/node.yaml', '--wait-for-genesis'],
-    ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
-    // Allows time to wait for a genesis, and to open a large store.
-    startupProbe: { httpGet: live, periodSeconds: 2, failureThreshold: 1800 },
-    livenessProbe: { httpGet: live, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 },
-    readinessProbe: { httpGet: ready, periodSeconds: 2, timeoutSeconds: 3 },
-    ...(hook !== undefined && {
-      // Time for the API server to learn that this pod is ending, before it stops.
-      lifecycle: { preStop: { exec: { command: ['node', '-e', 'setTimeout(() => {}, 4000)'] } } },
-      volumeMounts: [...mounts, { name: 'hook', mountPath: '/hook', readOnly: true }],
-    }),
-  };
+/** A pod that is not ready may be waiting for the other organisations, so only a ready one is awaited. */
+async function updatePod(terminal: Terminal, kube: KubeApi, node: InstalledNode, flags: PodFlags): Promise<void> {
+  await changeNode(terminal, kube, node, withFlags(node.values, flags), { yes: true, wait: isReady(node) });
 }

@@ -9,6 +9,8 @@ import type { Member } from '../../../src/types/chain.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { checkedRoles, generateKey } from '../keys/key-files.ts';
+import { cometbftPortFrom, podWebhookPort } from '../node/objects/parts.ts';
+import { isOpenShift } from '../node/plan.ts';
 import type { GlobalOptions, KeyOptions } from '../output/options.ts';
 import { homeFolder, keysFolder } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -16,17 +18,15 @@ import { refuse, requestText, type Founder } from './exchange.ts';
 import { hostRequest, prepareHost } from './host-node.ts';
 import {
   checkedLabel,
-  cometbftPortFrom,
   defaultImage,
   firstPort,
   namespaceOf,
-  podWebhookPort,
   preparedNode,
   rememberNode,
   writePublicly,
   type PreparedNode,
 } from './layout.ts';
-import { isOpenShift, preparePod } from './pod-node.ts';
+import { preparePod } from './pod-node.ts';
 
 export interface NodeOptions extends GlobalOptions, KeyOptions {
   readonly me?: string;

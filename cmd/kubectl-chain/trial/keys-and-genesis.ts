@@ -7,11 +7,11 @@ import { makeGenesis, writeGenesis } from '../../../src/operate/genesis-command.
 import { keygen } from '../../../src/operate/keygen.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { writeMemberKey } from '../keys/key-files.ts';
+import { hookHost } from '../node/objects/parts.ts';
 import { keysFolder, writePrivately } from '../terminal/home.ts';
 import {
   apiUrl,
   clusterName,
-  hookHost,
   hooks,
   keyName,
   organisations,
@@ -32,7 +32,7 @@ export interface KeysAndGenesis {
    * letters there.
    */
   readonly pathSecret: string;
-  /** Files of each organisation's node, by name. */
+  /** Keys and certificates of each organisation's node, by name. */
   readonly files: ReadonlyMap<Organisation, Readonly<Record<string, string>>>;
 }
 
@@ -45,7 +45,6 @@ export async function createKeysAndGenesis(
   user: string,
   guarded: readonly string[],
   addresses: ReadonlyMap<string, string>,
-  podsRewritten: boolean,
 ): Promise<KeysAndGenesis> {
   const folders = new Map(organisations.map((org) => [org, join(trial.folder, org)] as const));
   await Promise.all([...folders].map(([org, dir]) => makeKeys(trial, org, dir, addresses.get(org) ?? '')));
@@ -70,9 +69,6 @@ export async function createKeysAndGenesis(
       organisations.map((org) => [
         org,
         {
-          'node.yaml': stringify(nodeConfig(org, podsRewritten)),
-          'genesis.json': readFileSync(genesisFile, 'utf8'),
-          'path-secret': pathSecret,
           ...Object.fromEntries(
             ['vote', 'tx', 'checkpoint'].map((key) => [`${key}.pem`, read(org, `keys/${key}.pem`)]),
           ),
@@ -97,7 +93,7 @@ async function makeKeys(trial: Trial, org: Organisation, dir: string, address: s
     dir,
     peerAddress: `${address.includes(':') ? `[${address}]` : address}:${ports.peer}`,
     apiUrl: url,
-    hosts: [new URL(url).hostname, ...hooks.map(({ name }) => hookHost(trial, name))],
+    hosts: [new URL(url).hostname, ...hooks.map(({ name }) => hookHost(name, trial.namespace))],
     memberFiles: [keyFile.replace(/\.pem$/, '.descriptor.json')],
     votesRequired: 1,
     passphrase: null,
@@ -135,25 +131,5 @@ function planOf({ namespace }: Trial, user: string, guarded: readonly string[]):
       },
     ],
     configPolicy: { rule: 'majority', delay: '0s', voting: '24h' },
-  };
-}
-
-function nodeConfig(org: Organisation, podsRewritten: boolean): object {
-  const server = (name: keyof typeof ports): object => ({
-    listen: `[::]:${ports[name]}`,
-    key: `${name}.key`,
-    certificate: `${name}.crt`,
-  });
-  return {
-    apiVersion: 'kubectl-chain.dev/v1alpha1',
-    kind: 'NodeConfig',
-    org,
-    genesisFile: 'genesis.json',
-    dataDir: '/var/lib/chain/data',
-    keys: { vote: 'vote.pem', tx: 'tx.pem', checkpoint: 'checkpoint.pem' },
-    peer: server('peer'),
-    api: server('api'),
-    webhook: { ...server('webhook'), pathSecretFile: 'path-secret' },
-    cluster: { name: clusterName, serviceAccount: true, podsRewritten },
   };
 }

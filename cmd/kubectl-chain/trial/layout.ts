@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { podWebhookPort } from '../founding/layout.ts';
+import { portsFrom } from '../node/objects/parts.ts';
+import { DEFAULT_VALUES } from '../node/values.ts';
 import { keysFolder, type HomeConfig } from '../terminal/home.ts';
 
 /** Four teams, so that one of them may be dishonest. Each has one node, and one member with the same name. */
@@ -14,7 +15,7 @@ export const hooks: readonly { readonly name: string; readonly orgs: readonly Or
   { name: 'b', orgs: ['security', 'audit'] },
 ];
 
-export const ports = { peer: 7000, api: 7001, webhook: podWebhookPort } as const;
+export const ports = portsFrom(DEFAULT_VALUES.port);
 export const clusterName = 'trial';
 /** Name of its webhook configuration. */
 export const gateName = 'kubectl-chain';
@@ -50,8 +51,6 @@ export function keyFiles(trial: Trial): readonly string[] {
 /** URL of its API, with the name of the Service inside the cluster. */
 export const apiUrl = ({ namespace }: Trial, org: Organisation): string =>
   `https://${org}.${namespace}.svc:${ports.api}`;
-
-export const hookHost = ({ namespace }: Trial, hook: string): string => `hook-${hook}.${namespace}.svc`;
 
 export const pinnedAs = ({ chains }: HomeConfig, { name }: Trial): HomeConfig['chains'][number] | undefined =>
   chains.find((chain) => chain.name === name);

@@ -2,20 +2,21 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { textAt } from '../../../src/change/json.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
-import type { JsonObject } from '../../../src/types/json.ts';
 import { version } from '../../../src/version.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { install } from '../gate/install.ts';
 import { addTrust } from '../keys/trust.ts';
+import { hookHost } from '../node/objects/parts.ts';
+import { isOpenShift } from '../node/plan.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { runDemo } from './demo.ts';
 import { createKeysAndGenesis } from './keys-and-genesis.ts';
-import { gateName, hookHost, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
-import { namespaceManifest, networkManifests, nodeManifests, observerManifests } from './manifests.ts';
+import { gateName, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
+import { namespaceManifest, networkManifests, nodeManifests } from './manifests.ts';
 import { checkCluster } from './preconditions.ts';
 import { itemsOf, untilNodesReady } from './readiness.ts';
 import { removeFromCluster, removeFromHome } from './removal.ts';
@@ -134,26 +135,16 @@ async function createTrial(
 
   step('creating the namespaces, the keys and the genesis');
   const made = guard === undefined ? guarded.map((name) => namespaceManifest(chosen, name)) : [];
-  const [first = ''] = guarded;
-  await apply([...made, ...networkManifests(chosen), ...observerManifests(chosen, first)]);
+  await apply([...made, ...networkManifests(chosen)]);
   const services = await itemsOf(kube, `/api/v1/namespaces/${chosen.namespace}/services`);
   const addresses = services.map(
     (service) => [textAt(service, 'metadata', 'name'), textAt(service, 'spec', 'clusterIP')] as const,
   );
-  const groups = ((await kube.get('/apis'))?.['groups'] ?? []) as readonly JsonObject[];
-  const isOpenShift = groups.some((group) => textAt(group, 'name') === 'security.openshift.io');
-  const { files, genesisFile, apiCaFile, webhookCa, pathSecret } = await createKeysAndGenesis(
-    chosen,
-    user,
-    guarded,
-    new Map(addresses),
-    isOpenShift,
-  );
+  const created = await createKeysAndGenesis(chosen, user, guarded, new Map(addresses));
+  const { genesisFile, apiCaFile, webhookCa, pathSecret } = created;
 
   step('starting four nodes');
-  await apply(
-    [...files].flatMap(([org, own]) => nodeManifests(chosen, org, own, { image, storageClass, isOpenShift })),
-  );
+  await apply(nodeManifests(chosen, created, { image, storageClass, isOpenShift: await isOpenShift(kube) }));
   await untilNodesReady(terminal, kube, chosen, image);
 
   step('installing the webhook configuration');
@@ -163,7 +154,7 @@ async function createTrial(
   await install(quiet, {
     ...options,
     chain: chosen.name,
-    hook: hooks.map(({ name }) => `${name}=https://${hookHost(chosen, name)}/admit/${pathSecret}`),
+    hook: hooks.map(({ name }) => `${name}=https://${hookHost(name, chosen.namespace)}/admit/${pathSecret}`),
     webhookCa,
     name: gateName,
     failurePolicy: 'Fail',

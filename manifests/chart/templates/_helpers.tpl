@@ -6,15 +6,15 @@
 
 {{- define "kubectl-chain.labels" -}}
 {{ include "kubectl-chain.podLabels" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ include "kubectl-chain.labelValue" (printf "%s-%s" .Chart.Name .Chart.Version) }}
 {{- end -}}
 
-{{/* Without the version of the chart: Flux may change it with each commit, and all nodes would restart at once. */}}
+{{/* Without the version of the chart: Flux may change it with each commit, and all nodes would restart at once. Without the manager: an adoption restarts no pod. */}}
 {{- define "kubectl-chain.podLabels" -}}
 {{ include "kubectl-chain.selector" . }}
 kubectl-chain.dev/org: {{ .Values.org | quote }}
 app.kubernetes.io/version: {{ include "kubectl-chain.labelValue" .Chart.AppVersion }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
 {{- define "kubectl-chain.selector" -}}

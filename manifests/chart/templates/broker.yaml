@@ -47,9 +47,9 @@ spec:
     matchLabels: {{- toYaml $selector | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (omit $labels "helm.sh/chart") (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      labels: {{- merge (omit $labels "helm.sh/chart" "app.kubernetes.io/managed-by") (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        kubectl-chain.dev/configuration: {{ toJson $files | sha256sum | quote }}
+        kubectl-chain.dev/configuration: {{ list $config .Values.genesis $broker.nodesCa | toJson | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       automountServiceAccountToken: false
@@ -113,10 +113,10 @@ spec:
     matchLabels: {{- toYaml $selector | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: https }]
+    - ports: [{ port: https, protocol: TCP }]
     # Metrics are plain HTTP, only for this cluster.
     - from: [{ namespaceSelector: {} }]
-      ports: [{ port: metrics }]
+      ports: [{ port: metrics, protocol: TCP }]
 {{- end }}
 {{- if .Values.monitoring.enabled }}
 ---

@@ -1,3 +1,4 @@
+{{- $port := .Values.port | default 7000 | int }}
 {{- with .Values.monitoring }}
 {{- if .enabled }}
 apiVersion: v1
@@ -10,7 +11,7 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {{- include "kubectl-chain.selector" $ | nindent 4 }}
-  ports: [{ name: metrics, port: 7002, targetPort: metrics }]
+  ports: [{ name: metrics, port: {{ add $port 2 }}, targetPort: metrics }]
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

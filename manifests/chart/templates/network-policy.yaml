@@ -10,8 +10,8 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # The API server, other organisations and members have no labels here. Each of these ports requires a certificate, a signature or the secret of the hook.
-    - ports: [{ port: peer }, { port: api }, { port: webhook }{{ if (.Values.engine).cometbft }}, { port: cometbft }{{ end }}]
+    - ports: [{ port: peer, protocol: TCP }, { port: api, protocol: TCP }, { port: webhook, protocol: TCP }{{ if (.Values.engine).cometbft }}, { port: cometbft, protocol: TCP }{{ end }}]
     # Metrics are plain HTTP, only for this cluster.
     - from: [{ namespaceSelector: {} }]
-      ports: [{ port: metrics }]
+      ports: [{ port: metrics, protocol: TCP }]
 {{- end }}

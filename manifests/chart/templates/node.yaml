@@ -1,3 +1,4 @@
+{{- $port := .Values.port | default 7000 | int }}
 {{- $image := include "kubectl-chain.image" . }}
 {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 apiVersion: apps/v1
@@ -22,7 +23,7 @@ spec:
         {{- end }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        kubectl-chain.dev/configuration: {{ (include (print $.Template.BasePath "/config.yaml") . | fromYaml).data | toJson | sha256sum | quote }}
+        kubectl-chain.dev/configuration: {{ list (include "kubectl-chain.nodeConfig" . | fromYaml) .Values.genesis .Values.members | toJson | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "kubectl-chain.name" . | quote }}
@@ -47,8 +48,8 @@ spec:
             - --once
             - --org={{ .Values.org }}
             - --dir=/data/node
-            - --peer-address={{ .Values.peerAddress | default (printf "%s:7000" (include "kubectl-chain.host" .)) }}
-            - --api-url={{ .Values.apiUrl | default (printf "https://%s:7001" (include "kubectl-chain.host" .)) }}
+            - --peer-address={{ .Values.peerAddress | default (printf "%s:%d" (include "kubectl-chain.host" .) $port) }}
+            - --api-url={{ .Values.apiUrl | default (printf "https://%s:%d" (include "kubectl-chain.host" .) (add1 $port)) }}
             - --votes-required={{ .Values.votesRequired }}
             - --host
             - {{ include "kubectl-chain.host" . }}
@@ -80,14 +81,14 @@ spec:
           env: {{- toYaml . | nindent 12 }}
           {{- end }}
           ports:
-            - { name: peer, containerPort: 7000 }
-            - { name: api, containerPort: 7001 }
-            - { name: metrics, containerPort: 7002 }
+            - { name: peer, containerPort: {{ $port }} }
+            - { name: api, containerPort: {{ add $port 1 }} }
+            - { name: metrics, containerPort: {{ add $port 2 }} }
             {{- if .Values.cluster.hook }}
             - { name: webhook, containerPort: {{ include "kubectl-chain.webhookPort" $ }} }
             {{- end }}
             {{- if (.Values.engine).cometbft }}
-            - { name: cometbft, containerPort: 7006 }
+            - { name: cometbft, containerPort: {{ add $port 6 }} }
             {{- end }}
           # Allows time to wait for a genesis, and to open a large store.
           startupProbe: { httpGet: { path: /livez, port: metrics }, periodSeconds: 2, failureThreshold: 1800 }
@@ -121,6 +122,7 @@ spec:
             {{- if .Values.observe.secret }}
             - { name: observe, mountPath: /observe, readOnly: true }
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - { name: config, configMap: { name: {{ include "kubectl-chain.name" . | quote }} } }
         - { name: tmp, emptyDir: {} }
@@ -140,6 +142,7 @@ spec:
         {{- if .Values.observe.secret }}
         - { name: observe, secret: { secretName: {{ .Values.observe.secret | quote }}, defaultMode: 0440 } }
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -1,3 +1,4 @@
+{{- $port := .Values.port | default 7000 | int }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,8 +16,11 @@ spec:
     {{- include "kubectl-chain.selector" . | nindent 4 }}
     statefulset.kubernetes.io/pod-name: {{ include "kubectl-chain.name" . }}-0
   ports:
-    - { name: peer, port: 7000, targetPort: peer }
-    - { name: api, port: 7001, targetPort: api }
+    - { name: peer, port: {{ $port }}, targetPort: peer }
+    - { name: api, port: {{ add $port 1 }}, targetPort: api }
+    {{- if .Values.service.webhook }}
+    - { name: webhook, port: {{ add $port 3 }}, targetPort: webhook }
+    {{- end }}
     {{- if (.Values.engine).cometbft }}
-    - { name: cometbft, port: 7006, targetPort: cometbft }
+    - { name: cometbft, port: {{ add $port 6 }}, targetPort: cometbft }
     {{- end }}

@@ -170,6 +170,11 @@ export const cliErrors = {
     (p) => p.problem,
     'Correct the problem and run the command again: every step of a founding can be repeated.',
   ),
+  CLI_NODE: entry<{ problem: string; remedy: string }>(
+    409,
+    (p) => p.problem,
+    'See `kubectl chain node list` and `kubectl chain node settings`, correct the problem, and run the command again.',
+  ),
   CLI_GOVERN: entry<{ problem: string; remedy: string }>(
     400,
     (p) => p.problem,

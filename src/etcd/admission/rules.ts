@@ -1,3 +1,4 @@
+import { nodeAgentsOf } from '../../config/config.ts';
 import { deriveClusterKeys } from '../../change/index.ts';
 import { toBase64 } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
@@ -23,7 +24,7 @@ const SETTLED_AFTER_MS = 15_000;
 
 export const createStoreRules: CreateStoreRules = ({ config, cluster: name, host, own, clusterKey, findBody, log }) => {
   const cluster = name as ClusterId;
-  const governance = governanceOf(host.app, cluster, config.webhook?.nodeAgents ?? []);
+  const governance = governanceOf(host.app, cluster, nodeAgentsOf(config));
   const reported = new Map<OrgId, { readonly minute: number; readonly count: number }>();
   let first: number | undefined;
   let changed = { height: 0, atMs: -Infinity };

@@ -106,6 +106,7 @@ const pluginFolders = [
     'feed',
     'status',
     'govern',
+    'node',
     'founding',
     'trial',
     'shell',

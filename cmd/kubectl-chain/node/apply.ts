@@ -1,0 +1,49 @@
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { omit } from './merge.ts';
+import { planNode, type Plan, type Write } from './plan.ts';
+import { replaceStuckPod } from './rollout.ts';
+import type { NodeSpec } from './values.ts';
+
+const SERVER_FIELDS = ['resourceVersion', 'uid', 'creationTimestamp', 'generation'];
+
+export function printWarnings(terminal: Terminal, { warnings }: Plan): void {
+  for (const warning of warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
+}
+
+/** Creates or updates the objects of a node, and does not wait for its pod. */
+export async function applyNode(
+  terminal: Terminal,
+  kube: KubeApi,
+  node: NodeSpec,
+  scale: { readonly replicas?: 0 } = {},
+): Promise<void> {
+  if ((await kube.get(`/api/v1/namespaces/${node.namespace}`)) === undefined) {
+    const after = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: node.namespace } };
+    await write(kube, { before: undefined, after });
+  }
+  const plan = await planNode(kube, node, scale);
+  printWarnings(terminal, plan);
+  for (const one of plan.writes) await write(kube, one);
+  await replaceStuckPods(terminal, kube, plan.writes);
+}
+
+export async function replaceStuckPods(terminal: Terminal, kube: KubeApi, writes: readonly Write[]): Promise<void> {
+  for (const { before, after } of writes)
+    if (before !== undefined && after?.kind === 'StatefulSet') await replaceStuckPod(terminal, kube, after.metadata);
+}
+
+export async function write(kube: KubeApi, { before, after }: Write, flags: readonly string[] = []): Promise<void> {
+  const run = (args: readonly string[], object: unknown) =>
+    kube.run([...args, ...flags, '--filename=-'], JSON.stringify(object));
+  if (after === undefined) return void (await run(['delete', '--ignore-not-found', '--wait=false'], before));
+  const object = { ...after, metadata: omit(after.metadata, SERVER_FIELDS) };
+  try {
+    await run([before === undefined ? 'create' : 'replace', '--field-manager=kubectl-chain'], object);
+  } catch (error) {
+    // Nodes that are installed at the same time race for the objects that they share.
+    if (!isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes('(AlreadyExists)')) throw error;
+  }
+}

@@ -1,0 +1,86 @@
+import type { Command } from 'commander';
+import type { CommandDefinition } from '../terminal/command-definition.ts';
+import { collect, outputFlags } from '../terminal/flags.ts';
+
+const nodeFlag = (command: Command): Command =>
+  command.option('--node <name>', 'name of the node, if the cluster has several');
+
+const changeFlags = (command: Command): Command =>
+  nodeFlag(command)
+    .option('--timeout <duration>', 'roll back if the pod is not ready after this time (default 5m)')
+    .option('--no-wait', 'do not wait for the pod, and so do not roll back')
+    .option(
+      '--bypass-gate',
+      'if the gate is down and refuses this repair, bypass it for these writes, as a rollback does',
+    )
+    .option('--dry-run', 'show and validate the change without making it')
+    .option('-y, --yes', 'do not ask for confirmation');
+
+export const nodeCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'node',
+    description: 'operate a node that runs as a pod; needs only a kubeconfig',
+    examples: [
+      ['Show its settings', 'node settings'],
+      ['Upgrade it to the version of this plugin', 'node upgrade'],
+    ],
+  },
+  {
+    usage: 'node list',
+    description: 'list the nodes that run as pods of this cluster',
+    examples: [['List them with their images and duties', 'node list']],
+    flags: outputFlags,
+    run: async (terminal, _words, options) => (await import('./show.ts')).listNodes(terminal, options),
+  },
+  {
+    usage: 'node settings',
+    description: 'show the settings of a node, as values of the Helm chart',
+    examples: [
+      ['Show what differs from the defaults', 'node settings'],
+      ['Print the values with which Helm adopts the node alpha', 'node settings --node alpha --export'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option('--all', 'also show the defaults')
+        .option('--export', 'also show the genesis and the members, which Helm needs')
+        .option('-o, --output <format>', 'output format: yaml, json or jsonpath=TEMPLATE', 'yaml'),
+    run: async (terminal, _words, options) => (await import('./show.ts')).showSettings(terminal, options),
+  },
+  {
+    usage: 'node set [key=value...]',
+    description: 'change some settings of a node, and roll back if it does not become ready',
+    examples: [
+      ['Give it more memory', 'node set resources.limits.memory=2Gi'],
+      ['Add metrics and alerts for the Prometheus Operator', 'node set monitoring.enabled=true monitoring.alerts=true'],
+      ['Change the settings that a file names', 'node set -f notify.yaml'],
+      ['Return to a default', 'node set logLevel=null'],
+    ],
+    flags: (command) =>
+      changeFlags(
+        command
+          .option(
+            '-f, --values <file>',
+            'YAML file with settings, or - for standard input; repeat for several',
+            collect,
+          )
+          .option('--set-file <key=file>', 'take a setting from the text of a file; repeat for several', collect),
+      ),
+    run: async (terminal, words, options) => (await import('./set.ts')).setValues(terminal, words, options),
+  },
+  {
+    usage: 'node upgrade',
+    description: 'give a node another image, and roll back if it does not become ready',
+    examples: [
+      ['Upgrade to the version of this plugin', 'node upgrade'],
+      [
+        'Upgrade alpha to an image in your registry',
+        'node upgrade --node alpha --image registry.example/kubectl-chain:0.3.0',
+      ],
+    ],
+    flags: (command) =>
+      changeFlags(
+        command.option('--image <reference>', "new image (default: this plugin's version, from the node's repository)"),
+      ),
+    run: async (terminal, _words, options) => (await import('./set.ts')).upgrade(terminal, options),
+  },
+];

@@ -1,0 +1,49 @@
+{{/* The content of node.yaml. */}}
+{{- define "kubectl-chain.nodeConfig" -}}
+{{ mergeOverwrite (include "kubectl-chain.generatedConfig" . | fromYaml) (.Values.config | default dict) | toYaml }}
+{{- end -}}
+
+{{- define "kubectl-chain.generatedConfig" -}}
+{{- $keys := .Values.keysSecret | empty | ternary "/data/node/keys" "/secret" }}
+{{- $tls := .Values.keysSecret | empty | ternary "/data/node/tls" "/secret" }}
+{{- $port := .Values.port | default 7000 | int }}
+apiVersion: kubectl-chain.dev/v1alpha1
+kind: NodeConfig
+org: {{ .Values.org | quote }}
+genesisFile: genesis.json
+dataDir: /data/{{ .Values.storage.folder | default "store" }}
+joining: {{ .Values.joining }}
+keys: {vote: {{ $keys }}/vote.pem, tx: {{ $keys }}/tx.pem, checkpoint: {{ $keys }}/checkpoint.pem}
+peer: {listen: "[::]:{{ $port }}", key: {{ $tls }}/peer.key, certificate: {{ $tls }}/peer.crt}
+api: {listen: "[::]:{{ add $port 1 }}", key: {{ $tls }}/api.key, certificate: {{ $tls }}/api.crt}
+metrics: {listen: "[::]:{{ add $port 2 }}"}
+{{- with .Values.cluster }}
+{{- if .hook }}
+webhook: {listen: "[::]:{{ include "kubectl-chain.webhookPort" $ }}", key: {{ $tls }}/webhook.key, certificate: {{ $tls }}/webhook.crt, pathSecretFile: /hook/path}
+{{- end }}
+{{- if .name }}
+cluster: {name: {{ .name | quote }}, serviceAccount: {{ .observe }}, podsRewritten: {{ .podsRewritten }}{{ if .apply }}, apply: true{{ end }}}
+{{- end }}
+{{- end }}
+{{- if (.Values.engine).cometbft }}
+engine:
+  # For Go, this includes IPv6 where there is any.
+  listen: 0.0.0.0:{{ add $port 6 }}
+  runDir: /run/engine
+  {{- with .Values.engine.address }}
+  address: {{ . | quote }}
+  {{- end }}
+  {{- with .Values.engine.sentries }}
+  sentries: {{ toJson . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.observe.clusters }}
+observe: {{ toJson . }}
+{{- end }}
+{{- with .Values.notify.receivers }}
+notify: {{ toJson . }}
+{{- end }}
+{{- if ne .Values.logLevel "info" }}
+log: {level: {{ .Values.logLevel }}}
+{{- end }}
+{{- end -}}
