@@ -43,8 +43,7 @@ export async function setValues(
   }
   for (const [path, file] of (options.setFile ?? []).map(assignment))
     patches.push(nested(path, await readInput(terminal, file)));
-  for (const [path, text] of words.map(assignment))
-    patches.push(nested(path, text !== 'null' && takesText(path) ? text : yamlIn(path.join('.'), text)));
+  patches.push(...words.map(patchOf));
   if (patches.length === 0) throw usage('give KEY=VALUE, --set-file KEY=FILE or -f FILE');
   await change(terminal, options, 'configured', (before) => {
     // The schema never sees a key that null has removed.
@@ -84,6 +83,12 @@ async function change(
   terminal.stdout(
     `node/${node.name} ${isChanged ? verb : 'unchanged'}${options.dryRun === true ? ' (dry run)' : ''}\n`,
   );
+}
+
+/** The merge patch for `KEY=VALUE`. Throws CLI_USAGE. */
+export function patchOf(word: string): unknown {
+  const [path, text] = assignment(word);
+  return nested(path, text !== 'null' && takesText(path) ? text : yamlIn(path.join('.'), text));
 }
 
 /** As with Helm, `\.` is a dot inside a key. */
