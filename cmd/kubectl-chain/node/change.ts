@@ -108,11 +108,12 @@ async function writeRemaining(
   writes: readonly Write[],
   done: Write[],
 ): Promise<void> {
+  await replaceStuckPods(terminal, kube, done);
   for (const one of writes.slice(done.length)) {
     await write(kube, one);
     done.push(one);
+    await replaceStuckPods(terminal, kube, [one]);
   }
-  await replaceStuckPods(terminal, kube, writes);
 }
 
 async function throughGate(

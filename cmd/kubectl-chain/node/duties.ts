@@ -10,7 +10,7 @@ import { canariesOf } from './objects/all.ts';
 import { patched, type NodeSpec, type NodeValues } from './values.ts';
 
 /** The values with which the pod observes and answers a webhook as the record says. */
-export function withDuties(node: NodeSpec, record: ClusterRecord): NodeValues {
+function withDuties(node: NodeSpec, record: ClusterRecord): NodeValues {
   const org = node.values.org as OrgId;
   const hook = record.hooks.find(({ orgs }) => orgs.includes(org))?.name ?? '';
   const observe = record.observers.includes(org);

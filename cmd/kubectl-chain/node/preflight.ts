@@ -61,7 +61,7 @@ export async function testImage(terminal: Terminal, kube: KubeApi, node: NodeSpe
   try {
     // The refusal of a real request would open a proposal.
     const warnings = await kube.warnings([...create, '--dry-run=server'], manifest);
-    if (warnings.some((line) => /vote|approval/i.test(line))) return skip('a pod needs votes here');
+    if (warnings.some((line) => /needs \d+ approval/.test(line))) return skip('a pod needs votes here');
     await kube.run(create, manifest);
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;

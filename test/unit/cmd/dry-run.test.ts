@@ -211,6 +211,9 @@ test('no other command has --dry-run', () => {
     'dispute',
     'invite',
     'comment',
+    // These need a real API server: test/install/installer.test.ts.
+    'node set',
+    'node upgrade',
   ];
   expect(found.filter((path) => !tested.some((line) => `${line} `.startsWith(`${path} `)))).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { hostAndPort, readNodeConfig } from '../../../src/config/config.ts';
+import { hostAndPort, nodeAgentsOf, readNodeConfig } from '../../../src/config/config.ts';
 import { addressOf, isSafeAddress } from '../../../src/config/receiver.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-config-'));
@@ -51,7 +51,9 @@ describe('the configuration of a node', () => {
   it('names the users that act as the kubelet, if there are any', () => {
     const file = join(dir, 'agents.yaml');
     writeFileSync(file, good.replace('clientCa: ca.pem', 'clientCa: ca.pem, nodeAgents: [kwok]'));
-    expect(readNodeConfig(file).webhook?.nodeAgents).toEqual(['kwok']);
+    expect(nodeAgentsOf(readNodeConfig(file))).toEqual(['kwok']);
+    writeFileSync(file, good.replace(/^webhook:.*\n/m, '').replace(/^cluster: \{/m, '$&nodeAgents: [kwok], '));
+    expect(nodeAgentsOf(readNodeConfig(file))).toEqual(['kwok']);
   });
 
   it.each([

@@ -1,4 +1,6 @@
+import { canonicalText } from '../../../../src/codec/index.ts';
 import type { ConfigMap } from '../../../../src/kube/objects.ts';
+import type { Json } from '../../../../src/types/json.ts';
 import { stringify } from '../../output/yaml.ts';
 import { mergePatch, omit } from '../merge.ts';
 import type { Labels, NodeSpec, NodeValues } from '../values.ts';
@@ -74,7 +76,7 @@ export const configMap = (node: NodeSpec): ConfigMap => ({
   metadata: metadataOf(node),
   data: {
     'node.yaml': stringify(nodeConfig(node.values)),
-    'values.json': JSON.stringify(omit(node.values, ['genesis', 'members'])),
+    'values.json': canonicalText(omit(node.values, ['genesis', 'members']) as Json),
     ...documents(node.values),
   },
 });

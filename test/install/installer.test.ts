@@ -1,0 +1,238 @@
+/** The plugin and the chart install the same node. On an API server without a kubelet, where no pod starts. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
+import { applyNode } from '../../cmd/kubectl-chain/node/apply.ts';
+import { findNode } from '../../cmd/kubectl-chain/node/installed.ts';
+import { isMap } from '../../cmd/kubectl-chain/node/merge.ts';
+import { nodeObjects } from '../../cmd/kubectl-chain/node/objects/all.ts';
+import type { KubeObject } from '../../cmd/kubectl-chain/node/objects/parts.ts';
+import { disruptionBudget, hookObjects } from '../../cmd/kubectl-chain/node/objects/shared.ts';
+import { DEFAULT_VALUES, valueAt, valuesWith } from '../../cmd/kubectl-chain/node/values.ts';
+import { version } from '../../src/version.ts';
+import { ensureBinaries } from '../../tools/control-plane/build.ts';
+import { startCluster, type Cluster } from '../../tools/control-plane/cluster.ts';
+import { cleanUp, newWorld, terminalOf } from '../unit/cmd/fake-terminal.ts';
+
+cleanUp();
+
+const chart = join(import.meta.dirname, '..', '..', 'manifests', 'chart');
+const world = newWorld();
+let cluster: Cluster;
+let kube: KubeApi;
+let helm: (line: string, values: string) => string;
+
+const kubectl = async (line: string, ...more: string[]): Promise<string> =>
+  Buffer.from(await kube.run([...line.split(' '), ...more])).toString();
+const change = (namespace: string, ...args: string[]) =>
+  world.run('node', ...args, `--chain-namespace=${namespace}`, '--yes', '--no-wait');
+const settings = async (namespace: string): Promise<string> =>
+  (await world.run('node', 'settings', '--export', `--chain-namespace=${namespace}`)).out;
+
+beforeAll(async () => {
+  const binaries = await ensureBinaries(['helm']);
+  cluster = await startCluster({ dir: join(world.home, 'cluster'), components: ['controller-manager'] });
+  const env = Object.assign(world.env, { KUBECONFIG: cluster.kubeconfig });
+  world.nowMs = Date.now;
+  world.kubectl = (args, input = '') => {
+    const { status, stdout, stderr } = spawnSync(cluster.kubectl, args, { env, input });
+    return { code: status ?? 1, stdout, stderr: stderr.toString() };
+  };
+  helm = (line, input) =>
+    execFileSync(binaries.helm, [...line.split(' '), chart, '--values=-'], {
+      env,
+      input,
+      encoding: 'utf8',
+      stdio: 'pipe',
+    });
+  kube = new KubeApi(terminalOf(world), {});
+});
+
+afterAll(() => cluster?.stop());
+
+const genesis = (appVersion: number): string =>
+  JSON.stringify({
+    appVersion,
+    clusters: [{ name: 'main' }],
+    validators: ['a.chain.svc:7000', 'b.chain.svc:7000', 'c.example:7000'].map((peerAddress) => ({ peerAddress })),
+  });
+
+const RICH = {
+  org: 'no',
+  image: {
+    repository: 'registry.example:5000/chain',
+    tag: '1.10',
+    digest: `sha256:${'1'.repeat(64)}`,
+    pullPolicy: 'Always',
+  },
+  imagePullSecrets: [{ name: 'pull' }],
+  members: { bob: 'b\n', alice: 'a' },
+  votesRequired: 2,
+  genesis: genesis(8),
+  joining: true,
+  cluster: { name: 'shop', hook: 'a', canaries: 'default', podsRewritten: true, apply: true },
+  observe: { clusters: [{ name: 'depot', kubeconfig: '/observe/depot' }], secret: 'files' },
+  peerAddress: 'chain.example:8000',
+  apiUrl: 'https://chain.example:8001',
+  port: 8000,
+  webhookPort: 9443,
+  engine: { cometbft: true, address: 'chain.example:443', sentries: [`${'a'.repeat(40)}@sentry.example:7006`] },
+  service: { type: 'LoadBalancer', annotations: { internal: 'true' }, webhook: true },
+  storage: { size: '20Gi', storageClassName: 'fast', folder: 'store-2' },
+  resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '2Gi' } },
+  notify: { receivers: [{ url: 'https://chat.example/?a=<ü>&b' }], secret: 'files' },
+  broker: {
+    enabled: true,
+    secret: 'files',
+    member: 'apps',
+    nodesCa: 'PEM',
+    endpoints: ['https://chain.example:8001'],
+    url: 'https://broker.example',
+    tlsSecret: 'files',
+    service: { type: 'NodePort', annotations: { a: 'b' } },
+    storageSize: '2Gi',
+    resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '2Gi' } },
+  },
+  logLevel: 'debug',
+  config: { cluster: { nodeAgents: ['kwok'] }, webhook: { spool: { recordsMax: 1_000_000, bytesMax: 2 ** 30 } } },
+  env: [{ name: 'A', value: 'b' }],
+  extraVolumes: [{ name: 'more', emptyDir: {} }],
+  extraVolumeMounts: [{ name: 'more', mountPath: '/more' }],
+  nodesInNamespace: 7,
+  podAnnotations: { a: 'b' },
+  podLabels: { team: 'platform' },
+  nodeSelector: { pool: 'system' },
+  tolerations: [{ operator: 'Exists' }],
+  affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'zone' }] } },
+  priorityClassName: 'system-cluster-critical',
+};
+
+const CASES = {
+  defaults: { org: 'acme' },
+  'an earlier genesis': { org: 'acme', genesis: genesis(7), cluster: { hook: 'a' }, engine: { cometbft: true } },
+  'no cluster': { org: 'acme', cluster: { name: '' }, monitoring: { alerts: true }, resources: { limits: null } },
+  'existing keys on OpenShift': {
+    org: 'acme',
+    keysSecret: 'keys',
+    cluster: { observe: false },
+    networkPolicy: { enabled: false },
+    shared: false,
+    assignedIds: true,
+    podSecurityContext: { fsGroup: 1000 },
+  },
+  'every option': { ...RICH, monitoring: { enabled: true, labels: { release: 'x' }, alerts: true, dashboard: true } },
+};
+
+/** By name, with parsed files, and without Helm's marks and the random path of a hook. */
+function comparable(objects: readonly KubeObject[]): unknown {
+  const entries = objects.map(({ metadata: { name, namespace = 'chain', labels, annotations = {} }, ...rest }) => [
+    `${rest.kind} ${namespace}/${name}`,
+    { ...rest, labels, annotations, ...(rest.kind === 'Secret' && { data: null }) },
+  ]);
+  return JSON.parse(JSON.stringify(Object.fromEntries(entries)), (key, value: unknown): unknown => {
+    if (/^helm\.sh|managed-by$/.test(key)) return undefined;
+    return /\.(yaml|json)$/.test(key) ? parse(value as string) : value;
+  });
+}
+
+test.each(Object.entries(CASES))('the plugin and the chart give the same objects for %s', (_what, given) => {
+  const text = helm('template acme --namespace=chain --kube-version=1.36', JSON.stringify(given));
+  const rendered = parseAllDocuments(text, { version: '1.1' }).flatMap(
+    (one) => (one.toJS() as KubeObject | null) ?? [],
+  );
+  const values = valuesWith(given);
+  const node = { name: 'acme', namespace: 'chain', values };
+  const { hook } = values.cluster;
+  const shared = values.shared
+    ? [disruptionBudget(node, 1), ...(hook === '' ? [] : hookObjects('chain', hook, ''))]
+    : [];
+  expect(comparable([...nodeObjects(node), ...shared])).toEqual(comparable(rendered));
+});
+
+test('those cases set every value of the chart, except the name', () => {
+  const leaves = (value: unknown, path: readonly string[]): (readonly string[])[] =>
+    isMap(value) && Object.keys(value).length > 0 && path[0] !== 'podSecurityContext'
+      ? Object.keys(value).flatMap((key) => leaves(value[key], [...path, key]))
+      : [path];
+  const untried = leaves(DEFAULT_VALUES, []).filter((path) =>
+    Object.values(CASES).every((given) => valueAt(given, path) === undefined),
+  );
+  expect(untried).toEqual([['fullnameOverride']]);
+});
+
+test('the cluster has all settings, and Helm adopts the node without restarting a pod', async () => {
+  const values = valuesWith(RICH);
+  await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'rich', values });
+  await kubectl('create secret generic files -n rich');
+  expect((await findNode(kube, { chainNamespace: 'rich' })).values).toEqual(values);
+  expect(await change('rich', 'set', 'image.tag=1.10')).toEqual({ code: 0, out: 'node/acme unchanged\n', err: '' });
+
+  const kept = () =>
+    kubectl('get statefulsets,secret -n rich -l app.kubernetes.io/name -o jsonpath={..template}{..data.path}');
+  const before = await kept();
+  helm('install acme --namespace=rich --take-ownership', await settings('rich'));
+  expect(await kept()).toBe(before);
+  expect((await findNode(kube, { chainNamespace: 'rich' })).values).toEqual(values);
+  const refused = await change('rich', 'set', 'logLevel=warn');
+  expect([refused.code, refused.err]).toEqual([1, expect.stringMatching(/helm upgrade acme .*'logLevel="warn"'/)]);
+});
+
+test('P9: a pod of 2611a59 keeps its ports and what was added by hand, until a setting is removed', async () => {
+  await kubectl('create namespace old');
+  await kubectl(
+    'apply --server-side --field-manager=kubectl-chain -f',
+    join(import.meta.dirname, 'pod-of-2611a59.json'),
+  );
+  const config = () => kubectl('get configmap/acme -n old -o jsonpath={.data.node\\.yaml}');
+  const edited = `${await config()}notify: [{url: "https://chat.example"}]\ncatchUp: {snapshotFromBlocks: 50}\n`;
+  await kubectl('patch configmap/acme -n old -p', JSON.stringify({ data: { 'node.yaml': edited } }));
+  const added = {
+    hostAliases: [{ ip: '192.0.2.1' }],
+    containers: [{ name: 'node', env: [{ name: 'A', value: 'b' }] }],
+  };
+  await kubectl('patch statefulset/acme -n old -p', JSON.stringify({ spec: { template: { spec: added } } }));
+  const pod = async () => (await findNode(kube, { chainNamespace: 'old' })).statefulSet.spec?.template.spec;
+
+  expect((await change('old', 'upgrade', '--dry-run')).err).toBe(
+    `  image: "kubectl-chain:0.2.0" -> "kubectl-chain:${version}"\n`,
+  );
+  expect(await change('old', 'set', 'resources.limits.memory=2Gi', 'monitoring.dashboard=true')).toMatchObject({
+    code: 0,
+  });
+  expect(parse(await config())).toEqual(parse(edited));
+  expect(await pod()).toMatchObject(added);
+  expect((await pod())?.containers).toMatchObject([
+    { image: 'kubectl-chain:0.2.0', resources: { limits: { memory: '2Gi' } } },
+  ]);
+  expect(await kubectl('get service/acme -n old -o jsonpath={..port}')).toBe('7000 7001 7003');
+
+  expect(await change('old', 'set', 'env=null', 'notify=null', 'config=null', 'monitoring=null')).toMatchObject({
+    code: 0,
+  });
+  expect((await pod())?.containers[0]?.env).toBeUndefined();
+  expect(await config()).not.toMatch(/notify|catchUp/);
+  expect(await kubectl('get configmaps -n old')).not.toContain('dashboard');
+});
+
+test('a wrong setting is refused with its reason, and changes nothing', async () => {
+  await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'wrong', values: valuesWith(CASES.defaults) });
+  const before = await settings('wrong');
+  for (const [args, reason] of [
+    ['monitoring.alert=true', /no setting monitoring.alert .*alerts/],
+    ['logLevel=loud', /setting logLevel: /],
+    ['env[0].name=A', /give a list as a whole/],
+    ['votesRequired=3', /propose member/],
+    ['config.catchup=1', /invalid node.yaml.*catchup/],
+    ['notify.secret=none', /Secret wrong\/none does not exist/],
+    ['monitoring.enabled=true', /needs the Prometheus Operator/],
+    ['storage.size=1Ti', /kubectl edit pvc data-acme-0/],
+    ['logLevel=warn resources.limits.memory=much', /quantities must match[^]*was rolled back/],
+    ['logLevel=warn --node=other', /no node other/],
+  ] as const) {
+    const { code, err } = await change('wrong', 'set', ...args.split(' '));
+    expect.soft([code, err]).toEqual([1, expect.stringMatching(reason)]);
+  }
+  expect(await settings('wrong')).toBe(before);
+});

@@ -1,0 +1,150 @@
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { version } from '../../src/version.ts';
+import { NODE, ROOT } from '../../tools/playground/paths.ts';
+import { mustRun } from '../../tools/playground/run-command.ts';
+import { imageArchive, makeImage } from '../../tools/release/image.ts';
+import { Machine } from '../install/machine/machine.ts';
+import { localVolumes } from '../install/machine/volumes.ts';
+import { People } from '../install/people.ts';
+import { compiledPrograms } from '../install/programs.ts';
+
+const RELEASE = { commit: '2611a59', version: '0.2.0' };
+const CHART = join(ROOT, 'manifests', 'chart');
+/** Passes every check, and ends the node when it starts. */
+const FATAL_SETTING = `'notify.receivers=[{urlFile: /notify/absent}]'`;
+const DIAGNOSIS = 'kubectl get pods,events -A; kubectl logs acme-0 -n chain --all-containers --tail=30';
+
+/**
+ * P6, P9: the second day of a pod that the last release installed, on a real node. Its gate fails closed for everything, so the only node gates its own
+ * repair. The administrator `new` has nothing but a kubeconfig.
+ */
+export async function soak(): Promise<Readonly<Record<string, number>>> {
+  const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-installer-'));
+  const { bin, image } = await compiledPrograms(dir);
+  const machine = await Machine.start(dir, [image, await buildRelease(join(dir, 'release'), bin)], [bin]);
+  const people = new People(machine, dir, 'people');
+  const figures: Record<string, number> = {};
+  try {
+    writeFileSync(join(dir, 'storage.json'), localVolumes(dir, 3));
+    writeFileSync(join(dir, 'passphrase'), 'correct horse\n');
+    copyFileSync(join(dir, 'cluster', 'kubeconfig'), join(dir, 'kubeconfig'));
+    await machine.must('kubectl', 'apply', '--filename=storage.json');
+    for (const scene of [oldInit, mistypedImage, upgrade, rollback, repair, adoption, oldChart]) {
+      const startedMs = performance.now();
+      process.stderr.write(`${scene.name}\n`);
+      await scene(people, dir);
+      figures[`${scene.name}Ms`] = Math.round(performance.now() - startedMs);
+    }
+    return figures;
+  } catch (error) {
+    process.stderr.write((await people.run('new', DIAGNOSIS)).out);
+    throw error;
+  } finally {
+    await machine.kill();
+    rmSync(dir, { recursive: true, force: true });
+  }
+}
+
+/** Puts its plugin into `bin` as `old-plugin`, and returns the archive of its image. */
+async function buildRelease(dir: string, bin: string): Promise<string> {
+  const [programs, image, plugin] = [join(dir, 'programs'), join(dir, 'image.tar'), join(bin, 'old-plugin')];
+  mkdirSync(dir);
+  await mustRun('git', ['archive', `--output=${join(dir, 'sources.tar')}`, RELEASE.commit, ':!test'], { cwd: ROOT });
+  await mustRun('tar', ['-xf', 'sources.tar'], { cwd: dir });
+  symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'));
+  await mustRun(NODE, ['cmd/compile.mjs', programs], { cwd: dir, timeoutMs: 600_000 });
+  // Today's image lists the bundled packages, which that build did not record.
+  for (const name of ['chain-node', 'kubectl-chain']) writeFileSync(join(programs, name, 'packages.json'), '[]');
+  writeFileSync(plugin, `#!/bin/sh\nexec ${NODE} ${programs}/kubectl-chain/kubectl-chain.mjs "$@"\n`);
+  chmodSync(plugin, 0o755);
+  writeFileSync(image, imageArchive(await makeImage({ programs, version: RELEASE.version, arch: process.arch })));
+  return image;
+}
+
+const podId = (people: People) => people.must('new', 'kubectl get pod/acme-0 -n chain -o jsonpath={.metadata.uid}');
+const settings = (people: People) => people.must('new', 'kubectl chain node settings --export');
+const gate = (people: People) =>
+  people.must('new', 'kubectl get validatingwebhookconfigurations -o jsonpath={..webhooks}');
+
+async function expectFailure(people: People, command: string, message: RegExp): Promise<void> {
+  const { code, out } = await people.run('new', command);
+  expect(out, out).toMatch(message);
+  expect(code, out).toBe(1);
+}
+
+/** A new write is on the same log as the first one. */
+async function expectRecording(people: People, name: string): Promise<void> {
+  await people.must('new', `kubectl create configmap ${name}`);
+  for (const written of new Set(['first', name]))
+    expect(await people.must('alice', `kubectl chain audit configmap/${written}`)).toContain('ADMITTED');
+}
+
+async function oldInit(people: People): Promise<void> {
+  await people.must('bob', 'old-plugin keys generate bob --org acme');
+  await people.must('alice', 'old-plugin init acme --me alice --member bob.descriptor.json --protect shop --yes');
+  await expectRecording(people, 'first');
+  const edit = `sed 's|^    org: acme|&\\n    notify: [{url: "http://127.0.0.1:9/by-hand"}]|'`;
+  await people.must('alice', `kubectl get configmap/acme -n chain -o yaml | ${edit} | kubectl replace -f -`);
+}
+
+async function mistypedImage(people: People): Promise<void> {
+  const before = await podId(people);
+  for (const command of ['node upgrade', 'join production.invitation.json'])
+    await expectFailure(people, `kubectl chain ${command} --image=localhost/none:1 --yes`, /cannot run the image/);
+  expect(await podId(people)).toBe(before);
+}
+
+async function upgrade(people: People): Promise<void> {
+  expect(await people.must('newer', 'kubectl chain node upgrade --yes')).not.toContain('warning');
+  expect(await people.must('new', 'kubectl exec acme-0 -n chain -c node -- chain-node --version')).toContain(version);
+  await people.must('newer', 'kubectl chain node set resources.limits.memory=2Gi --yes');
+  const before = await podId(people);
+  // Her machine still remembers the old image.
+  await people.must('alice', 'kubectl chain join production.invitation.json --yes');
+  expect(await podId(people)).toBe(before);
+  expect(await settings(people)).toMatch(/2Gi[^]*by-hand/);
+  await expectRecording(people, 'upgraded');
+}
+
+async function rollback(people: People): Promise<void> {
+  const before = [await settings(people), await gate(people)];
+  await expectFailure(people, `kubectl chain node set ${FATAL_SETTING} --yes`, /bypasses it[^]*absent[^]*ready again/);
+  expect([await settings(people), await gate(people)]).toEqual(before);
+  await expectRecording(people, 'rolled-back');
+}
+
+async function repair(people: People): Promise<void> {
+  await people.must('new', 'kubectl set image statefulset/acme "*=localhost/none:1" -n chain');
+  await people.must('new', `timeout 200 sh -c 'until kubectl get pods -n chain | grep ImagePull; do sleep 2; done'`);
+  const command = `kubectl chain node upgrade --image=kubectl-chain:${version} --yes`;
+  await expectFailure(people, command, /with --bypass-gate/);
+  await people.must('new', `${command} --bypass-gate`);
+  await expectRecording(people, 'repaired');
+}
+
+async function adoption(people: People): Promise<void> {
+  const before = await podId(people);
+  await people.must(
+    'new',
+    `kubectl chain node settings --export | helm install acme ${CHART} -n chain -f - --take-ownership --wait`,
+  );
+  await expectRecording(people, 'adopted');
+  expect(await podId(people)).toBe(before);
+  await expectFailure(people, 'kubectl chain node set logLevel=warn --yes', /helm upgrade acme/);
+}
+
+/** The values that Helm reuses lack all that are newer than the release. */
+async function oldChart(people: People, dir: string): Promise<void> {
+  const values = '--set org=acme,cluster.name= --set-file members.bob=bob.descriptor.json';
+  const untilKeys = (tag: string): string =>
+    `timeout 200 sh -c 'until kubectl get pod/other-0 -n other -o jsonpath="{..image} {.status.phase}" | grep -q "${tag}.* Running"; do sleep 2; done' 2>/dev/null && kubectl logs other-0 -n other -c keys`;
+  await people.must('new', `helm install other ${dir}/release/manifests/chart -n other --create-namespace ${values}`);
+  const descriptor = await people.must('new', untilKeys(RELEASE.version));
+  await people.must('new', `helm upgrade other ${CHART} -n other --reuse-values`);
+  // It waits for its genesis, and Kubernetes may not replace a pod that is not ready.
+  await people.must('new', 'kubectl delete pod/other-0 -n other --wait=false --ignore-not-found');
+  expect(await people.must('new', untilKeys(version))).toBe(descriptor);
+}
