@@ -19,7 +19,8 @@ export function pruned(value: Json, schema: Schema, { isRoot = false, isInOpenLi
   if (!isObject(value)) return value;
   const isResource = isRoot || at(schema, 'x-kubernetes-embedded-resource') === true;
   const fields = Object.entries(value).flatMap(([key, given]): [string, Json][] => {
-    if (isResource && OBJECT_FIELDS.includes(key)) return [[key, withoutEmptyFields(given)]];
+    if (isResource && OBJECT_FIELDS.includes(key))
+      return [[key, key === 'metadata' ? withoutEmptyFields(given ?? {}) : given]];
     const field = schemaOf(key, schema);
     if (field === undefined) return isOpen ? [[key, given]] : [];
     return isInvalidNull(given, field) && at(field, 'default') === undefined ? [] : [[key, pruned(given, field)]];
@@ -27,7 +28,7 @@ export function pruned(value: Json, schema: Schema, { isRoot = false, isInOpenLi
   return Object.fromEntries(fields);
 }
 
-/** Metadata passes through Go's ObjectMeta. After a server-side apply that happens only on the way to storage. */
+/** Metadata passes through Go's ObjectMeta. After a server-side apply, which leaves null for an emptied map, that happens only on the way to storage. */
 function withoutEmptyFields(metadata: Json): Json {
   if (!isObject(metadata)) return metadata;
   const isEmpty = (value: Json): boolean => [null, '', [], {}].some((empty) => jsonEqual(value, empty));

@@ -59,6 +59,7 @@ test.each<[string, boolean, properties: Plain, later: Plain, earlier: Plain]>([
   ['keeps the items of an open list', false, { a: { ...OPEN, items: { items: {} } } }, { a: [[{}]] }, { a: [[{ b: 1 }]] }],
   ['is pruned again below a known field', true, { a: { ...OPEN, properties: { b: {} } } }, { a: { b: {}, c: 1 } }, { a: { b: { x: 1 }, c: 1 } }],
   ['loses empty fields of embedded metadata', true, { a: { 'x-kubernetes-embedded-resource': true } }, { a: { metadata: {} } }, { a: { metadata: { labels: {} } } }],
+  ['has empty embedded metadata where an apply left null', true, { a: { 'x-kubernetes-embedded-resource': true } }, { a: { metadata: {} } }, { a: { metadata: null } }],
   ['keeps the metadata of an embedded resource', false, { a: { 'x-kubernetes-embedded-resource': true } }, { a: {} }, { a: { metadata: {} } }],
 ])('a custom resource %s', (_what, isSame, properties, later, earlier) => {
   const versions = [{ name: 'v1', storage: true, schema: { openAPIV3Schema: { properties: { spec: { properties } } } } }];
