@@ -66,5 +66,11 @@ export function withoutNullTimestamps(object: JsonObject): JsonObject {
       Object.entries(value).flatMap(([name, field]) => (isUnset(name) ? [] : [[name, strip(field, name)]])),
     );
   };
-  return strip(object) as JsonObject;
+  // Every comparison comes here, and searching costs far less than copying.
+  return hasNullTimestamp(object) ? (strip(object) as JsonObject) : object;
+}
+
+function hasNullTimestamp(value: Json): boolean {
+  if (isList(value)) return value.some(hasNullTimestamp);
+  return isObject(value) && (value['creationTimestamp'] === null || Object.values(value).some(hasNullTimestamp));
 }
