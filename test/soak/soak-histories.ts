@@ -5,6 +5,10 @@ import { SEED } from '../seed.ts';
 
 const settings = z.object({
   SOAK_HISTORIES_ACTS: z.coerce.number().int().min(300).default(10_000),
+  SOAK_HISTORIES_ORGS: z.coerce
+    .number()
+    .pipe(z.literal([1, 4]))
+    .default(4),
   SOAK_HISTORIES_STORES: z
     .string()
     .default('etcd,chain')
@@ -13,12 +17,16 @@ const settings = z.object({
 });
 
 export async function soak(): Promise<Readonly<Record<string, number>>> {
-  const { SOAK_HISTORIES_ACTS: acts, SOAK_HISTORIES_STORES: stores } = settings.parse(process.env);
-  const figures: Record<string, number> = { seed: SEED };
+  const {
+    SOAK_HISTORIES_ACTS: acts,
+    SOAK_HISTORIES_ORGS: orgs,
+    SOAK_HISTORIES_STORES: stores,
+  } = settings.parse(process.env);
+  const figures: Record<string, number> = { seed: SEED, orgs };
   const failed: string[] = [];
   for (const store of stores) {
     try {
-      const counts = await playHistory({ store, seed: SEED, acts }, (line) => console.error(`${store}, ${line}`));
+      const counts = await playHistory({ store, seed: SEED, acts, orgs }, (line) => console.error(`${store}, ${line}`));
       for (const [name, count] of Object.entries(counts)) figures[`${store} ${name}`] = count;
     } catch (error) {
       console.error((error as Error).message);

@@ -34,6 +34,13 @@ type Draft<K extends Payload['kind']> = Omit<
   'v' | 'alg' | 'chain' | 'notAfterMs' | 'org' | 'member'
 >;
 
+interface Patience {
+  /** For each answer of a node. */
+  readonly timeoutMs?: number;
+  /** Sends a signed transaction. Default: once. */
+  readonly deliver?: <T>(send: () => Promise<T>) => Promise<T>;
+}
+
 /**
  * The playground's members, acting through the client library. This does the same as `kubectl chain`, without a process for each step. Every answer
  * is verified from the genesis.
@@ -41,6 +48,7 @@ type Draft<K extends Payload['kind']> = Omit<
 export class Committee {
   readonly reader: ChainReader;
   readonly #chain: Hash;
+  readonly #deliver: NonNullable<Patience['deliver']>;
   /** By the index of an endpoint of the reader. */
   readonly #runs: (endpoint: number) => boolean;
   readonly #members: ReadonlyMap<string, { readonly org: OrgId; readonly signer: Signer }>;
@@ -48,7 +56,12 @@ export class Committee {
   readonly #changeCounts = new Map<number, number>();
 
   /** Asks all nodes, or only those with these indexes. */
-  constructor({ state, layout, isRunning }: Playground, nodes?: readonly number[]) {
+  constructor(
+    { state, layout, isRunning }: Playground,
+    nodes?: readonly number[],
+    { timeoutMs = 3_000, deliver = (send) => send() }: Patience = {},
+  ) {
+    this.#deliver = deliver;
     const asked = [...state.nodes.keys()].filter((i) => nodes === undefined || nodes.includes(i));
     this.#runs = (endpoint) => isRunning(asked[endpoint] ?? -1);
     this.#chain = state.genesisHash as Hash;
@@ -61,7 +74,7 @@ export class Committee {
     this.reader = new ChainReader({
       genesisHash: this.#chain,
       endpoints: asked.map((i) => `https://127.0.0.1:${state.nodes[i]?.ports.api}`),
-      transport: httpsTransport({ caBundle: readFileSync(layout.apiCaFile, 'utf8'), timeoutMs: 3_000 }),
+      transport: httpsTransport({ caBundle: readFileSync(layout.apiCaFile, 'utf8'), timeoutMs }),
       lastSeen: memoryLastSeen(),
       nowMs: () => Date.now(),
       maxAgeMs: 60_000,
@@ -79,7 +92,7 @@ export class Committee {
     const head = { v: 1, alg: 'ed25519', chain: this.#chain, notAfterMs: Date.now() + LIFE_MS };
     const payload = { ...head, org: member.org, member: person, ...draft } as unknown as Payload;
     const envelope = signTransaction(payload, member.signer, nativeBackend.sha256);
-    return (await this.reader.submit(envelope)).result;
+    return (await this.#deliver(() => this.reader.submit(envelope))).result;
   }
 
   async proposeConfig(person: string, config: readonly ConfigChange[]): Promise<number> {

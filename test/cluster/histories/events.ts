@@ -6,23 +6,23 @@ import { layoutOf } from '../../../tools/control-plane/layout.ts';
 import type { Prng } from '../../sim/world/prng.ts';
 import { stateOf } from '../harness/findings.ts';
 import { createConfigMap } from '../harness/objects.ts';
-import { BYPASSING_NODE } from './acts/bypasses.ts';
 import { IP_PREFIX, type Round } from './plan.ts';
 import { AUTHOR, EXEMPT_USER, WAIT_MS, type Run } from './run.ts';
 
 export async function beginPolicy(run: Run, { namespace, subjects }: Round, random: Prng): Promise<void> {
   const clusterScoped = new Set(subjects.map(({ kind }) => kind).filter(({ namespaced }) => !namespaced));
   const resources = [...clusterScoped].map(({ group, resource }) => ({ group, resource: `${resource}/*` }));
-  const terms = random.pick([{ binding: 'result', baseline: 'adopt' }, { binding: 'result' }, { binding: 'diff' }]);
+  const names = [`${namespace}-*`, `*.${namespace}-*`, `${IP_PREFIX}*`];
+  const binding = random.pick([{ binding: 'result', baseline: 'adopt' }, { binding: 'result' }, { binding: 'diff' }]);
+  // On the store, three policies of four, beginning with the first.
+  run.enforcesTemplates = run.store === 'chain' && (run.journal.counts['policies'] ?? 0) % 4 < 3;
+  const terms = { ...binding, ...(run.enforcesTemplates && { templates: 'enforce' }) };
   run.journal.announce(`the policy begins: ${JSON.stringify(terms)}`);
   await run.committee.enforce(namespace, {
     clusters: ['*'],
-    match: [
-      { namespaces: [namespace] },
-      { resources, scopes: ['Cluster'], names: [`${namespace}-*`, `*.${namespace}-*`, `${IP_PREFIX}*`] },
-    ],
+    match: [{ namespaces: [namespace] }, ...(resources.length > 0 ? [{ resources, scopes: ['Cluster'], names }] : [])],
     exclude: [{ users: [EXEMPT_USER] }],
-    require: { approvals: 2 },
+    require: { approvals: run.voters.length },
     ...terms,
   });
   run.isGoverned = true;
@@ -39,10 +39,17 @@ export async function endPolicy(run: Run, { namespace: name }: Round): Promise<v
 /** The node is down while `meanwhile` runs. */
 export async function restartObserver(run: Run, random: Prng, meanwhile: () => Promise<void>): Promise<void> {
   const { playground, journal, store } = run;
-  // On the store, node 0 is the only storage of the API server.
-  const node = store === 'chain' ? random.between(1, BYPASSING_NODE - 1) : random.below(playground.state.nodes.length);
+  const { length } = playground.state.nodes;
+  // The only node is also the gate, so that would be an outage.
+  if (length === 1) return;
+  // On the store, the API server uses the first node, and bypasses use the last.
+  const node = store === 'chain' ? random.between(1, length - 2) : random.below(length);
   journal.announce(`node ${node} stops`);
-  await playground.stopNode(node);
+  // As a kubelet does after the grace period.
+  await playground.stopNode(node).catch(() => {
+    journal.count('kills');
+    return playground.kill(node);
+  });
   await meanwhile();
   journal.announce(`node ${node} starts`);
   await playground.startNode(node);

@@ -5,13 +5,12 @@ import type { ObserverStatus } from '../../../src/types/observing.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { openFindings } from '../harness/findings.ts';
 import { until } from '../harness/outage.ts';
+import { plugin } from './client.ts';
 import type { Touched } from './events.ts';
-import { AUTHOR, VOTERS, WAIT_MS, type Bypass, type Run } from './run.ts';
+import { AUTHOR, WAIT_MS, type Bypass, type Run } from './run.ts';
 
 /** An observer's status says that an object waits only after two seconds without progress. */
 const IDLE_MS = 2_500;
-/** f + 1 of four. */
-const CONFIRMING = 2;
 const ABOUT_THE_GATE = ['webhook', 'canary', 'guard'];
 
 /** Also true for what a controller made from the bypassed object, which has its name. */
@@ -43,7 +42,7 @@ export class FindingsCheck {
       return bypasses.every((bypass) => this.#isFound(bypass));
     };
     // The loop below names those that are missing.
-    await until('the bypasses are found', areFound, WAIT_MS / 4).catch(() => {});
+    await until('the bypasses are found', areFound, WAIT_MS).catch(() => {});
     for (const bypass of bypasses) {
       if (this.#isFound(bypass)) journal.count('bypassesFound');
       else journal.fail(`bypass not found: ${bypass.resource}`, bypass.name, bypass.how);
@@ -57,11 +56,10 @@ export class FindingsCheck {
   }
 
   #isFound(bypass: Bypass): boolean {
+    const faultyMax = Math.floor((this.#run.committee.people.length - 1) / 3);
     const names = (found: FoundObject): boolean =>
       found.resource === bypass.resource && found.name === bypass.name && follows(found, bypass);
-    return (
-      new Set(this.#reports.filter(({ objects }) => objects.some(names)).map(({ node }) => node)).size >= CONFIRMING
-    );
+    return new Set(this.#reports.filter(({ objects }) => objects.some(names)).map(({ node }) => node)).size > faultyMax;
   }
 
   #judge(
@@ -103,7 +101,7 @@ export class FindingsCheck {
   async #untilCompared(): Promise<void> {
     const deadline = performance.now() + WAIT_MS;
     const idle = new Map<number, { readonly compared: number | undefined; readonly sinceMs: number }>();
-    for (const done = new Set<number>(); ; await sleep(250)) {
+    for (const done = new Set<number>(); ; await sleep(500)) {
       const statuses = await this.#run.committee.reader.statuses();
       const obstacles = statuses.flatMap(({ status }, node) => {
         const { looks = [], coverage } = (at(status, 'cluster', 'observing') ?? {}) as Partial<ObserverStatus>;
@@ -122,14 +120,14 @@ export class FindingsCheck {
 
   /** True if nothing was open. A ratification fails if observers add to its finding during the vote. */
   async #ratify(): Promise<boolean> {
-    const { playground, committee } = this.#run;
+    const { committee, voters } = this.#run;
     const open = (await openFindings(committee.reader)).filter(({ state }) => state === 'CONFIRMED');
     // `install` repairs those; a ratification would accept that the gate is missing.
     const ids = open.filter(({ kind }) => !ABOUT_THE_GATE.includes(kind)).map(({ id }) => String(id));
     if (ids.length > 0) {
-      const { shown } = await playground.chain(AUTHOR, ['propose', 'ratify', ...ids, '--yes', '--output=name']);
+      const { shown } = await plugin(this.#run, ['propose', 'ratify', ...ids, '--yes', '--output=name']);
       const proposal = await committee.proposal(proposalIn(shown));
-      await Promise.all([AUTHOR, ...VOTERS].map((person) => committee.vote(person, proposal)));
+      await Promise.all([...new Set([AUTHOR, ...voters])].map((person) => committee.vote(person, proposal)));
       await committee.decidedEverywhere();
     }
     return open.length === 0;

@@ -7,16 +7,21 @@ import { Committee } from '../harness/committee.ts';
 import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import { checkCoverage, checkStoreRefusals } from './checks.ts';
+import { untilAnswered } from './client.ts';
 import { FindingsCheck } from './findings.ts';
 import { Journal } from './journal.ts';
 import { planHistory } from './plan.ts';
 import { playRound } from './round.ts';
-import { EXEMPT_USER, type Run } from './run.ts';
+import { AUTHOR, EXEMPT_USER, type Run } from './run.ts';
 
 export interface History {
   readonly store: Store;
   readonly seed: number;
   readonly acts: number;
+  /** One organisation costs far less CPU time, but its only node is never restarted. */
+  readonly orgs: 1 | 4;
+  /** Only these, with one object each. Default: all. */
+  readonly kinds?: readonly string[];
 }
 
 /**
@@ -27,21 +32,28 @@ export async function playHistory(
   history: History,
   log: (line: string) => void = () => {},
 ): Promise<Journal['counts']> {
-  const { store, seed, acts } = history;
+  const { store, seed, acts, orgs, kinds } = history;
   const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-history-'));
   const cluster = { extraControllerArgs: ['--horizontal-pod-autoscaler-sync-period=2s'] };
-  const playground = await startPlayground({ dir, store, controlPlane: 'full', cluster });
-  const committee = new Committee(playground);
+  const playground = await startPlayground({ dir, store, orgs, controlPlane: 'full', cluster });
   const trace = (line: string) => appendFileSync(join(dir, 'acts.log'), `${new Date().toISOString()} ${line}\n`);
   const journal = new Journal(trace, log);
+  const committee = new Committee(playground, undefined, {
+    timeoutMs: 30_000,
+    deliver: (send) => untilAnswered({ journal }, send),
+  });
   const run: Run = {
     playground,
     committee,
     store,
     journal,
+    voters: orgs === 1 ? [AUTHOR] : ['bob', 'carol'],
     bypasses: [],
+    expectedRefusals: new Set(),
     written: new Set(),
+    writtenAtMs: new Map(),
     isGoverned: false,
+    enforcesTemplates: false,
     voting: Promise.resolve(),
   };
   try {
@@ -50,12 +62,15 @@ export async function playHistory(
     const binding = { cluster: CLUSTER_NAME as ClusterId, user: EXEMPT_USER, org, member: null };
     await committee.decide([{ type: 'binding-put', binding, replaces: null }]);
     const findings = new FindingsCheck(run);
-    for (const round of planHistory(seed, acts)) await playRound(run, round, findings);
-    await checkCoverage(run);
+    for (const round of planHistory(seed, acts, kinds)) await playRound(run, round, findings);
+    if (kinds === undefined) await checkCoverage(run);
   } catch (error) {
     journal.fail('the history ended early', '', (error as Error).stack ?? '');
   } finally {
-    checkStoreRefusals(run);
+    for (const { reason } of checkStoreRefusals(run)) {
+      journal.count('refusedAsStale');
+      log(`refused as stale: ${reason}`);
+    }
     committee.close();
     await playground.stop();
     if (process.env['KEEP_PLAYGROUND'] === undefined) rmSync(dir, { recursive: true, force: true });
@@ -64,11 +79,12 @@ export async function playHistory(
   return journal.counts;
 }
 
-function reportOf({ store, seed, acts }: History, { failures, counts }: Journal): string {
+function reportOf({ store, seed, acts, orgs, kinds }: History, { failures, counts }: Journal): string {
+  const soak = `TEST_SEED=${seed} SOAK_HISTORIES_ACTS=${acts} SOAK_HISTORIES_STORES=${store} SOAK_HISTORIES_ORGS=${orgs} npm run soak -- histories`;
   return [
     `seed ${seed} on ${store}: ${failures.map(({ title }) => title).join('; ')}`,
     ...failures.map(({ title, count, examples }) => [`${title} (objects: ${count})`, ...examples].join('\n  ')),
     JSON.stringify(counts),
-    `replay: KEEP_PLAYGROUND=1 TEST_SEED=${seed} SOAK_HISTORIES_ACTS=${acts} SOAK_HISTORIES_STORES=${store} npm run soak -- histories`,
+    `replay: KEEP_PLAYGROUND=1 ${kinds === undefined ? soak : 'npm run test:cluster -- histories'}`,
   ].join('\n\n');
 }

@@ -40,36 +40,39 @@ const ROUND_ACTS_MAX = 2_000;
 const PHASE_ACTS = 400;
 const VOTED_SHARE = 0.02;
 /** `verify` starts kubectl several times, and costs as much as ten acts. */
-const VERIFIED_SHARE = 0.04;
+const VERIFIED_SHARE = 0.02;
 const BYPASS_SHARE = 0.02;
 /** Kinds with many defaults and controllers get this many objects; the others get one. */
 const COPIES: Readonly<Record<string, number>> = { Deployment: 4, Service: 4, StatefulSet: 2, Pod: 2 };
 
 /** A history of this many honest acts, with bypasses among them. It depends on nothing but the arguments. */
-export function planHistory(seed: number, acts: number): readonly Round[] {
+export function planHistory(seed: number, acts: number, selected?: readonly string[]): readonly Round[] {
   const random = new Prng(seed);
-  return shares(acts, Math.ceil(acts / ROUND_ACTS_MAX)).map((count, i) => planRound(random.fork(), i, count));
+  return shares(acts, Math.ceil(acts / ROUND_ACTS_MAX)).map((count, i) => planRound(random.fork(), i, count, selected));
 }
 
 function shares(total: number, length: number): readonly number[] {
   return Array.from({ length }, (_, i) => Math.floor((total + i) / length));
 }
 
-function planRound(random: Prng, index: number, acts: number): Round {
+function planRound(random: Prng, index: number, acts: number, selected?: readonly string[]): Round {
   const namespace = `r${index}`;
   const custom = [true, true, false].map((namespaced, i) => customKind(`${namespace}-group${i}.example`, namespaced));
-  const kinds = [...custom, ...BUILT_IN_KINDS];
+  const all = [...custom, ...BUILT_IN_KINDS];
+  const kinds = selected?.flatMap((name) => all.find(({ kind }) => kind === name) ?? []) ?? all;
   const subjects: Subject[] = [];
   const add = (kind: Kind): Subject => {
     const subject = { kind, namespace, name: nameOf(kind, namespace, subjects), seed: random.u32() };
     subjects.push(subject);
     return subject;
   };
-  const honest = kinds.flatMap((kind) => Array.from({ length: COPIES[kind.kind] ?? 1 }, () => add(kind)));
+  const honest = kinds.flatMap((kind) =>
+    Array.from({ length: selected ? 1 : (COPIES[kind.kind] ?? 1) }, () => add(kind)),
+  );
   // Each act on admission configuration needs a proposal and votes.
   const frequent = honest
     .filter(({ kind }) => !isObservedOnly(kind.group))
-    .flatMap((subject) => Array<Subject>(isCustom(subject.kind) ? 4 : 1).fill(subject));
+    .flatMap((subject) => Array<Subject>(isCustom(subject.kind) && !selected ? 4 : 1).fill(subject));
   const bypassable = kinds.filter(({ kind }) => !['Event', 'Lease'].includes(kind));
 
   let turn = random.below(honest.length);

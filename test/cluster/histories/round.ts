@@ -1,17 +1,17 @@
 import { isObservedOnly } from '../../../src/change/index.ts';
 import { Prng } from '../../sim/world/prng.ts';
-import { asAdmin, call, createNamespace } from '../harness/objects.ts';
 import { until } from '../harness/outage.ts';
 import { hasCondition } from '../mutations/stage.ts';
 import { Actor } from './acts/actor.ts';
 import { BYPASSES } from './acts/bypasses.ts';
 import { DEFINITIONS } from './acts/operations.ts';
-import { checkVerify } from './checks.ts';
+import { checkStoreRefusals, checkVerify } from './checks.ts';
+import { ensure, request } from './client.ts';
 import { beginPolicy, endPolicy, reinstall, restartObserver } from './events.ts';
 import type { FindingsCheck } from './findings.ts';
 import { isCustom } from './kinds/catalogue.ts';
 import { orderDefinition } from './kinds/custom.ts';
-import type { Round, Step } from './plan.ts';
+import type { Phase, Round, Step } from './plan.ts';
 import { EXEMPT_USER, WAIT_MS, type Run, type Subject } from './run.ts';
 
 /** Concurrent requests share blocks, which makes each cheaper. */
@@ -21,21 +21,25 @@ const RESTART_SHARE = 0.25;
 
 export async function playRound(run: Run, round: Round, findings: FindingsCheck): Promise<void> {
   await prepare(run, round);
-  for (const phase of round.phases) {
-    const random = new Prng(phase.seed);
-    if (run.isGoverned && !phase.isGoverned) await endPolicy(run, round);
-    if (!run.isGoverned && phase.isGoverned) {
-      await beginPolicy(run, round, random);
-      await findings.inspect();
-    }
-    if (phase.event === 'reinstall') await findings.inspect(await reinstall(run, round));
-    await playSteps(run, phase.steps, phase.event === 'restart' ? random : undefined);
-    run.journal.announce('inspection');
-    if (run.isGoverned) await findings.inspect();
-    await run.committee.decidedEverywhere();
-    await inLanes(phase.verified, (subject) => checkVerify(run, subject));
+  const fail = (error: Error) => run.journal.fail('a phase ended early', error.message, error.stack ?? '');
+  for (const phase of round.phases) await playPhase(run, round, phase, findings).catch(fail);
+  await clear(run, round, findings).catch(fail);
+}
+
+async function playPhase(run: Run, round: Round, phase: Phase, findings: FindingsCheck): Promise<void> {
+  const random = new Prng(phase.seed);
+  if (run.isGoverned && !phase.isGoverned) await endPolicy(run, round);
+  if (!run.isGoverned && phase.isGoverned) {
+    await beginPolicy(run, round, random);
+    await findings.inspect();
   }
-  await clear(run, round, findings);
+  if (phase.event === 'reinstall') await findings.inspect(await reinstall(run, round));
+  await playSteps(run, phase.steps, phase.event === 'restart' ? random : undefined);
+  run.journal.announce('inspection');
+  checkStoreRefusals(run);
+  if (run.isGoverned) await findings.inspect();
+  await run.committee.decidedEverywhere();
+  await inLanes(phase.verified, (subject) => checkVerify(run, subject));
 }
 
 async function inLanes<T>(items: Iterable<T>, play: (item: T) => Promise<unknown>): Promise<void> {
@@ -65,7 +69,9 @@ async function playStep(run: Run, { subject, act, seed, user }: Step): Promise<v
   try {
     // With an actor of its own, so that the act draws the same values whether or not the object exists.
     const creator = new Actor(run, subject, 'create', seed + 1, user);
-    if (!act.creates && (await creator.read()) === undefined) await creator.create();
+    // Admission configuration is created only after a proposal.
+    const needsObject = !act.creates && !isObservedOnly(subject.kind.group);
+    if (needsObject && (await creator.read()) === undefined) await creator.create();
     await act.play(new Actor(run, subject, act.name, seed, user));
     if (!BYPASSES.includes(act)) run.journal.count('acts');
   } catch (error) {
@@ -79,18 +85,17 @@ function groupsOf({ subjects }: Round): ReadonlyMap<string, Subject> {
   return new Map(defined.map((one) => [isCustom(one.kind) ? one.kind.group : one.name.slice('v1.'.length), one]));
 }
 
-async function prepare({ playground, journal }: Run, round: Round): Promise<void> {
+async function prepare(run: Run, round: Round): Promise<void> {
   const namespace = `/api/v1/namespaces/${round.namespace}`;
-  const served = (path: string) =>
-    until(path, async () => (await call(playground, EXEMPT_USER, path)).status === 200, WAIT_MS);
-  journal.announce(`round ${round.namespace}`);
-  await createNamespace(playground, round.namespace, EXEMPT_USER);
+  const served = (path: string) => until(path, async () => (await request(run, 'GET', path)).status === 200, WAIT_MS);
+  run.journal.announce(`round ${round.namespace}`);
+  await ensure(run, 'POST', '/api/v1/namespaces', { metadata: { name: round.namespace } });
   // An admission plugin then changes each Pod after the API server has set its defaults.
   const limits = [{ type: 'Container', defaultRequest: { memory: '10Mi' } }];
-  await asAdmin(playground, 'POST', `${namespace}/limitranges`, { metadata: { name: 'requests' }, spec: { limits } });
+  await ensure(run, 'POST', `${namespace}/limitranges`, { metadata: { name: 'requests' }, spec: { limits } });
   await inLanes(groupsOf(round), async ([group, { kind, seed }]) => {
     const spec = orderDefinition(group, kind.namespaced, new Prng(seed));
-    await asAdmin(playground, 'POST', DEFINITIONS, { metadata: { name: `orders.${group}` }, spec });
+    await ensure(run, 'POST', DEFINITIONS, { metadata: { name: `orders.${group}` }, spec });
     await served(`/apis/${group}/v1/orders`);
   });
   await served(`${namespace}/serviceaccounts/default`);
@@ -98,7 +103,6 @@ async function prepare({ playground, journal }: Run, round: Round): Promise<void
 
 /** Deletes the namespace and the CRDs with their contents while they are governed. */
 async function clear(run: Run, round: Round, findings: FindingsCheck): Promise<void> {
-  const { playground, journal } = run;
   const remove = (subject: Subject) => {
     const actor = new Actor(run, subject, 'clear', subject.seed, EXEMPT_USER);
     return actor.send('DELETE', actor.path);
@@ -108,17 +112,20 @@ async function clear(run: Run, round: Round, findings: FindingsCheck): Promise<v
     isObservedOnly(kind.group) ? 'proposed' : 'others',
   );
   const namespace = `/api/v1/namespaces/${round.namespace}`;
-  journal.announce('the namespace and the CRDs are deleted');
-  await asAdmin(playground, 'DELETE', namespace);
+  run.journal.announce('the namespace and the CRDs are deleted');
+  await ensure(run, 'DELETE', namespace);
   await inLanes(others, remove);
-  await inLanes(groupsOf(round).keys(), (group) => asAdmin(playground, 'DELETE', `${DEFINITIONS}/orders.${group}`));
+  await inLanes(groupsOf(round).keys(), (group) => ensure(run, 'DELETE', `${DEFINITIONS}/orders.${group}`));
   // The namespace controller sets its conditions after it has gone through all resources.
   const isSwept = async (): Promise<boolean> => {
-    const { status, object } = await call(playground, EXEMPT_USER, namespace);
+    const { status, object } = await request(run, 'GET', namespace);
     return status === 404 || hasCondition('NamespaceContentRemaining')(object);
   };
-  await until('the namespace is emptied', isSwept, WAIT_MS);
-  await findings.inspect();
-  await endPolicy(run, round);
+  try {
+    await until('the namespace is emptied', isSwept, WAIT_MS);
+    await findings.inspect();
+  } finally {
+    await endPolicy(run, round);
+  }
   await inLanes(proposed, remove);
 }

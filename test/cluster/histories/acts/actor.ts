@@ -3,9 +3,10 @@ import { Prng } from '../../../sim/world/prng.ts';
 import { proposalIn } from '../../harness/committee.ts';
 import { call, type KubeObject } from '../../harness/objects.ts';
 import { MERGE_PATCH } from '../../mutations/rows/manifests.ts';
+import { request, untilAnswered } from '../client.ts';
 import { typeOf, type Kind } from '../kinds/catalogue.ts';
 import { maybe, text, word } from '../kinds/kind.ts';
-import { AUTHOR, EXEMPT_USER, VOTERS, WAIT_MS, type Run, type Subject } from '../run.ts';
+import { AUTHOR, WAIT_MS, type Run, type Subject } from '../run.ts';
 
 /** One thing that a person or a tool does to an object. It may take several requests. */
 export interface Act {
@@ -33,9 +34,6 @@ interface Answer {
 /** One kubectl command can make several changes, and a controller can change the base of an approved one. */
 const VOTES_MAX = 4;
 const NEEDS_VOTES = /needs \d+ more approval/;
-/** P8 allows these under load and while a node restarts; etcd has timeouts too. */
-const UNAVAILABLE =
-  /failed calling webhook|timed out|deadline exceeded|no leader|WEBHOOK_DEADLINE|NODE_NOT_READY|NO_QUORUM/;
 const OURS = /kubectl-chain|etcdserver|rpc error/;
 
 /** Sends the requests of one act, gets the votes that they need, and judges the answers. */
@@ -90,7 +88,7 @@ export class Actor {
   }
 
   async read(path = this.path): Promise<KubeObject | undefined> {
-    const { status, object } = await call(this.run.playground, EXEMPT_USER, path, { timeoutMs: WAIT_MS });
+    const { status, object } = await request(this.run, 'GET', path);
     return status === 200 ? object : undefined;
   }
 
@@ -124,17 +122,21 @@ export class Actor {
     });
   }
 
-  async #judged(request: string, body: object | undefined, send: () => Promise<Answer>): Promise<Answer> {
-    const { journal, written, isGoverned } = this.run;
+  async #judged(what: string, body: object | undefined, send: () => Promise<Answer>): Promise<Answer> {
+    const { journal, written, writtenAtMs, isGoverned } = this.run;
     const { kind, name } = this.subject;
-    const answer = await (this.#user === AUTHOR && isGoverned ? withVotes(this.run, send) : send());
-    const line = `${this.#act}, by ${this.#user}: ${request}: ${answer.said.slice(0, 300)}`;
-    journal.note(name, line, JSON.stringify(body));
+    const attempt = async (): Promise<Answer> => {
+      writtenAtMs.set(name, [...(writtenAtMs.get(name) ?? []), Date.now()]);
+      const one = await send();
+      journal.note(name, `${this.#act}, by ${this.#user}: ${what}: ${one.said.slice(0, 300)}`, JSON.stringify(body));
+      return one;
+    };
+    const answered = () => untilAnswered(this.run, attempt, ({ ok, said }) => (ok ? '' : said));
+    const answer = await (this.#user === AUTHOR && isGoverned ? withVotes(this.run, answered) : answered());
     journal.count('requests');
     if (answer.ok) {
-      if (isGoverned && !request.includes('dryRun')) written.add(typeOf(kind));
-    } else if (UNAVAILABLE.test(answer.said)) journal.count('unavailable');
-    else if (OURS.test(answer.said)) journal.fail(`refused: ${kind.resource}`, name, answer.said);
+      if (isGoverned && !what.includes('dryRun')) written.add(typeOf(kind));
+    } else if (OURS.test(answer.said)) journal.fail(`refused: ${kind.resource}`, name, answer.said);
     else journal.count('rejectedByKubernetes');
     return answer;
   }
@@ -145,7 +147,7 @@ function withVotes(run: Run, send: () => Promise<Answer>): Promise<Answer> {
     for (let votes = 0; ; votes += 1) {
       const answer = await send();
       if (answer.ok || !NEEDS_VOTES.test(answer.said) || votes === VOTES_MAX) return answer;
-      await run.committee.approve(proposalIn(answer.said), VOTERS);
+      await run.committee.approve(proposalIn(answer.said), run.voters);
       run.journal.count('votes');
     }
   });

@@ -1,90 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { exclusionsFor, explainingExclusions, isExcludedWrite, isObservedOnly } from '../../../../src/change/index.ts';
-import { folderOf, keyOf } from '../../../../src/etcd/admission/keys.ts';
-import { EtcdClient, keyBytes } from '../../../../src/etcd/transfer/etcd-client.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
-import { nodeAgents } from '../../../../tools/playground/full-control-plane.ts';
-import type { NodeState } from '../../../../tools/playground/state.ts';
-import { storeAddress } from '../../../../tools/playground/store.ts';
+import { isObservedOnly } from '../../../../src/change/index.ts';
 import type { KubeObject } from '../../harness/objects.ts';
-import { isCustom, type Kind } from '../kinds/catalogue.ts';
+import { until } from '../../harness/outage.ts';
+import { BUILT_IN_KINDS, isCustom, type Kind } from '../kinds/catalogue.ts';
 import { word } from '../kinds/kind.ts';
-import { only, type Act, type Actor } from './actor.ts';
+import { EXEMPT_USER, WAIT_MS, type Subject } from '../run.ts';
+import { Actor, only, type Act } from './actor.ts';
+import { withMetadata, writeAround } from './write-around.ts';
 import { hasFreeName, relabel } from './writes.ts';
-
-/** On the store, bypasses use this node, so that every refusal at the API server's node is one of an honest write. */
-export const BYPASSING_NODE = 3;
-
-/** `Compare.CompareTarget.MOD` of etcd's API. */
-const MOD_REVISION = 2;
-
-const CONTROLLER_WRITES = explainingExclusions(exclusionsFor({ nodeAgents: nodeAgents('full') })).filter(
-  ({ precondition }) => precondition === undefined,
-);
-
-/**
- * The documented limit (docs/internals/detectors.md): storage does not show who wrote, so a write that a listed controller could have made may pass.
- * Examples are the deletion of a Pod and a label on a Node. A new claim must also fit a StatefulSet, which none of these does.
- */
-function couldBeOfController(kind: Kind, after: KubeObject | null, before: KubeObject | null): boolean {
-  if (before === null && kind.kind === 'PersistentVolumeClaim') return false;
-  const operation = before === null ? 'CREATE' : after === null ? 'DELETE' : 'UPDATE';
-  const sides = JSON.parse(JSON.stringify([after, before])) as [JsonObject | null, JsonObject | null];
-  return isExcludedWrite(CONTROLLER_WRITES, operation, { ...kind, version: 'v1' }, ...sides);
-}
-
-/** Writes the key of an object as an API server would. `change` gets the stored object, and returns null to delete it. */
-async function writeAround(
-  actor: Actor,
-  how: string,
-  change: (stored: KubeObject) => KubeObject | null,
-  name = actor.subject.name,
-): Promise<void> {
-  const { playground, store, journal, bypasses } = actor.run;
-  const { kind } = actor.subject;
-  const node = playground.state.nodes[BYPASSING_NODE] as NodeState;
-  const client = new EtcdClient(store === 'chain' ? storeAddress(playground.layout, node) : playground.cluster.etcd);
-  const place = { folder: folderOf(kind), namespace: kind.namespaced ? actor.subject.namespace : '' };
-  const key = keyBytes(keyOf({ ...place, name }));
-  try {
-    // A controller may write between the read and the transaction.
-    for (;;) {
-      const [stored] = (await client.call('Range', { key: keyBytes(keyOf({ ...place, name: actor.subject.name })) }))
-        .kvs;
-      const live = await actor.read(actor.pathOf(actor.subject.name, kind.versions[0]));
-      // What is being deleted may disappear without another record.
-      if (stored === undefined || live === undefined || 'deletionTimestamp' in (live.metadata ?? {})) return;
-      // etcd has most built-in kinds as protobuf, but the API server also reads JSON.
-      const text = stored.value.toString();
-      const before = text.startsWith('{') ? (JSON.parse(text) as KubeObject) : live;
-      const changed = change(before);
-      if (couldBeOfController(kind, changed, name === actor.subject.name ? before : null))
-        return journal.count('bypassesLeftOut');
-      const value = changed && Buffer.from(JSON.stringify(withMetadata(changed, { resourceVersion: undefined })));
-      const { succeeded, header } = await client.call('Txn', {
-        compare: [{ key, target: MOD_REVISION, modRevision: name === actor.subject.name ? stored.modRevision : 0 }],
-        success: [value ? { requestPut: { key, value } } : { requestDeleteRange: { key } }],
-      });
-      if (!succeeded) continue;
-      journal.note(actor.subject.name, `${how}: stored at ${header.revision}`);
-      // A finding about a deletion may name the last version that existed.
-      bypasses.push({ how, resource: kind.resource, name, revision: value ? header.revision : stored.modRevision });
-      if (store === 'chain') journal.fail(`bypass not refused: ${kind.resource}`, name, how);
-      return;
-    }
-  } catch (error) {
-    if (!String(error).includes('permission denied')) throw error;
-    journal.note(actor.subject.name, `${how}: refused`);
-    journal.count('bypassesRefused');
-  } finally {
-    client.close();
-  }
-}
-
-const withMetadata = (object: KubeObject, more: object): KubeObject => ({
-  ...object,
-  metadata: { ...object.metadata, ...more },
-});
 
 const labelsOf = (object: KubeObject | undefined): object | undefined =>
   (object?.metadata as { labels?: object } | undefined)?.labels;
@@ -100,6 +23,34 @@ function edit(
     isFor,
     play: (actor) => writeAround(actor, name, (stored) => change(stored, word(actor.random))),
   };
+}
+
+const withImage = (stored: KubeObject, image: string): KubeObject =>
+  JSON.parse(JSON.stringify(stored, (key, value: unknown) => (key === 'image' ? image : value))) as KubeObject;
+
+/** Copies what a controller has made for a new workload. The copy has the same owner, and another image. */
+function forgeChild(childKind: string, owners: readonly string[]): Act {
+  const kind = BUILT_IN_KINDS.find(only(childKind)) as Kind;
+  const how = `bypass: ${childKind} in a controller's name`;
+  async function play({ run, subject, random }: Actor): Promise<void> {
+    const actorOf = (other: Partial<Subject>) =>
+      new Actor(run, { ...subject, ...other }, how, random.u32(), EXEMPT_USER);
+    // The subject itself may be terminating, or amid a rollout.
+    const owner = actorOf({ name: `${subject.name}-owner` });
+    const manifest = owner.manifest() as { spec: object };
+    await owner.send('POST', owner.pathOf(), { ...manifest, spec: { ...manifest.spec, replicas: 1, paused: false } });
+    const children = `${actorOf({ kind }).pathOf()}?labelSelector=app=${owner.subject.name}`;
+    let child = '';
+    const hasChild = async (): Promise<boolean> => {
+      child = ((await owner.read(children))?.['items'] as KubeObject[] | undefined)?.[0]?.metadata?.name ?? '';
+      return child !== '';
+    };
+    await until(`the controller creates a ${childKind}`, hasChild, WAIT_MS);
+    const name = `${child}-copy`;
+    const forge = (stored: KubeObject) => withMetadata(withImage(stored, 'forged:1'), { name, uid: randomUUID() });
+    await writeAround(actorOf({ kind, name: child }), how, forge, name);
+  }
+  return { name: how, weight: 1, isFor: only(...owners), creates: true, play };
 }
 
 /** Writes around the gate. Each is the last act on its object. */
@@ -122,9 +73,10 @@ export const BYPASSES: readonly Act[] = [
   edit(
     'bypass: image',
     only('Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'ReplicationController', 'CronJob'),
-    (stored, image) =>
-      JSON.parse(JSON.stringify(stored, (key, value: unknown) => (key === 'image' ? image : value))) as KubeObject,
+    withImage,
   ),
+  forgeChild('Pod', ['Deployment', 'ReplicaSet', 'ReplicationController', 'DaemonSet']),
+  forgeChild('ReplicaSet', ['Deployment']),
   {
     name: 'bypass: create',
     weight: 1,

@@ -1,6 +1,6 @@
 import { proposalIn } from '../../harness/committee.ts';
+import { plugin } from '../client.ts';
 import { typeOf } from '../kinds/catalogue.ts';
-import { AUTHOR, VOTERS, WAIT_MS } from '../run.ts';
 import type { Act, Actor } from './actor.ts';
 import { serverSideApply } from './writes.ts';
 
@@ -11,9 +11,8 @@ async function afterVotes(
   write: () => Promise<{ readonly ok: boolean }>,
 ): Promise<void> {
   if (!run.isGoverned) return void (await write());
-  const command = ['propose', ...args, `--context=${AUTHOR}`, '--yes', '--output=name'];
-  const { stdout, stderr } = await run.playground.chain(AUTHOR, command, { stdin, timeoutMs: WAIT_MS });
-  const { id } = await run.committee.approve(proposalIn(stdout + stderr), VOTERS);
+  const { stdout, stderr } = await plugin(run, ['propose', ...args, '--yes', '--output=name'], stdin);
+  const { id } = await run.committee.approve(proposalIn(stdout + stderr), run.voters);
   run.journal.count('votes');
   if ((await write()).ok) await run.committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED');
 }
