@@ -19,6 +19,7 @@ const fieldsOf = (file: FileSchema) => ({
   /** Without it, the broker is its own certificate authority. `ca` is handed to applications. */
   tls: z.strictObject({ key: file, certificate: file, ca: file.optional() }).optional(),
   dataDir: file,
+  /** Or an invitation, which also gives the defaults of `nodes`. */
   genesisFile: file,
   /** Who signs the records. */
   member: z.strictObject({ org: orgId, name, key: file, passphraseFile: file.optional() }),

@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import Fastify from 'fastify';
 import { pino, type Logger } from 'pino';
-import { caBundleIn } from '../client/descriptor.ts';
+import { caBundleIn, openNodeDescriptor } from '../client/descriptor.ts';
+import { genesisIn, invitationIn } from '../client/invitation.ts';
+import { utf8Encode } from '../codec/index.ts';
 import { readSecret, readText } from '../config/files.ts';
 import { readSigningKey } from '../config/identity.ts';
 import { bindAddress, listening } from '../config/listen.ts';
@@ -41,7 +43,9 @@ export async function runBroker(configFile: string): Promise<void> {
   const { dataDir, member, url } = config;
   const log = pino({ level: config.log.level, base: { org: member.org } });
   const { genesisFile } = config;
-  const genesis = openText(genesisFile, readText('genesis', genesisFile), (bytes) => loadGenesis(bytes, nativeBackend));
+  const genesis = openText(genesisFile, genesisIn(readText('genesis', genesisFile)), (bytes) =>
+    loadGenesis(bytes, nativeBackend),
+  );
   const passphrase = member.passphraseFile === undefined ? null : readSecret('passphrase file', member.passphraseFile);
   const signer = readSigningKey('member', member.key, passphrase);
   platformPassword(config);
@@ -125,12 +129,21 @@ async function recordForever(
   }
 }
 
-function nodesOf({ nodes }: BrokerConfig, genesis: LoadedGenesis, metrics: BrokerMetrics, log: Logger): Nodes {
-  const { caFile, maxAgeMs, waitMs } = nodes;
+function nodesOf(
+  { nodes, genesisFile }: BrokerConfig,
+  genesis: LoadedGenesis,
+  metrics: BrokerMetrics,
+  log: Logger,
+): Nodes {
+  const invitation = invitationIn(readText('genesis', genesisFile));
+  const { caFile = invitation && genesisFile, maxAgeMs, waitMs } = nodes;
+  const validators =
+    invitation?.descriptors.map((line) => openNodeDescriptor(genesisFile, utf8Encode(line)).validator) ??
+    genesis.genesis.validators;
   const warnedMs = new Map<string, number>();
   return new Nodes({
     genesis,
-    endpoints: nodes.endpoints ?? genesis.genesis.validators.map(({ apiUrl }) => apiUrl),
+    endpoints: nodes.endpoints ?? validators.map(({ apiUrl }) => apiUrl),
     caBundle: caFile === undefined ? '' : caBundleIn(caFile, readText('CA of the nodes', caFile), 'apiCa'),
     maxAgeMs,
     waitMs,

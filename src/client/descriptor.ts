@@ -1,14 +1,15 @@
 import * as z from 'zod';
-import { utf8Encode } from '../codec/index.ts';
+import { canonicalText, utf8Decode, utf8Encode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openDescriptor, signDescriptor, type NodeDescriptor } from '../ledger/descriptor.ts';
-import { memberSchema } from '../schema/chain.ts';
+import { memberSchema, rolesSchema } from '../schema/chain.ts';
 import { orgId } from '../schema/scalars.ts';
 import { openSelfSigned, signByEach } from '../ledger/self-signed.ts';
 import type { Signer } from '../ports/crypto.ts';
 import type { OrgId } from '../types/brand.ts';
-import type { Member } from '../types/chain.ts';
+import type { Member, MemberRole } from '../types/chain.ts';
+import { invitationIn } from './invitation.ts';
 
 const memberDescriptorType = 'application/vnd.kubectl-chain.member-descriptor.v1+json';
 
@@ -42,6 +43,20 @@ export function openMemberDescriptor(file: string, line: Uint8Array): MemberDesc
   return { org, member };
 }
 
+const grantSchema = z.strictObject({ descriptor: z.string(), grantedRoles: rolesSchema });
+
+/** A member file of `keygen` with roles that the organisation adds. It needs no signature: the node's keys sign the result. */
+export const withGrantedRoles = (descriptor: string, grantedRoles: readonly MemberRole[]): string =>
+  grantedRoles.length === 0 ? descriptor : canonicalText({ descriptor, grantedRoles });
+
+/** `json` is a member descriptor, or comes from `withGrantedRoles`. Throws DESCRIPTOR_INVALID. */
+export function openMemberFile(file: string, json: Uint8Array): MemberDescriptor {
+  const grant = grantSchema.safeParse(JSON.parse(utf8Decode(json))).data;
+  if (grant === undefined) return openMemberDescriptor(file, json);
+  const { org, member } = openMemberDescriptor(file, utf8Encode(grant.descriptor));
+  return { org, member: { ...member, roles: [...new Set([...member.roles, ...grant.grantedRoles])] } };
+}
+
 /** `signers` are the vote, transaction, mesh and checkpoint keys. */
 export function signNodeDescriptor(descriptor: NodeDescriptor, signers: readonly Signer[]): Uint8Array {
   return signDescriptor(descriptor, signers, nativeBackend.sha256);
@@ -52,13 +67,13 @@ export function openNodeDescriptor(file: string, line: Uint8Array): NodeDescript
   return fromFile(file, () => openDescriptor(line, nativeBackend));
 }
 
-/** The certificates of a PEM file, or the authorities that a file of node descriptors names. Throws DESCRIPTOR_INVALID. */
+/** The certificates of a PEM file, or the authorities that an invitation or a file of node descriptors names. Throws DESCRIPTOR_INVALID. */
 export function caBundleIn(file: string, content: string, purpose: 'apiCa' | 'webhookCa'): string {
   // `cat` joins files without a newline at their end to a bundle that nobody can read.
   if (!content.trimStart().startsWith('{'))
     return content.replaceAll(/(-----END [A-Z ]+-----)(?=-----BEGIN )/g, '$1\n');
-  // The format of `cat *.json`.
-  const lines = content.trim().split(/(?<=\})\s*(?=\{)/);
+  // Descriptors are in the format of `cat *.json`.
+  const lines = invitationIn(content)?.descriptors ?? content.trim().split(/(?<=\})\s*(?=\{)/);
   return lines.map((line) => openNodeDescriptor(file, utf8Encode(line))[purpose].trimEnd()).join('\n');
 }
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makePeerCertificate, makeServerCertificates, type ServerCertificateOptions } from '../pki/certificates.ts';
-import { openMemberDescriptor, openNodeDescriptor, signNodeDescriptor } from '../client/descriptor.ts';
+import { openMemberFile, openNodeDescriptor, signNodeDescriptor } from '../client/descriptor.ts';
 import type { NodeDescriptor } from '../ledger/descriptor.ts';
 import { encodePrivateKeyPem, generateSeed, signerFromSeed } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
@@ -115,7 +115,7 @@ export function serverNames({ hosts, peerAddress }: KeygenOptions): Omit<ServerC
 export function readMembers({ memberFiles, org }: KeygenOptions): NodeDescriptor['members'] {
   const members = [];
   for (const file of memberFiles) {
-    const opened = openMemberDescriptor(file, descriptorLine('member descriptor', file));
+    const opened = openMemberFile(file, descriptorLine('member descriptor', file));
     if (opened.org !== org)
       throw new ChainError('DESCRIPTOR_INVALID', { file, reason: `belongs to ${opened.org}, not to ${org}` });
     members.push(opened.member);

@@ -50,12 +50,12 @@ export interface NameSchemas {
   readonly cluster: z.ZodType<ClusterId>;
 }
 
-const roles = z
+export const rolesSchema = z
   .array(z.enum(['member', 'proposer', 'operator', 'auditor', 'emergency']))
   .max(5)
   .refine((list) => new Set(list).size === list.length, 'each role once');
 
-export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: publicKey, roles });
+export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: publicKey, roles: rolesSchema });
 
 export const paramsSchema: z.ZodType<ChainParams> = z.strictObject({
   timeoutProposeMs: ms,

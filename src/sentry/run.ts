@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pino, type Logger } from 'pino';
 import { caBundleIn } from '../client/descriptor.ts';
+import { genesisIn } from '../client/invitation.ts';
 import { memoryLastSeen } from '../client/last-seen.ts';
 import { ChainReader } from '../client/reader.ts';
 import { httpsTransport } from '../client/transport.ts';
@@ -119,7 +120,9 @@ class Relay {
 }
 
 function readerOf({ genesisFile, nodes: { endpoints, caFile } }: SentryConfig): ChainReader {
-  const genesis = openText(genesisFile, readText('genesis', genesisFile), (bytes) => loadGenesis(bytes, nativeBackend));
+  const genesis = openText(genesisFile, genesisIn(readText('genesis', genesisFile)), (bytes) =>
+    loadGenesis(bytes, nativeBackend),
+  );
   const caBundle = caFile === undefined ? '' : caBundleIn(caFile, readText('CA of the nodes', caFile), 'apiCa');
   return new ChainReader({
     genesisHash: genesis.hash,

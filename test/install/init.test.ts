@@ -46,9 +46,11 @@ beforeAll(async () => {
   };
   kube = new KubeApi(terminalOf(world), {});
   for (const org of ORGS) {
-    const options = { me: org, address: `${org}.example`, dir: inHome(org), votesRequired: '1' };
+    const options = { me: org, address: `${org}.example`, dir: inHome(org), votesRequired: '1', onCall: [org] };
     writeFileSync(inHome(`${org}.request.json`), requestOf(await prepareNode(terminalOf(world), org, options)));
   }
+  for (const name of ['bob', 'carol'])
+    await world.run('keys', 'generate', name, '--org=acme', `--out=${inHome(`${name}.pem`)}`);
   await deploy('calico-system', 'agent', 'calico/node:v3');
   await deploy('net', 'unheard-of', 'agent', [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }]);
   await deploy('storage', 'disks', 'sig-storage/csi-attacher:v4');
@@ -92,6 +94,46 @@ test('P1: before init asks, it shows the roles that colleagues gave themselves, 
   expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
 });
 
+const company = [
+  'init',
+  'acme',
+  '--me=alice',
+  '--protect=shop',
+  '--member',
+  ...['bob', 'carol'].map((name) => inHome(`${name}.descriptor.json`)),
+];
+
+test('P1: nobody can act alone by default, and init says what that costs', async () => {
+  const { err } = await world.run(...company);
+  expect(err).not.toMatch(/^! .* has the role/m);
+  expect(err).toContain(`user ${(await kube.whoAmI()).username} is acme/alice`);
+  expect(err).toMatch(
+    /nobody can open break-glass.*\n.*acme\/bob, acme\/carol will get no access.*\n.*no colleague can freeze/,
+  );
+});
+
+test('on a terminal, init asks for users and roles, and shows the answers before its last question', async () => {
+  world.replies = ['', 'oidc:bob', 'oidc:carol', 'alice, carol', 'bob', 'n'];
+  const { err } = await world.run(...company);
+  world.replies = undefined;
+  expect(err).toMatch(
+    /alice has the role operator.*\n.*bob has the role emergency.*\n.*carol has the role operator[^]*user oidc:bob is acme\/bob[^]*CLI_DECLINED/,
+  );
+  expect(err).not.toMatch(/--on-call|--may-freeze|--kube-user/);
+});
+
+test.each([
+  ['--on-call=bob', 'add --kube-user bob=USER'],
+  ['--may-freeze=bbo', 'must be one of the members alice, bob, carol'],
+  ['--kube-user=bob', 'must be MEMBER=USER'],
+  ['--kube-user=eve=eve', 'must name one of acme/alice'],
+  ['--kube-user=bob=system:anonymous', 'anybody without credentials'],
+  ['--kube-user bob=ops carol=ops', 'a user belongs to one member'],
+])('init %s says what to do, and creates nothing', async (flags, problem) => {
+  expect((await world.run(...company, ...flags.split(' '), '--yes')).err).toContain(problem);
+  expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
+});
+
 test('on a terminal, init asks about each program, and shows the chosen exemption before its last question', async () => {
   for (const name of ['rates', 'stock']) {
     await kubectl(`create configmap ${name} -n shop --from-literal=a=1 --field-manager=${name}`);
@@ -132,7 +174,7 @@ test('P6: check names the drivers that are neither exempt nor outside the closed
 });
 
 test('init writes nothing to kube-system, and a repetition keeps the genesis and the port of the failovers', async () => {
-  const init = (mode: string) =>
+  const init = (mode: string, user = 'oidc:beta') =>
     world.run(
       'init',
       '--request',
@@ -141,6 +183,7 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
       's*',
       'scaling',
       '--govern=net',
+      `--kube-user=beta/beta=${user}`,
       '--mode=warn',
       `--fail-closed=${mode}`,
       `--dir=${world.home}`,
@@ -162,6 +205,9 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
   expect(await ports()).toBe('10250 10250');
   const joined = await world.run('join', file, '--yes');
   expect(joined.err).toMatch(/failClosed governed: .*\n.* kube-system, chain, storage\n/);
+  expect(joined.err).toMatch(
+    /You are beta\/beta \(member, emergency\).\nwarning: the Kubernetes user oidc:beta acts in your name, and you are /,
+  );
   expect(first.err.match(/^! .*/gm)).toEqual(joined.err.match(/^! .*/gm));
 
   const invitation = readFileSync(file, 'utf8');
@@ -173,5 +219,6 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
   await kube.run(['apply', '--server-side', '--field-manager=kubectl-chain', '--filename=-'], earlier);
   expect(await init('governed')).toMatchObject({ code: 0 });
   expect([readFileSync(file, 'utf8'), await ports()]).toEqual([invitation, '7003 7003']);
+  expect((await init('governed', 'other')).err).toContain('propose binding --kube-user other');
   expect((await init('all')).err).toContain('propose cluster --fail-closed all');
 });

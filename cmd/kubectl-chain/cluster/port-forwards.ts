@@ -4,6 +4,7 @@ import type { Route } from '../../../src/client/transport.ts';
 import { findKubectl } from '../terminal/kubectl-process.ts';
 import { withoutUserDefaults } from '../terminal/kuberc.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { CLIENT_ROLE } from './client-access.ts';
 
 /** SERVICE.NAMESPACE.svc, the names of Services inside the cluster. */
 const serviceHost = /^([a-z0-9-]+)\.([a-z0-9-]+)\.svc$/;
@@ -62,7 +63,12 @@ export class PortForwards implements Route {
         onEnd();
         end(child);
         const refusal = refusalIn(reason);
-        reject(new Error(refusal ?? `kubectl port-forward service/${service} -n ${namespace}: ${reason}`));
+        reject(
+          new Error(
+            refusal ??
+              `kubectl port-forward service/${service} -n ${namespace}: ${reason}${rbacRemedy(reason, namespace)}`,
+          ),
+        );
       };
       const timer = setTimeout(() => fail(`timed out after ${this.#timeoutMs} ms`), this.#timeoutMs);
       child.on('error', ({ message }) => fail(message));
@@ -87,6 +93,11 @@ function refusalIn(reason: string): string | undefined {
   const why = isDown ? 'all nodes of a hook are down' : 'the chain has no quorum';
   return `${why}, so the API server refuses connections to its pods. Find those that do not run: kubectl get pods -A -l app.kubernetes.io/name=kubectl-chain`;
 }
+
+const rbacRemedy = (reason: string, namespace: string): string =>
+  reason.includes('is forbidden: User')
+    ? `. Where \`init\` has created this role, an administrator gives you access: kubectl create rolebinding NAME -n ${namespace} --role ${CLIENT_ROLE} --user USER`
+    : '';
 
 function end(child: ChildProcessWithoutNullStreams): void {
   if (process.platform === 'win32') child.kill();

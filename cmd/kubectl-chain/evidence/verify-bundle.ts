@@ -12,6 +12,7 @@ import {
   type ProvenRecord,
 } from '../../../src/client/bundle.ts';
 import { configTitle } from '../../../src/client/config-title.ts';
+import { genesisIn } from '../../../src/client/invitation.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../src/files/documents.ts';
@@ -139,7 +140,7 @@ function trustedHash(files: BundleFiles, pinned: readonly PinnedChain[], options
   if (given !== undefined)
     return /^[0-9a-f]{64}$/i.test(given)
       ? (given.toLowerCase() as Hash)
-      : hashOfGenesis(given, new TextEncoder().encode(readText(given)));
+      : hashOfGenesis(given, new TextEncoder().encode(genesisIn(readText(given))));
   const bytes = files.get(BUNDLE.genesis);
   if (bytes === undefined) throw new ChainError('CLIENT_BUNDLE', { file: BUNDLE.genesis, problem: 'it is missing' });
   const chains = pinned.filter(({ name }) => options.chain === undefined || options.chain === name);

@@ -12,6 +12,11 @@ const nodeFlags = (command: Command): Command =>
     .option('--me <name>', 'your name as a member; a key is generated if you have none with this name')
     .option('--member <file...>', 'descriptors of your colleagues, from `keys generate`')
     .option('--role <role>', 'role of your new key; repeat for several', collect)
+    .option('--on-call <member...>', 'members who may open break-glass alone: they get the role emergency')
+    .option(
+      '--may-freeze <member...>',
+      "members who may freeze a colleague's lost key alone: they get the role operator",
+    )
     .option('--passphrase-file <file>', 'encrypt your new key with the first line of this file')
     .option('--address <host[:port]>', 'where others reach the node; it uses this port and the next three (7000)')
     .option('--storage-class <name>', "storage class of the pod's volume (default: that of the cluster)");
@@ -40,6 +45,10 @@ export const foundingCommands: readonly CommandDefinition[] = [
         'init acme --me alice --member bob.descriptor.json carol.descriptor.json --govern shop',
       ],
       [
+        'The same without questions: bob is on call, and two can freeze a lost key',
+        'init acme --me alice --member bob.descriptor.json carol.descriptor.json --govern shop --kube-user bob=bob@acme.example carol=carol@acme.example --on-call bob --may-freeze alice carol --yes',
+      ],
+      [
         'Several companies: write the invitation for all that sent a request',
         'init --request alpha.request.json beta.request.json gamma.request.json delta.request.json --govern shop',
       ],
@@ -52,6 +61,10 @@ export const foundingCommands: readonly CommandDefinition[] = [
           'everything in these namespaces needs votes, but for a short list',
         ),
       )
+        .option(
+          '--kube-user <member=user...>',
+          "Kubernetes user of a member, which also gets access to the nodes' pods (default for --me: your user)",
+        )
         .option('--request <file...>', 'requests of all organisations, from `prepare`')
         .option(
           '--protect <namespace...>',

@@ -5,10 +5,12 @@ import { utf8Decode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import type { LoadedGenesis } from '../../../src/ledger/index.ts';
 import { makeGenesis } from '../../../src/operate/genesis-command.ts';
+import { clientAccess } from '../cluster/client-access.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
+import { applying, write } from '../installed-gate/writes.ts';
 import { hookHost } from '../node/objects/parts.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -16,6 +18,7 @@ import { createClusterSide, observerAccess } from './cluster-side.ts';
 import {
   checkReachable,
   invitationText,
+  isInsideCluster,
   refuse,
   sealSecrets,
   type NodeSecrets,
@@ -87,6 +90,9 @@ export async function found(
   const { image = defaultImage } = options;
   const side = { namespace, canaries, image, isOpenShift: podsRewritten, hooks, requests };
   const paths = await createClusterSide(kube, side);
+  const users = genesis.bindings.map(({ user }) => user);
+  if (requests.some(({ node }) => isInsideCluster(node)))
+    await write(kube, applying(...clientAccess(namespace, users)));
   rememberGate(home, hash, {
     namespace,
     hook: [...paths].map(([hook, path]) => `${hook}=https://${hookHost(hook, namespace)}/admit/${path}`),
@@ -131,7 +137,7 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
 function genesisOf(
   terminal: Terminal,
   requests: readonly Request[],
-  { appVersion, clusters, policies }: Terms,
+  { appVersion, clusters, bindings, policies }: Terms,
   created: string,
   options: FoundOptions,
 ): Promise<LoadedGenesis> {
@@ -143,6 +149,7 @@ function genesisOf(
     appVersion,
     created,
     clusters,
+    bindings,
     policies,
   };
   const written = (file: string, text: string): string => {

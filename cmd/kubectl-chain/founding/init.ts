@@ -15,14 +15,14 @@ import { checkCluster, found, type FoundOptions } from './found.ts';
 import { namedNamespaces, planGate } from './gate-plan.ts';
 import { accept } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
+import { choosePeople, type PeopleOptions } from './people.ts';
 import { planTerms } from './plan-terms.ts';
 import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
 
-export interface InitOptions extends NodeOptions, GovernOptions, Omit<FoundOptions, 'name'> {
+export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
   readonly request?: readonly string[];
   readonly name?: string;
   readonly dir: string;
-  readonly yes?: boolean;
 }
 
 type Named = InitOptions & FoundOptions;
@@ -37,9 +37,12 @@ export async function init(terminal: Terminal, orgs: readonly string[], given: I
     throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
   if (govern === undefined && (given.mode ?? given.exempt ?? given.cover) !== undefined)
     throw usage('--mode, --exempt and --cover need --govern NAMESPACE');
-  const isAboutNode = [me, member, role, address, storageClass].some((flag) => flag !== undefined);
+  const isAboutNode = [me, member, role, address, storageClass, given.onCall, given.mayFreeze].some(
+    (flag) => flag !== undefined,
+  );
   const isOnlyPlan =
-    !isAboutNode && [request, protect, govern, onlyProtected, image, name].every((flag) => flag === undefined);
+    !isAboutNode &&
+    [request, protect, govern, onlyProtected, image, name, given.kubeUser].every((flag) => flag === undefined);
   if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
   const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
   for (const namespace of protect ?? [])
@@ -87,10 +90,14 @@ When all nodes have started, you run:
 }
 
 /** All steps of a committee, for a committee of one. */
-async function initCompany(terminal: Terminal, org: string, options: Named): Promise<void> {
-  await checkCluster(terminal, options);
-  terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(options)}, and installs the gate.\n`);
-  const gatePlan = await planGate(terminal, ['pod'], options);
+async function initCompany(terminal: Terminal, org: string, given: Named): Promise<void> {
+  await checkCluster(terminal, given);
+  terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(given)}, and installs the gate.\n`);
+  const gatePlan = await planGate(terminal, ['pod'], given);
+  const options = {
+    ...given,
+    ...(await choosePeople(terminal, plannedFounder(terminal, org, COMPANY_VOTES, given), given)),
+  };
   const terms = await planTerms(terminal, [plannedFounder(terminal, org, COMPANY_VOTES, options)], gatePlan, options);
   await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
   const node = await prepareNode(terminal, org, { ...options, pod: true, votesRequired: String(COMPANY_VOTES) });
@@ -110,5 +117,6 @@ async function initCompany(terminal: Terminal, org: string, options: Named): Pro
   terminal.stderr(`
 ${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues. Each of them runs:
   kubectl chain join ${file}
+Pipelines, auditors and the broker use the same file: see docs/one-company.md.
 `);
 }

@@ -1,13 +1,10 @@
 import { join as joinPath } from 'node:path';
-import { keyIdOf } from '../../../src/crypto/index.ts';
-import { keyNames } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
-import { descriptorOf } from '../keys/key-files.ts';
 import { addTrust } from '../keys/trust.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { confirm } from '../terminal/confirm.ts';
-import { homeFolder, keysFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
+import { homeFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import {
@@ -20,6 +17,7 @@ import {
 } from './exchange.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
 import { acceptedFile, foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
+import { checkOwnMembership } from './own-membership.ts';
 import { configurePod, updateOnlyPod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
 import { describeInvitation } from './terms.ts';
@@ -34,10 +32,7 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const invitation = readInvitation(file);
   const name = options.chain ?? invitation.genesis.chainName;
   terminal.stderr(describeInvitation(invitation));
-  for (const org of orgsWithoutOwnKey(homeFolder(terminal.env), invitation))
-    terminal.stderr(
-      `warning: no member of ${org} has a key of yours. If your name is listed, somebody else may vote as you: compare with \`kubectl chain keys list\`\n`,
-    );
+  await checkOwnMembership(terminal, invitation, options);
   for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
     if (secrets !== undefined)
       terminal.stderr(
@@ -47,15 +42,6 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
   const steps = await accept(terminal, invitation, options);
   terminal.stdout(`chain/${name} joined\n`);
   terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next, see who votes:\n  kubectl chain members\n'}`);
-}
-
-/** Whoever collects the descriptors of colleagues could put keys of their own in their place, and the fingerprint would be the same for all. */
-function orgsWithoutOwnKey(home: string, { nodes }: Invitation): readonly string[] {
-  const own = keyNames(home).map((name) => descriptorOf(joinPath(keysFolder(home), `${name}.descriptor.json`)));
-  return nodes.flatMap(({ org, members }) => {
-    const ids = own.filter((key) => key.org === org).map(({ keyId }) => keyId);
-    return ids.length === 0 || members.some(({ key }) => ids.includes(keyIdOf(key))) ? [] : [org];
-  });
 }
 
 /** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */

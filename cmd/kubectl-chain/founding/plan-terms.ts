@@ -15,9 +15,10 @@ import { refuse, type Founder, type Terms } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
 import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
+import { planBindings, type PeopleOptions } from './people.ts';
 import { describeTerms } from './terms.ts';
 
-type Options = GatePlanOptions & GovernOptions;
+type Options = GatePlanOptions & GovernOptions & PeopleOptions;
 
 /** Decides and prints what `init` will write, before it asks or creates anything. */
 export async function planTerms(
@@ -46,7 +47,7 @@ export async function planTerms(
     appVersion: gate.appVersion,
     orgs,
     clusters: [cluster],
-    bindings: [],
+    bindings: planBindings(terminal, orgs, options),
     policies: [...protecting, ...(await governing(terminal, orgs, cluster, options))],
     configPolicy: configPolicyDefault,
     params: paramsDefault,

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { openMemberDescriptor, openNodeDescriptor } from '../../../src/client/descriptor.ts';
+import { openMemberDescriptor, openNodeDescriptor, withGrantedRoles } from '../../../src/client/descriptor.ts';
 import { utf8Decode, utf8Encode } from '../../../src/codec/index.ts';
 import { descriptorLine } from '../../../src/config/files.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
@@ -8,6 +8,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import type { Member } from '../../../src/types/chain.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
+import { POWERS } from '../committee/review-member.ts';
 import { checkedRoles, generateKey } from '../keys/key-files.ts';
 import { cometbftPortFrom, podWebhookPort } from '../node/objects/parts.ts';
 import { isOpenShift } from '../node/plan.ts';
@@ -26,9 +27,10 @@ import {
   writePublicly,
   type PreparedNode,
 } from './layout.ts';
+import { grantedRoles, type RoleOptions } from './people.ts';
 import { preparePod } from './pod-node.ts';
 
-export interface NodeOptions extends GlobalOptions, KeyOptions {
+export interface NodeOptions extends GlobalOptions, KeyOptions, RoleOptions {
   readonly me?: string;
   readonly member?: readonly string[];
   readonly role?: readonly string[];
@@ -51,7 +53,11 @@ export const withoutOutput = (terminal: Terminal): Terminal => ({
 
 export async function prepare(terminal: Terminal, org: string, options: PrepareOptions): Promise<void> {
   // Somebody must be able to act while the others sleep, and only a vote can give this role later.
-  const node = await prepareNode(terminal, org, { role: ['member', 'emergency'], ...options });
+  const role = options.onCall === undefined ? ['member', 'emergency'] : ['member'];
+  const node = await prepareNode(terminal, org, { role, ...options });
+  for (const { name, roles } of openNodeDescriptor(org, utf8Encode(node.descriptor)).members)
+    for (const asked of roles.filter((one) => one !== 'member'))
+      terminal.stderr(`note: the request gives ${name} the role ${asked}: ${POWERS[asked]}\n`);
   const file = `${org}.request.json`;
   writePublicly(file, requestOf(node));
   terminal.stdout(`${file}\n`);
@@ -132,8 +138,16 @@ function addressOf(text: string): { readonly host: string; readonly port: number
 export function plannedFounder(terminal: Terminal, org: string, votesRequired: number, options: NodeOptions): Founder {
   const name = checkedLabel('organisation', org) as OrgId;
   const before = preparedNode(homeFolder(terminal.env), org);
-  if (before?.joined !== undefined) return { ...openNodeDescriptor(org, utf8Encode(before.descriptor)), name };
-  return { name, votesRequired, members: plannedMembers(terminal, org, votesRequired, options) };
+  const joined = before?.joined === undefined ? undefined : openNodeDescriptor(org, utf8Encode(before.descriptor));
+  const described = joined?.members ?? plannedMembers(terminal, org, votesRequired, options);
+  const granted = grantedRoles(described, options);
+  if (joined !== undefined && granted.size > 0)
+    refuse(
+      `the chain was created without these roles of ${[...granted.keys()].join(', ')}`,
+      'Give them by a vote: see docs/emergencies.md#before-it-happens.',
+    );
+  const members = described.map((one) => ({ ...one, roles: [...one.roles, ...(granted.get(one.name) ?? [])] }));
+  return { votesRequired, ...joined, name, members };
 }
 
 /** `line` is the signed descriptor. The user has none before the key is generated. */
@@ -171,7 +185,7 @@ function plannedMembers(
   return all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Their descriptors. The user's key is generated last, when nothing else is wrong. */
+/** The member files for `keygen`. The user's key is generated last, when nothing else is wrong. */
 async function membersOf(
   terminal: Terminal,
   org: string,
@@ -184,7 +198,9 @@ async function membersOf(
     terminal.stderr(`generated your key ${own.replace(/descriptor\.json$/, 'pem')}; keep a copy on another machine\n`);
     return memberIn(own, org).line;
   };
+  const members = plannedMembers(terminal, org, votesRequired, options);
+  const granted = grantedRoles(members, options);
   return Promise.all(
-    plannedMembers(terminal, org, votesRequired, options).map(async ({ name, line }) => line ?? generate(name)),
+    members.map(async ({ name, line }) => withGrantedRoles(line ?? (await generate(name)), granted.get(name) ?? [])),
   );
 }

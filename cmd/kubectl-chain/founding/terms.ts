@@ -8,6 +8,7 @@ import { exactDuration } from '../output/age.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Founder, Invitation, Terms } from './exchange.ts';
 import { describeMode } from './gate-plan.ts';
+import { peopleWarnings } from './people.ts';
 import { policyText } from './policy-terms.ts';
 import { weakeningsOf } from './weakenings.ts';
 
@@ -42,7 +43,11 @@ export function describeTerms(terms: Terms): string {
     `  changes of all this need the rule ${rule} within ${exactDuration(votingMs)}${delayMs === 0 ? '' : `, and take effect after ${exactDuration(delayMs)}`}`,
     'Weakenings:',
     ...weakeningsOf(terms).map((weakening) => `! ${weakening}`),
-    ...warningsAbout(terms.orgs).map((warning) => `warning: ${warning}`),
+    ...when(
+      [2, 3].includes(terms.orgs.length),
+      'warning: with fewer than four organisations, the chain stops while one node is down',
+    ),
+    ...peopleWarnings(terms).map((warning) => `warning: ${warning}`),
   ]);
 }
 
@@ -66,19 +71,5 @@ function clusterLines(cluster: ClusterRecord): readonly string[] {
     `    failClosed ${failClosed}: ${describeMode(cluster)}`,
     ...when(failClosed === 'governed', `    open for repairs, unless a policy names them without *: ${recovery}`),
     ...hooks.map((hook) => `    hook ${hook.name}: ${hook.orgs.join(', ')}`),
-  ];
-}
-
-function warningsAbout(orgs: readonly Founder[]): readonly string[] {
-  const [first] = orgs;
-  const voters = first?.members.filter(({ roles }) => roles.includes('member')).length;
-  if (orgs.length === 1)
-    return voters === first?.votesRequired
-      ? ['if one key is lost, no vote can pass any more: add a member with `kubectl chain propose member`']
-      : [];
-  const hasEmergency = orgs.some(({ members }) => members.some(({ roles }) => roles.includes('emergency')));
-  return [
-    ...(orgs.length < 4 ? ['with fewer than four organisations, the chain stops while one node is down'] : []),
-    ...(hasEmergency ? [] : ['nobody has the role emergency, so nobody can open break-glass or use a ticket']),
   ];
 }

@@ -24,7 +24,7 @@ const orgNames = ({ orgs }: Terms): readonly string[] => orgs.map(({ name }) => 
 const ORGANISATION: Checks<Founder> = {
   name: harmless,
   validator: harmless,
-  // Members state their own roles, in their descriptors.
+  // Members state their own roles, in their descriptors, and their organisation may add more.
   members: ({ name: org, members }) =>
     members.flatMap(({ name, roles }) =>
       roles.filter((role) => role !== 'member').map((role) => `${org}/${name} has the role ${role}: ${POWERS[role]}`),

@@ -83,7 +83,7 @@ export const keyCommands: readonly CommandDefinition[] = [
     usage: 'trust',
     description: 'manage the chains that you trust',
     examples: [
-      ['Trust a chain', 'trust add production --genesis genesis.json --ca-bundle descriptors.json'],
+      ['Trust a chain', 'trust add production --genesis production.invitation.json'],
       ['List the chains that you trust', 'trust list'],
     ],
   },
@@ -102,7 +102,7 @@ export const keyCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       outputFlags(command)
-        .requiredOption('--genesis <file>', 'genesis file that you got from the organisations')
+        .requiredOption('--genesis <file>', 'invitation or genesis file that you got from the organisations')
         .option('--kube-context <context>', 'use the chain for this kube context; repeat for several', collect),
     run: async (terminal, [word = ''], options) => (await import('./trust.ts')).addTrust(terminal, word, options),
   },

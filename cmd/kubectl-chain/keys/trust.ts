@@ -1,4 +1,6 @@
 import { resolve } from 'node:path';
+import { caBundleIn } from '../../../src/client/descriptor.ts';
+import { genesisIn, invitationIn } from '../../../src/client/invitation.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { openText } from '../../../src/files/text.ts';
@@ -29,7 +31,9 @@ export interface TrustAddOptions extends GlobalOptions {
 export async function addTrust(terminal: Terminal, name: string, options: TrustAddOptions): Promise<void> {
   const home = homeFolder(terminal.env);
   const text = await readInput(terminal, options.genesis);
-  const { hash, genesis, bytes } = openText(options.genesis, text, (content) => loadGenesis(content, nativeBackend));
+  const { hash, genesis, bytes } = openText(options.genesis, genesisIn(text), (content) =>
+    loadGenesis(content, nativeBackend),
+  );
   const config = readHomeConfig(home);
   const before = config.chains.find((chain) => chain.name === name);
   if (before !== undefined && before.genesisHash !== hash) throw new ChainError('CLI_TRUST_EXISTS', { name });
@@ -40,7 +44,8 @@ export async function addTrust(terminal: Terminal, name: string, options: TrustA
   if (wrong !== undefined) throw new ChainError('CLI_USAGE', { problem: `endpoint ${wrong}: must be an https URL` });
   if (endpoints.length === 0)
     throw new ChainError('CLI_USAGE', { problem: 'the genesis has no API address: use --endpoint' });
-  const caBundle = options.caBundle === undefined ? (before?.caBundle ?? '') : caBundleOf(resolve(options.caBundle));
+  const invited = invitationIn(text) === undefined ? '' : caBundleIn(options.genesis, text, 'apiCa');
+  const caBundle = options.caBundle === undefined ? before?.caBundle || invited : caBundleOf(resolve(options.caBundle));
   const cluster = options.clusterName ?? before?.cluster;
   const pinned: PinnedChain = {
     name,

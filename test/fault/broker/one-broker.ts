@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
+import { invitationText } from '../../../cmd/kubectl-chain/founding/exchange.ts';
 import { openMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { descriptorLine } from '../../../src/config/files.ts';
 import type { NotarisedFile } from '../../../src/modules/notary/types.ts';
@@ -33,11 +34,20 @@ beforeAll(async () => {
   await governing.decide([{ type: 'member-put', org, member, replaces: null }]);
   const descriptors = committee.nodes.map(({ files: { descriptor: file } }) => readFileSync(file, 'utf8'));
   writeFileSync(join(dir, 'descriptors.json'), descriptors.join(''));
+  const genesis = readFileSync(committee.node('alpha').files.genesis, 'utf8');
+  const invitation = {
+    genesis,
+    descriptors: descriptors.map((line) => line.trim()),
+    namespace: 'chain',
+    podsRewritten: false,
+    secrets: {},
+  };
+  writeFileSync(join(dir, 'invitation.json'), invitationText(invitation));
   broker = await TestBroker.create(dir, {
-    genesisFile: committee.node('alpha').files.genesis,
+    genesisFile: 'invitation.json',
     member: MEMBER,
     // A slow machine must not turn an answer into 503.
-    nodes: { caFile: 'descriptors.json', waitMs: '55s' },
+    nodes: { waitMs: '55s' },
   });
   await broker.start();
 });

@@ -1,0 +1,54 @@
+/** What `join` can check of the founder's statements about the person who runs it. The fingerprint cannot: it is the same for all, whatever they are. */
+import { join } from 'node:path';
+import { keyIdOf } from '../../../src/crypto/index.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import { keyNames } from '../chain/signing-key.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import { kubeContext } from '../cluster/kubeconfig.ts';
+import { descriptorOf } from '../keys/key-files.ts';
+import type { GlobalOptions } from '../output/options.ts';
+import { homeFolder, keysFolder } from '../terminal/home.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import type { Invitation } from './exchange.ts';
+
+export async function checkOwnMembership(
+  terminal: Terminal,
+  { nodes, genesis }: Invitation,
+  options: GlobalOptions,
+): Promise<void> {
+  const say = (line: string): void => terminal.stderr(`${printable(line)}\n`);
+  const home = homeFolder(terminal.env);
+  const keys = keyNames(home).map((name) => descriptorOf(join(keysFolder(home), `${name}.descriptor.json`)));
+  for (const { org, members } of nodes) {
+    const ids = keys.filter((key) => key.org === org).map(({ keyId }) => keyId);
+    const own = members.filter(({ key }) => ids.includes(keyIdOf(key)));
+    if (ids.length > 0 && own.length === 0)
+      say(
+        `warning: no member of ${org} has a key of yours. If your name is listed, somebody else may vote as you: compare with \`kubectl chain keys list\``,
+      );
+    for (const { name, roles } of own) {
+      say(`You are ${org}/${name} (${roles.join(', ')}).`);
+      const users = genesis.bindings.filter((one) => one.org === org && one.member === name).map(({ user }) => user);
+      const actual = users.length === 0 ? undefined : await currentUser(terminal, options);
+      const doubt = actual === undefined ? 'no API server confirms that this is you' : `you are ${actual}`;
+      for (const user of users)
+        say(
+          user === actual
+            ? `The API server confirms your Kubernetes user ${user}.`
+            : `warning: the Kubernetes user ${user} acts in your name, and ${doubt}. Check --context, or correct it with \`kubectl chain propose binding\``,
+        );
+    }
+  }
+}
+
+/** Undefined without access to a cluster, which members need only if the nodes are pods. */
+async function currentUser(terminal: Terminal, options: GlobalOptions): Promise<string | undefined> {
+  if (kubeContext(terminal.env, options).server === '') return undefined;
+  try {
+    return (await new KubeApi(terminal, { requestTimeout: '10s', ...options }).whoAmI()).username;
+  } catch (error) {
+    if (isChainError(error)) return undefined;
+    throw error;
+  }
+}
