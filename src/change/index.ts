@@ -93,7 +93,15 @@ export {
   workloadPair,
 } from './workloads/templates.ts';
 export { hookAddress, withUrl, type HookAddress } from './gate/hook-address.ts';
-export { hookClientHash, hookEntryHash, hookEntryName, hookEntryProblems, isHookEntry } from './gate/hook-entry.ts';
+export {
+  announcedClient,
+  concealedUrl,
+  hookClientHash,
+  hookEntryHash,
+  hookEntryName,
+  hookEntryProblems,
+  isHookEntry,
+} from './gate/hook-entry.ts';
 export { canaryNamespace, isGated, soleNamespace } from './gate/gate-scope.ts';
 export {
   FORMER_GUARD_VALIDATIONS,

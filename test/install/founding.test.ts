@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { patternOf, stepsOf } from '../transcript.ts';
+import { stepsOf } from '../transcript.ts';
 import { Machine } from './machine/machine.ts';
-import { localVolumes } from './machine/volumes.ts';
 import { assertRepaired, drain, powerFailureWithDriver, wrongImage, type Site } from './outages.ts';
-import { People } from './people.ts';
+import { play, section, signInColleagues } from './pages.ts';
+import { People, prepareSite } from './people.ts';
 import { compiledPrograms } from './programs.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -22,21 +22,7 @@ beforeAll(async () => {
   npm('install', '--global', '--no-audit', '--no-fund', '--prefix', prefix, join(folder, npm('pack', root).trim()));
   const { image, imageWithCometbft } = await compiledPrograms(join(folder, 'image'));
   machine = await Machine.start(folder, [image, await imageWithCometbft()], [join(prefix, 'bin')]);
-  writeFileSync(join(folder, 'storage.json'), localVolumes(folder, 6));
-  writeFileSync(join(folder, 'passphrase'), 'correct horse\n');
-  await machine.must('kubectl', 'apply', '--filename=storage.json');
-  // An address of the API server that other hosts reach too.
-  const kubeconfig = readFileSync(join(folder, 'cluster', 'kubeconfig'), 'utf8');
-  writeFileSync(join(folder, 'kubeconfig'), kubeconfig.replaceAll('//127.0.0.1:', '//10.77.0.1:'));
-  const cluster = await machine.must('kubectl', 'config', 'view', '--output=jsonpath={.clusters[0].name}');
-  await machine.must(
-    'kubectl',
-    '--kubeconfig=kubeconfig',
-    'config',
-    'set-cluster',
-    cluster,
-    '--tls-server-name=localhost',
-  );
+  await prepareSite(machine, folder, 6);
 });
 
 /** Removes the chain of the test before. */
@@ -52,24 +38,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** There is no terminal, so `--yes` answers the questions that the page shows. */
-async function play(people: People, section: string): Promise<void> {
-  expect(stepsOf(section)).not.toEqual([]);
-  for (const { who, command, shown } of stepsOf(section)) {
-    const printed = shown.filter((line) => !line.endsWith('[y/N] y'));
-    const { code, out } = await people.run(who, printed.length < shown.length ? `${command} --yes` : command);
-    expect(code, `${who}$ ${command}\n${out}`).toBe(shown.some((line) => line.startsWith('error:')) ? 1 : 0);
-    expect(out, command).toMatch(patternOf(printed));
-  }
-}
-
 const soon = (people: People, who: string, command: string) =>
   expect.poll(async () => (await people.run(who, command)).out, { timeout: 120_000, interval: 1_000 });
-
-function section(page: string, title: string): string {
-  const sections = readFileSync(join(root, 'docs', `${page}.md`), 'utf8').split(/^## /m);
-  return sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
-}
 
 const several = (title: string): string => section('several-companies', title);
 const commandsOf = (who: string, text: string): string[] =>
@@ -83,12 +53,15 @@ const webhookPorts = (): Promise<string> =>
     '--output=jsonpath={.items[*].spec.containers[0].ports[?(@.name=="webhook")].containerPort}',
   );
 
-test('one company guards its cluster in six commands or fewer, nobody decides alone, P6: it repairs its chain, and another company joins', async () => {
+test('one company guards its cluster in six commands or fewer, nobody decides alone, and P6: it repairs its chain', async () => {
   const people = new People(machine, folder, 'one');
+  await signInColleagues(people);
   const setUp = section('one-company', 'Set it up');
   expect(stepsOf(setUp).length).toBeLessThanOrEqual(6);
   await play(people, setUp);
   await play(people, section('one-company', 'Change something'));
+  await play(people, section('one-company', 'At night, alone'));
+  expect(await people.must('bob', 'kubectl auth can-i --list -n chain')).not.toMatch(/secrets|exec|\*\.\*/);
 
   const invitation = people.read('alice', 'production.invitation.json');
   await people.must('alice', `${commandsOf('alice', setUp)[0]} --yes`);
@@ -98,12 +71,6 @@ test('one company guards its cluster in six commands or fewer, nobody decides al
   expect(await machine.must('kubectl', 'get', 'roles,rolebindings', '--namespace=kube-system')).not.toContain('chain');
   const site: Site = { machine, dir: folder, people, operators: ['alice'] };
   for (const step of [assertRepaired, drain, wrongImage, powerFailureWithDriver]) await step(site);
-
-  await play(people, section('one-company', 'Others can join later'));
-  expect(await people.must('bob', 'kubectl chain invite beta.request.json --yes')).toContain('already proposed');
-  await soon(people, 'bob', 'kubectl chain validators -o name').toContain('beta');
-  await people.must('dave', 'kubectl chain status --wait-for=healthy --timeout=120s');
-  expect(await people.must('dave', 'kubectl chain audit deployment/web -n shop')).toContain('ADMITTED');
 });
 
 test('several companies found a chain in pods, in five commands or fewer each, and P6: it survives a drain', async () => {
@@ -126,8 +93,7 @@ test('several companies found a chain in pods, in five commands or fewer each, a
 
 test('several companies found a chain on hosts, no secret travels readable, and a fifth joins', async () => {
   const people = new People(machine, folder, 'hosts', true);
-  for (const [i, org] of [...ORGS, 'epsilon'].entries())
-    await machine.must(join(import.meta.dirname, 'machine', 'host.sh'), org, `10.77.0.${11 + i}`);
+  await people.addHosts([...ORGS, 'epsilon']);
   for (const org of ORGS) expect(commandsOf(org, several('On hosts')).length).toBeLessThanOrEqual(5);
   await play(people, several('On hosts'));
   await play(people, several('The first change'));
@@ -143,5 +109,6 @@ test('several companies found a chain on hosts, no secret travels readable, and 
   await people.must('epsilon', commandsOf('epsilon', several('A fifth organisation'))[0] ?? '');
   await people.must('beta', 'kubectl chain invite epsilon.request.json --dry-run && test ! -e epsilon.invitation.json');
   await play(people, several('A fifth organisation'));
+  expect(await people.must('gamma', 'kubectl chain invite epsilon.request.json --yes')).toContain('already proposed');
   await soon(people, 'delta', 'kubectl chain status').toMatch(/ healthy [^]*chain\.epsilon\.example/);
 });

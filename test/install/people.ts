@@ -1,7 +1,26 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Machine } from './machine/machine.ts';
+import { localVolumes } from './machine/volumes.ts';
+
+/** Creates volumes, and the files that `People` needs. The kubeconfig has an address of the API server that other hosts reach too. */
+export async function prepareSite(machine: Machine, folder: string, volumes: number): Promise<void> {
+  writeFileSync(join(folder, 'storage.json'), localVolumes(folder, volumes));
+  writeFileSync(join(folder, 'passphrase'), 'correct horse\n');
+  await machine.must('kubectl', 'apply', '--filename=storage.json');
+  const kubeconfig = readFileSync(join(folder, 'cluster', 'kubeconfig'), 'utf8');
+  writeFileSync(join(folder, 'kubeconfig'), kubeconfig.replaceAll('//127.0.0.1:', '//10.77.0.1:'));
+  const cluster = await machine.must('kubectl', 'config', 'view', '--output=jsonpath={.clusters[0].name}');
+  await machine.must(
+    'kubectl',
+    '--kubeconfig=kubeconfig',
+    'config',
+    'set-cluster',
+    cluster,
+    '--tls-server-name=localhost',
+  );
+}
 
 /** People who share nothing but the files that the pages let them send. `folder` is that of the machine, with the files `kubeconfig` and `passphrase`. */
 export class People {
@@ -20,17 +39,39 @@ export class People {
 
   read = (who: string, file: string): string => readFileSync(join(this.#dir, who, file), 'utf8');
 
+  /** From now on `who` is this Kubernetes user, without any permission. Everybody else is cluster-admin. */
+  async signIn(who: string, user: string): Promise<void> {
+    const pki = join(this.#folder, 'cluster', 'pki');
+    const request = `openssl req -new -newkey ed25519 -nodes -keyout user.key -subj /CN=${user}`;
+    const config = 'kubectl --kubeconfig=kubeconfig config';
+    await this.must(
+      who,
+      [
+        `${request} | openssl x509 -req -CA ${pki}/cluster-ca.crt -CAkey ${pki}/cluster-ca.key -out user.crt`,
+        'cp "$KUBECONFIG" kubeconfig',
+        `${config} set-credentials ${who} --client-certificate=user.crt --client-key=user.key`,
+        `${config} set-context --current --user=${who}`,
+      ].join(' && '),
+    );
+  }
+
+  async addHosts(names: readonly string[]): Promise<void> {
+    for (const [i, name] of names.entries())
+      await this.#machine.must(join(import.meta.dirname, 'machine', 'host.sh'), name, `10.77.0.${11 + i}`);
+  }
+
   async run(who: string, command: string): Promise<{ readonly code: number; readonly out: string }> {
     const cwd = join(this.#dir, who);
     mkdirSync(cwd, { recursive: true });
     for (const [name, file] of this.#mail) if (!existsSync(join(cwd, name))) copyFileSync(file, join(cwd, name));
     const env = {
-      KUBECONFIG: join(this.#folder, 'kubeconfig'),
+      KUBECONFIG: join(existsSync(join(cwd, 'kubeconfig')) ? cwd : this.#folder, 'kubeconfig'),
       KUBECTL_CHAIN_HOME: join(cwd, 'home'),
       KUBECTL_CHAIN_PASSPHRASE_FILE: join(this.#folder, 'passphrase'),
     };
     const shell = [...(this.#hasHosts ? ['ip', 'netns', 'exec', who] : []), 'bash', '-c', `exec 2>&1; ${command}`];
     const { code, out } = await this.#machine.run('env', shell, { env, cwd });
+    appendFileSync(join(this.#dir, 'transcript'), `${new Date().toISOString()} ${who}$ ${command}\n${out}`);
     for (const file of globSync(['*.{request,invitation}.json', 'home/keys/*.descriptor.json'], { cwd }))
       if (!this.#mail.has(basename(file))) this.#mail.set(basename(file), join(cwd, file));
     return { code, out };

@@ -12,6 +12,10 @@ import { isEndpoint, readIfExists, writePrivately } from '../terminal/home.ts';
 const SEARCHED_MAX = 2_000;
 const PROPOSALS_PER_PAGE = 50;
 
+export interface SignedDescriptor extends NodeDescriptor {
+  readonly line: string;
+}
+
 const schema = z.object({
   /** Hash of the validator set. */
   set: z.string(),
@@ -52,13 +56,12 @@ export class PublishedNodes {
     const [founders, newest] = [sets[0], sets.at(-1)];
     if (founders === undefined || newest === undefined || newest.hash === (this.#known?.set ?? founders.hash)) return;
     const added = [];
-    const seen: NodeDescriptor[] = [];
+    const seen: SignedDescriptor[] = [];
     // The newest first: the pages of its search also have the descriptors of those who joined before it.
     for (const validator of newest.validators.toReversed()) {
-      const since = sets.find(({ validators }) => validators.some((other) => isSameNode(validator, other))) ?? newest;
-      const isNew = since !== founders && isEndpoint(validator.apiUrl);
+      const isNew = firstSetOf(validator, sets) !== founders && isEndpoint(validator.apiUrl);
       if (!isNew) continue;
-      added.unshift({ url: validator.apiUrl, ca: (await descriptorOf(reader, validator, since, seen))?.apiCa ?? '' });
+      added.unshift({ url: validator.apiUrl, ca: (await descriptorOf(reader, validator, sets, seen))?.apiCa ?? '' });
     }
     const removed = [...new Set(sets.flatMap(addressesOf))].filter((url) => !addressesOf(newest).includes(url));
     this.#known = { set: newest.hash, added, removed };
@@ -80,15 +83,18 @@ const addressesOf = ({ validators }: ProvenValidatorSet): readonly string[] =>
 /** A node replaces its other keys itself; these two change only by a vote on a descriptor. */
 const isSameNode = (a: Validator, b: Validator): boolean => a.voteKey === b.voteKey && a.apiUrl === b.apiUrl;
 
+const firstSetOf = (validator: Validator, sets: readonly ProvenValidatorSet[]): ProvenValidatorSet | undefined =>
+  sets.find(({ validators }) => validators.some((other) => isSameNode(validator, other)));
+
 /** The vote key of the validator has signed it, so the node that serves the search cannot forge one. Adds every descriptor that it reads to `seen`. */
-async function descriptorOf(
+export async function descriptorOf(
   reader: ChainReader,
   validator: Validator,
-  { fromSize }: ProvenValidatorSet,
-  seen: NodeDescriptor[],
-): Promise<NodeDescriptor | undefined> {
+  sets: readonly ProvenValidatorSet[],
+  seen: SignedDescriptor[],
+): Promise<SignedDescriptor | undefined> {
   const found = () => seen.find((descriptor) => isSameNode(validator, descriptor.validator));
-  let before: number | null = fromSize;
+  let before = firstSetOf(validator, sets)?.fromSize ?? null;
   for (let read = 0; found() === undefined && before !== null && read < SEARCHED_MAX; read += PROPOSALS_PER_PAGE) {
     const query: Record<string, string> = { kind: 'proposal', limit: `${PROPOSALS_PER_PAGE}`, before: `${before}` };
     const { records, next } = await reader.records(query);
@@ -101,9 +107,10 @@ async function descriptorOf(
   return found();
 }
 
-function descriptorsIn(change: ConfigChange): readonly NodeDescriptor[] {
+function descriptorsIn(change: ConfigChange): readonly SignedDescriptor[] {
   if (change.type !== 'validator-join' && change.type !== 'validator-replace') return [];
-  return [descriptorIn(change.descriptor) ?? []].flat();
+  const opened = descriptorIn(change.descriptor);
+  return opened === undefined ? [] : [{ ...opened, line: change.descriptor }];
 }
 
 /** A damaged file counts as none: the chain has everything that was in it. */

@@ -33,10 +33,16 @@ export async function reviewCluster(
     },
     effects: (before) => ({
       weakenings: clusterWeakenings(before, votedCluster(before, cluster)),
-      warnings: when(
-        before?.failClosed === 'governed' && cluster.failClosed === 'all',
-        "while the chain is down, the cluster refuses also the writes that bring the chain's own pods back, such as an uncordon",
-      ),
+      warnings: [
+        ...when(
+          before?.failClosed === 'governed' && cluster.failClosed === 'all',
+          "while the chain is down, the cluster refuses also the writes that bring the chain's own pods back, such as an uncordon",
+        ),
+        ...missingIn(hookNames(before ?? cluster), hookNames(cluster)).map(
+          (hook) =>
+            `once this is in force, governed changes fail until a cluster administrator has installed hook ${hook} (kubectl chain enlist, or install)`,
+        ),
+      ],
       notes: when(
         before !== undefined &&
           (!isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])) ||
@@ -48,6 +54,8 @@ export async function reviewCluster(
   const exempted = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce)).map(({ user }) => user);
   return withStandIns(context, review, exempted, [cluster.name]);
 }
+
+const hookNames = ({ hooks }: ClusterRecord): readonly string[] => hooks.map(({ name }) => name);
 
 export function clusterWeakenings(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
   return [

@@ -1,9 +1,11 @@
-/** What the founder creates in the guarded cluster: the address and the secret path of each hook, and the access of each observer. */
+/** What `init` and `enlist` create in the guarded cluster: the address and the secret path of each hook, and the access of each observer. */
 import { randomBytes } from 'node:crypto';
 import { textAt } from '../../../src/change/json.ts';
+import type { NodeDescriptor } from '../../../src/ledger/descriptor.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import type { HookGroup } from '../committee/genesis-plan.ts';
+import { authoritiesOf } from '../gate/founded-gate.ts';
 import { observerRole } from '../gate/observer-rbac.ts';
 import {
   hookName,
@@ -18,7 +20,7 @@ import {
 import { hookObjects } from '../node/objects/shared.ts';
 import { DEFAULT_VALUES } from '../node/values.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { isOnHost, refuse, type NodeSecrets, type Request } from './exchange.ts';
+import { refuse, type NodeSecrets } from './exchange.ts';
 import { applyAll, namespaceManifest } from './pod-node.ts';
 
 const rbac = 'rbac.authorization.k8s.io';
@@ -26,38 +28,55 @@ const tokenMaxMs = 60_000;
 
 export interface ClusterSide {
   readonly namespace: string;
-  /** Namespace of the requests with which observers test the hooks. */
-  readonly canaries: string;
   readonly image: string;
   readonly isOpenShift: boolean;
   readonly hooks: readonly HookGroup[];
-  readonly requests: readonly Request[];
+  readonly nodes: readonly (NodeDescriptor & { readonly isOnHost: boolean })[];
+  /** For the failovers, in place of the CAs in the descriptors, which a node may have replaced. */
+  readonly authorities?: string;
+  readonly isGateInstalled?: true;
 }
 
 const tokenName = (org: string): string => `${org}-token`;
 
-/** Returns the secret path of each hook. Existing paths and tokens stay. */
-export async function createClusterSide(kube: KubeApi, side: ClusterSide): Promise<ReadonlyMap<string, string>> {
-  const { namespace, hooks, requests } = side;
+export const hookPath = (kube: KubeApi, namespace: string, hook: string): Promise<string> =>
+  secretValue(kube, namespace, hookName(hook), 'path');
+
+/** Returns the secret path of each hook. Existing paths stay. */
+export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<ReadonlyMap<string, string>> {
+  const { namespace, hooks } = side;
   const paths = new Map<string, string>();
   for (const { name } of hooks)
-    paths.set(name, (await secretValue(kube, namespace, hookName(name), 'path')) || randomBytes(20).toString('hex'));
+    paths.set(name, (await hookPath(kube, namespace, name)) || randomBytes(20).toString('hex'));
   const failoverPort = await failoverPortOf(kube, side);
+  const withHosts = hooks.filter((hook) => nodesOf(side, hook).some(({ isOnHost }) => isOnHost));
   await applyAll(kube, [
     namespaceManifest(namespace),
-    ...hooks.flatMap((hook) => hookManifests(side, hook, paths.get(hook.name) ?? '', failoverPort)),
-    ...requests.flatMap((request) => accessManifests(side, request)),
+    ...withHosts.flatMap((hook) => failoverManifests(side, hook, failoverPort)),
   ]);
+  // A Service that is in use must not lead to a failover before that runs.
+  for (const { name } of side.isGateInstalled === true ? withHosts : [])
+    await kube.run(['rollout', 'status', `deployment/${hookName(name)}`, `--namespace=${namespace}`, '--timeout=5m']);
+  // The Service leads to the ready nodes if all are pods, and otherwise to a failover that knows which are ready.
+  const objectsOf = (hook: HookGroup): readonly object[] =>
+    hookObjects(
+      namespace,
+      hook.name,
+      paths.get(hook.name) ?? '',
+      withHosts.includes(hook) ? failoverLabels(hook) : undefined,
+    );
+  await applyAll(kube, hooks.flatMap(objectsOf));
   return paths;
 }
 
-/** How the node of `org` on a host reaches the API server at `server`. */
-export async function observerAccess(
+/** How the node of `org` on a host reaches the API server at `server`. An existing token stays. */
+export async function hostAccess(
   terminal: Terminal,
   kube: KubeApi,
   { namespace, server }: { readonly namespace: string; readonly server: string },
   org: string,
 ): Promise<Omit<NodeSecrets, 'hookPath'>> {
+  await applyAll(kube, accountManifests(namespace, org));
   const shown = await kube.run(['config', 'view', '--minify', '--flatten', '--output=jsonpath={.clusters[0].cluster}']);
   const cluster = JSON.parse(Buffer.from(shown).toString('utf8')) as JsonObject;
   const caData = textAt(cluster, 'certificate-authority-data');
@@ -82,33 +101,33 @@ async function failoverPortOf(kube: KubeApi, { namespace, hooks }: ClusterSide):
   return Number.parseInt(Buffer.from(ports).toString('utf8'), 10) || podWebhookPort;
 }
 
+/** Empty if the namespace has no failover. */
+export async function failoverImage(kube: KubeApi, namespace: string): Promise<string> {
+  const output = '--output=jsonpath={.items[*].spec.template.spec.containers[?(@.name=="failover")].image}';
+  const images = await kube.run(['get', 'deployments', `--namespace=${namespace}`, output]);
+  return Buffer.from(images).toString('utf8').split(' ')[0] ?? '';
+}
+
 async function secretValue(kube: KubeApi, namespace: string, name: string, key: string): Promise<string> {
   const secret = await kube.get(`/api/v1/namespaces/${namespace}/secrets/${name}`);
   return Buffer.from(textAt(secret, 'data', key), 'base64').toString('utf8');
 }
 
-/** The Service leads to the ready nodes if all are pods, and otherwise to a failover that knows which are ready. */
-function hookManifests(side: ClusterSide, hook: HookGroup, path: string, failoverPort: number): readonly object[] {
-  const nodes = side.requests.filter(({ node }) => hook.orgs.includes(node.org));
-  const metadata = { name: hookName(hook.name), namespace: side.namespace, labels: NODE_LABEL };
-  const failover = { 'app.kubernetes.io/name': 'kubectl-chain-failover', 'kubectl-chain.dev/failover': hook.name };
-  const hasHosts = nodes.some(isOnHost);
-  return [
-    ...hookObjects(side.namespace, hook.name, path, hasHosts ? failover : undefined),
-    ...(hasHosts ? failoverManifests(side, metadata, failover, nodes, failoverPort) : []),
-  ];
-}
+const nodesOf = ({ nodes }: ClusterSide, { orgs }: HookGroup): ClusterSide['nodes'] =>
+  nodes.filter(({ org }) => orgs.includes(org));
 
-function failoverManifests(
-  { image, isOpenShift, namespace }: ClusterSide,
-  metadata: { readonly name: string },
-  labels: Readonly<Record<string, string>>,
-  nodes: readonly Request[],
-  failoverPort: number,
-): readonly object[] {
-  const addresses = nodes.map((request) => {
-    const [, host, port] = /^(.*):(\d+)$/.exec(request.node.validator.peerAddress) ?? [];
-    return `${isOnHost(request) ? host : `${request.node.org}.${namespace}.svc`}:${portsFrom(Number(port)).webhook}`;
+const failoverLabels = ({ name }: HookGroup): Readonly<Record<string, string>> => ({
+  'app.kubernetes.io/name': 'kubectl-chain-failover',
+  'kubectl-chain.dev/failover': name,
+});
+
+function failoverManifests(side: ClusterSide, hook: HookGroup, failoverPort: number): readonly object[] {
+  const { image, isOpenShift, namespace, authorities } = side;
+  const [nodes, labels] = [nodesOf(side, hook), failoverLabels(hook)];
+  const metadata = { name: hookName(hook.name), namespace, labels: NODE_LABEL };
+  const addresses = nodes.map(({ org, validator, isOnHost }) => {
+    const [, host, port] = /^(.*):(\d+)$/.exec(validator.peerAddress) ?? [];
+    return `${isOnHost ? host : `${org}.${namespace}.svc`}:${portsFrom(Number(port)).webhook}`;
   });
   const container = {
     name: 'failover',
@@ -130,10 +149,9 @@ function failoverManifests(
   };
   const selector = { matchLabels: labels };
   // A failover reads the authorities when it starts, so other keys must replace its pods.
-  const annotations = { 'kubectl-chain.dev/nodes': nodes.map(({ node }) => node.validator.tlsKey).join() };
-  const authorities = nodes.map(({ node }) => `${node.webhookCa.trimEnd()}\n`).join('');
+  const annotations = { 'kubectl-chain.dev/nodes': nodes.map(({ validator }) => validator.tlsKey).join() };
   return [
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'ca.pem': authorities } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'ca.pem': authorities ?? authoritiesOf(nodes) } },
     {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
@@ -149,19 +167,31 @@ function failoverManifests(
   ];
 }
 
-/** `install` creates both roles. */
-function accessManifests({ namespace, canaries }: ClusterSide, request: Request): readonly object[] {
-  const { org } = request.node;
-  const metadata = { name: `${observerRole}-${namespace}-${org}`, labels: NODE_LABEL };
-  const binding = (kind: string): object => ({
+/** `canaries` is the namespace of the requests with which observers test the hooks. `install` creates both roles. */
+export async function bindObservers(
+  kube: KubeApi,
+  namespace: string,
+  canaries: string,
+  orgs: readonly string[],
+): Promise<void> {
+  const binding = (kind: string, org: string): object => ({
     apiVersion: `${rbac}/v1`,
     kind: `${kind}Binding`,
-    metadata: kind === 'Role' ? { ...metadata, namespace: canaries } : metadata,
+    metadata: {
+      name: `${observerRole}-${namespace}-${org}`,
+      labels: NODE_LABEL,
+      ...(kind === 'Role' && { namespace: canaries }),
+    },
     roleRef: { apiGroup: rbac, kind, name: observerRole },
     subjects: [{ kind: 'ServiceAccount', name: org, namespace }],
   });
+  const bindings = orgs.flatMap((org) => [binding('ClusterRole', org), binding('Role', org)]);
+  if (bindings.length > 0) await applyAll(kube, bindings);
+}
+
+function accountManifests(namespace: string, org: string): readonly object[] {
   const annotations = { 'kubernetes.io/service-account.name': org };
-  const account = [
+  return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: org, namespace, labels: NODE_LABEL } },
     {
       apiVersion: 'v1',
@@ -170,5 +200,4 @@ function accessManifests({ namespace, canaries }: ClusterSide, request: Request)
       metadata: { name: tokenName(org), namespace, labels: NODE_LABEL, annotations },
     },
   ];
-  return [...(isOnHost(request) ? account : []), binding('ClusterRole'), binding('Role')];
 }

@@ -97,10 +97,24 @@ export const foundingCommands: readonly CommandDefinition[] = [
     run: async (terminal, [file = ''], options) => (await import('./join.ts')).join(terminal, file, options),
   },
   {
-    usage: 'invite <request>',
-    description: 'propose to add an organisation to a running chain, and write its invitation',
+    usage: 'invite <request...>',
+    description: 'propose to add organisations to a running chain, and write their invitations',
     examples: [['Propose the organisation that sent this request', 'invite epsilon.request.json']],
     flags: proposalFlags,
-    run: async (terminal, [file = ''], options) => (await import('./invite.ts')).invite(terminal, file, options),
+    run: async (terminal, files, options) => (await import('./invite.ts')).invite(terminal, files, options),
+  },
+  {
+    usage: 'enlist <organisation...>',
+    description:
+      'let organisations that joined later observe the cluster and answer its webhooks: proposes it, and sets it up after the vote',
+    examples: [
+      ['Enlist three pods, as soon as the vote is in force', 'enlist beta gamma delta --wait 24h'],
+      ['Enlist a node on a host; repeat this after the vote', 'enlist epsilon --request epsilon.request.json'],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('--request <file...>', 'requests of the nodes on hosts, which have the keys for their secrets')
+        .option('--wait <duration>', 'wait this long for the vote, and then finish at once'),
+    run: async (terminal, orgs, options) => (await import('./enlist.ts')).enlist(terminal, orgs, options),
   },
 ];

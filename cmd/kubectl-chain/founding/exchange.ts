@@ -52,6 +52,8 @@ const invitationSchema = z.strictObject({
 
 /** Values, not a kubeconfig: that could name a program for the receiver to run. */
 const secretsSchema = z.strictObject({
+  /** From `enlist`, for a node that the genesis does not name. The node serves only what the chain confirms. */
+  enlisted: z.strictObject({ name: z.string(), hook: z.string().regex(LABEL_PATTERN) }).exactOptional(),
   hookPath: z.string(),
   token: z.string(),
   server: z.string(),

@@ -8,17 +8,18 @@ import { makeGenesis } from '../../../src/operate/genesis-command.ts';
 import { clientAccess } from '../cluster/client-access.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
-import { foundedGate, rememberGate } from '../gate/founded-gate.ts';
+import { authoritiesOf, foundedGate, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
 import { applying, write } from '../installed-gate/writes.ts';
 import { hookHost } from '../node/objects/parts.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { createClusterSide, observerAccess } from './cluster-side.ts';
+import { bindObservers, createHooks, hostAccess } from './cluster-side.ts';
 import {
   checkReachable,
   invitationText,
   isInsideCluster,
+  isOnHost,
   refuse,
   sealSecrets,
   type NodeSecrets,
@@ -84,21 +85,31 @@ export async function found(
       'Change a running chain by votes: `kubectl chain invite`, `propose member`, `propose govern`, `propose policy`. For a new chain, choose another --name.',
     );
 
+  if (foundedGate(home, hash)?.orgs !== undefined)
+    refuse(
+      `the chain ${options.name} has grown, and \`init\` would give its hooks back to the founders`,
+      'To repair the gate, run `kubectl chain install`.',
+    );
+
   const { hooks = [] } = genesis.clusters[0] ?? {};
   const canaries = canaryNamespace(genesis.clusters[0]);
   const { podsRewritten } = terms;
   const { image = defaultImage } = options;
-  const side = { namespace, canaries, image, isOpenShift: podsRewritten, hooks, requests };
-  const paths = await createClusterSide(kube, side);
+  const nodes = requests.map((request) => ({ ...request.node, isOnHost: isOnHost(request) }));
+  const paths = await createHooks(kube, { namespace, image, isOpenShift: podsRewritten, hooks, nodes });
+  await bindObservers(
+    kube,
+    namespace,
+    canaries,
+    nodes.map(({ org }) => org),
+  );
   const users = genesis.bindings.map(({ user }) => user);
-  if (requests.some(({ node }) => isInsideCluster(node)))
-    await write(kube, applying(...clientAccess(namespace, users)));
+  if (nodes.some(isInsideCluster)) await write(kube, applying(...clientAccess(namespace, users)));
   rememberGate(home, hash, {
     namespace,
     hook: [...paths].map(([hook, path]) => `${hook}=https://${hookHost(hook, namespace)}/admit/${path}`),
     // `install` may have replaced the authorities since.
-    webhookCa:
-      foundedGate(home, hash)?.webhookCa ?? requests.map(({ node }) => `${node.webhookCa.trimEnd()}\n`).join(''),
+    webhookCa: foundedGate(home, hash)?.webhookCa ?? authoritiesOf(nodes),
   });
 
   const { server } = kubeContext(terminal.env, options);
@@ -106,7 +117,7 @@ export async function found(
   for (const { node, sealingKey } of requests) {
     if (sealingKey === undefined) continue;
     const hookPath = paths.get(hooks.find(({ orgs }) => orgs.includes(node.org))?.name ?? '') ?? '';
-    const access = await observerAccess(terminal, kube, { namespace, server }, node.org);
+    const access = await hostAccess(terminal, kube, { namespace, server }, node.org);
     secrets.push([node.org, sealingKey, { hookPath, ...access }]);
   }
   if (secrets.length > 0) terminal.stderr(`note: nodes on hosts must reach the API server at ${server} (--server)\n`);

@@ -6,7 +6,7 @@ import { decodePrivateKeyPem } from '../../../src/crypto/index.ts';
 import { keygenOnce } from '../../../src/operate/keygen-once.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { hookHost, portsFrom } from '../node/objects/parts.ts';
-import { engineConfig, nodeConfig, type NodeLayout } from '../node/objects/node-config.ts';
+import { nodeConfig, type NodeLayout } from '../node/objects/node-config.ts';
 import { valuesWith } from '../node/values.ts';
 import { readText } from '../terminal/files.ts';
 import { writePrivately } from '../terminal/home.ts';
@@ -65,14 +65,13 @@ export function hostSecrets(
   invitation: Invitation,
   duties: Duties,
 ): NodeSecrets | undefined {
-  if (duties.cluster === undefined) return undefined;
-  return (
-    openSecrets(invitation, org, readText(sealingKeyFile(dir))) ??
-    refuse(`the invitation has no secrets for ${org}`, 'Ask its sender to run `init` again with your request.')
-  );
+  const secrets = openSecrets(invitation, org, readText(sealingKeyFile(dir)));
+  if (secrets === undefined && duties.cluster !== undefined && !existsSync(join(dir, 'hook-path')))
+    refuse(`the invitation has no secrets for ${org}`, 'Ask its sender to run `init` again with your request.');
+  return secrets;
 }
 
-/** Returns the path of `node.yaml`. An existing one only gains `engine`, because its operator may have added to it. */
+/** Returns the path of `node.yaml`. An existing one only gains sections, because its operator may have added to it. */
 export async function configureHost(
   home: string,
   settings: HostSettings,
@@ -88,8 +87,11 @@ export async function configureHost(
     writePrivately(join(dir, 'observer.kubeconfig'), stringify(kubeconfigOf(secrets)));
   }
   const file = join(dir, 'node.yaml');
-  if (!existsSync(file)) writePrivately(file, stringify(hostConfig(settings, duties)));
-  else if (settings.hasCometbft) addEngine(file, settings.port);
+  const config = hostConfig(settings, duties);
+  const names = ['engine', ...(secrets?.enlisted === undefined ? [] : ['webhook', 'cluster'])];
+  const sections = Object.entries(config).filter(([name]) => names.includes(name));
+  if (existsSync(file)) addSections(file, sections);
+  else writePrivately(file, stringify(config));
   return file;
 }
 
@@ -101,13 +103,13 @@ function hostConfig({ org, port, hasCometbft }: HostSettings, duties: Duties): o
   return nodeConfig({ ...values, webhookPort: portsFrom(port).webhook }, HOST_LAYOUT);
 }
 
-function addEngine(file: string, port: number): void {
+function addSections(file: string, sections: readonly (readonly [string, unknown])[]): void {
   const document = parseDocument(readText(file));
   const [error] = document.errors;
   if (error !== undefined) refuse(`${file}: ${error.message}`, 'Correct it, and run this command again.');
-  if (document.has('engine')) return;
-  document.set('engine', engineConfig(port));
-  writePrivately(file, document.toString());
+  const missing = sections.filter(([name]) => !document.has(name));
+  for (const [name, section] of missing) document.set(name, section);
+  if (missing.length > 0) writePrivately(file, document.toString());
 }
 
 function kubeconfigOf({ server, caData, tlsServerName, token }: NodeSecrets): object {

@@ -92,7 +92,9 @@ When all nodes have started, you run:
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, given: Named): Promise<void> {
   await checkCluster(terminal, given);
-  terminal.stderr(`This starts one node as a pod in the namespace ${namespaceOf(given)}, and installs the gate.\n`);
+  terminal.stderr(
+    `This starts one node as a pod in the namespace ${namespaceOf(given)}, lets the members' users port-forward there, and installs the gate.\n`,
+  );
   const gatePlan = await planGate(terminal, ['pod'], given);
   const options = {
     ...given,

@@ -1,4 +1,5 @@
 import { join as joinPath } from 'node:path';
+import { acceptedFile } from '../chain/node-descriptors.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { addTrust } from '../keys/trust.ts';
@@ -16,7 +17,7 @@ import {
   type NodeSecrets,
 } from './exchange.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
-import { acceptedFile, foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
+import { foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
 import { checkOwnMembership } from './own-membership.ts';
 import { configurePod, updateOnlyPod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
@@ -64,7 +65,12 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
       : 'No node signs before all have started. Then the founder runs `kubectl chain install`.';
     if ('dir' in settings) {
       const file = await configureHost(home, settings, duties, secrets);
-      steps.push(`Next, start the node, or let systemd do it:\n  chain-node start --config ${file}\n${then}\n`);
+      const start = `  chain-node start --config ${file}\n`;
+      steps.push(
+        secrets?.enlisted === undefined
+          ? `Next, start the node, or let systemd do it:\n${start}${then}\n`
+          : `Next, restart the node, so that it observes and answers hook ${secrets.enlisted.hook}:\n${start}`,
+      );
     } else {
       const context = options.context ?? settings.context;
       const kube = new KubeApi(terminal, context === '' ? options : { ...options, context });
@@ -82,11 +88,9 @@ function nodesToConfigure(
 ): readonly { readonly node: PreparedNode; readonly duties: Duties; readonly secrets: NodeSecrets | undefined }[] {
   return ownNodes(home, invitation).map((node) => {
     const duties = dutiesOf(invitation, node.settings.org);
-    return {
-      node,
-      duties,
-      secrets: 'dir' in node.settings ? hostSecrets(node.settings, invitation, duties) : undefined,
-    };
+    const secrets = 'dir' in node.settings ? hostSecrets(node.settings, invitation, duties) : undefined;
+    const enlisted = secrets?.enlisted && { ...secrets.enlisted, podsRewritten: invitation.content.podsRewritten };
+    return { node, duties: { ...duties, cluster: enlisted ?? duties.cluster }, secrets };
   });
 }
 

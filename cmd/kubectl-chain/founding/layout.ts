@@ -57,9 +57,6 @@ export interface PreparedNode {
 
 export const foundingFolder = (home: string): string => join(home, 'founding');
 const preparedFile = (home: string, org: string): string => join(foundingFolder(home), `${org}.node.json`);
-/** The invitation with which this machine has joined. */
-export const acceptedFile = (home: string, hash: string): string =>
-  join(foundingFolder(home), `${hash}.invitation.json`);
 
 export function preparedNode(home: string, org: string): PreparedNode | undefined {
   const text = readIfExists(preparedFile(home, org));

@@ -1,9 +1,13 @@
-/** The gate of a chain that `init` founded on this machine: the first `install` needs no flags for it, and waits for its nodes. */
+/** The gate of a chain that `init` created: `install` needs no flags for it, and at first waits for its nodes. */
 import { join } from 'node:path';
 import { textAt } from '../../../src/change/json.ts';
+import { invitationIn } from '../../../src/client/invitation.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import type { NodeDescriptor } from '../../../src/ledger/descriptor.ts';
+import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { nodeStatuses } from '../chain/committee-nodes.ts';
+import { acceptedFile, nodeDescriptors } from '../chain/node-descriptors.ts';
 import { isUnavailable } from '../chain/poll.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
@@ -17,6 +21,8 @@ export interface FoundedGate {
   /** As the flags of `install`. */
   readonly hook: readonly string[];
   readonly webhookCa: string;
+  /** The organisations that `webhookCa` covers. Default: the founders. */
+  readonly orgs?: readonly string[];
 }
 
 const nodesMaxMs = 180_000;
@@ -29,6 +35,41 @@ export const rememberGate = (home: string, genesisHash: string, gate: FoundedGat
 export function foundedGate(home: string, genesisHash: string): FoundedGate | undefined {
   const text = readIfExists(gateFile(home, genesisHash));
   return text === undefined ? undefined : (JSON.parse(text) as FoundedGate);
+}
+
+export const authoritiesOf = (nodes: readonly NodeDescriptor[]): string =>
+  nodes.map(({ webhookCa }) => `${webhookCa.trimEnd()}\n`).join('');
+
+/** The flags `--hook` for the hooks that have a Secret with their path in this namespace. */
+export async function hookFlags(kube: KubeApi, namespace: string, hooks: ClusterRecord['hooks']): Promise<string[]> {
+  const flags = [];
+  for (const { name } of hooks) {
+    const service = `kubectl-chain-hook-${name}`;
+    const path = textAt(await kube.get(`/api/v1/namespaces/${namespace}/secrets/${service}`), 'data', 'path');
+    if (path !== '') flags.push(`${name}=https://${service}.${namespace}.svc/admit/${atob(path)}`);
+  }
+  return flags;
+}
+
+/**
+ * What this machine remembers, if that covers today's hooks. Otherwise the paths come from the cluster, and the authorities from the nodes' signed
+ * descriptors, in the order in which `init` and `enlist` have added them. Undefined without an invitation.
+ */
+export async function currentGate(
+  session: Session,
+  kube: KubeApi,
+  { hooks, observers }: ClusterRecord,
+): Promise<FoundedGate | undefined> {
+  const { home, chain, reader } = session;
+  const serving = hooks.flatMap(({ orgs }) => orgs);
+  const remembered = foundedGate(home, chain.genesisHash);
+  const covered = remembered && (remembered.orgs ?? (await reader.genesis()).genesis.orgs.map(({ name }) => name));
+  const { namespace } = invitationIn(readIfExists(acceptedFile(home, chain.genesisHash)) ?? '') ?? {};
+  if (namespace === undefined || serving.every((org) => covered?.includes(org))) return remembered;
+  const descriptors = await nodeDescriptors(session);
+  const orgs = [...new Set([...observers, ...serving])].filter((org) => serving.includes(org));
+  const webhookCa = authoritiesOf(orgs.flatMap((org) => descriptors.get(org) ?? []));
+  return { namespace, hook: await hookFlags(kube, namespace, hooks), webhookCa };
 }
 
 /** So that a later `install` without flags does not bring back authorities that were replaced. */

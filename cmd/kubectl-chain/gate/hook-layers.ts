@@ -1,5 +1,5 @@
 import {
-  hookClientHash,
+  announcedClient,
   hookEntryName,
   hookEntryProblems,
   installedHook,
@@ -92,8 +92,8 @@ function hookLayer(
   if (known === undefined)
     return { ...layer, state: 'missing', found: 'installed, but too few observers have reported it to the chain yet' };
   const problems = hookEntryProblems(entry, name, { namespaces: scopes.first.namespaces });
-  const client = hookClientHash(entry['clientConfig'] ?? null, nativeBackend.sha256);
-  if (known.announced.includes(client) && problems.length === 0)
+  const client = announcedClient(entry['clientConfig'] ?? null, known.announced, nativeBackend.sha256);
+  if (client !== undefined && problems.length === 0)
     return { ...layer, state: 'ok', found: 'installed, as the committee announced it' };
   if (isExpected(entry)) return { ...layer, state: 'ok', found: 'installed, as the chain expects it' };
   const fields = flaw ?? problems.filter((field) => field !== 'matchConditions').join(', ');

@@ -24,7 +24,7 @@ import {
 import type { GlobalOptions } from '../output/options.ts';
 import { missingNamespace, movedBindings, type Manifest } from './access-changes.ts';
 import { checkStatic } from './api-server-files.ts';
-import { foundedGate } from './founded-gate.ts';
+import { currentGate } from './founded-gate.ts';
 import { settingsOf, type GateOptions } from './gate-flags.ts';
 import { installedMirrors, mirrorManifests } from './mirror-manifests.ts';
 import { observerAccess } from './observer-rbac.ts';
@@ -81,7 +81,11 @@ export async function planInstall(session: Session, kube: KubeApi, options: Inst
   const record = await clusterOf(session);
   const expected = await expectedHooks(session, record);
   const inherited = installed && confirmedSettings(installed, record, expected);
-  const settings = settingsOf(record, inherited ? options : ownFlags(session, options, installed), inherited);
+  const settings = settingsOf(
+    record,
+    inherited ? options : await ownFlags(session, kube, record, options, installed),
+    inherited,
+  );
   if (options.staticGuard !== undefined) checkStatic(settings.urls);
   const zone = await plannedZone(session, record, installedZone(installed));
   if (freshness?.isFresh === false && !coversZone(zone, installedZone(installed)))
@@ -141,9 +145,15 @@ async function hasOneCluster({ reader }: Session): Promise<boolean> {
 const coversZone = (outer: Zone | undefined, inner: Zone | undefined): boolean =>
   coversScope({ ...(outer && { zone: outer }) }, { ...(inner && { zone: inner }) });
 
-/** The flags, completed by what `init` left on this machine: for a cluster without a gate, or with one that cannot be trusted. */
-function ownFlags({ terminal, home, chain }: Session, options: GateOptions, installed?: JsonObject): GateOptions {
-  const founded = options.hook === undefined ? foundedGate(home, chain.genesisHash) : undefined;
+/** The flags, completed by what `init` has created: for a cluster without a gate, or with one that cannot be trusted. */
+async function ownFlags(
+  session: Session,
+  kube: KubeApi,
+  record: ClusterRecord,
+  options: GateOptions,
+  installed?: JsonObject,
+): Promise<GateOptions> {
+  const founded = options.hook === undefined ? await currentGate(session, kube, record) : undefined;
   const flags = { ...(founded && { hook: founded.hook, webhookCa: founded.webhookCa }), ...options };
   if (installed === undefined) return flags;
   const problem = `the addresses, CA or node agents of validatingwebhookconfiguration/${nameOf(installed)} are not those that the chain expects`;
@@ -153,7 +163,7 @@ function ownFlags({ terminal, home, chain }: Session, options: GateOptions, inst
       remedy:
         'Nothing was changed. Check the kube context, and see `kubectl chain check`. To repair the gate, give --hook, --webhook-ca and the other flags of its installation.',
     });
-  terminal.stderr(`warning: ${problem}, so only its name and labels are kept\n`);
+  session.terminal.stderr(`warning: ${problem}, so only its name and labels are kept\n`);
   return flags;
 }
 

@@ -1,9 +1,9 @@
 /** The choices of whoever installed a gate. Anybody who may write the webhook configuration can state them, so the chain has to confirm them. */
 import {
+  announcedClient,
   at,
   exclusionsFor,
   hookAddress,
-  hookClientHash,
   isHookEntry,
   RECORD_HOOK,
   textAt,
@@ -107,7 +107,7 @@ function generates(settings: GateSettings, record: ClusterRecord, { name, hash, 
     const entry = entryOf({ webhooks: gateEntries({ ...record, ...scope, operators: [] }, settings) }, name);
     if (entry === undefined) return false;
     // A vote announces only an address and a CA.
-    const isAnnounced = announced.includes(hookClientHash(entry['clientConfig'] ?? null, sha256));
+    const isAnnounced = announcedClient(entry['clientConfig'] ?? null, announced, sha256) !== undefined;
     return (isAnnounced && settings.nodeAgents.length === 0) || isHookEntry(entry, name, hash, sha256);
   });
 }

@@ -4,12 +4,13 @@ import type { Hash } from '../../types/brand.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import { EDITIONS, type ExclusionSettings } from '../exclusions/exclusion-list.ts';
 import { withUrl } from './hook-address.ts';
-import { isObject, jsonEqual, member } from '../json.ts';
+import { isObject, jsonEqual, member, textAt } from '../json.ts';
 import { usersIn } from './match-conditions.ts';
 import { GATE_DOMAIN, RECORD_ENTRY, RECORD_HOOK, webhookConfiguration } from './webhook-configuration.ts';
 
 const HASH_DOMAIN = utf8Encode('kubectl-chain/hook-entry/v1\0');
 const CLIENT_DOMAIN = utf8Encode('kubectl-chain/hook-client/v1\0');
+const PATH_DOMAIN = utf8Encode('kubectl-chain/hook-path/v1\0');
 /** Bounds the work for a forged entry. Editions 1 to 4 need one of an entry's 64 conditions for each agent. */
 const NODE_AGENTS_MAX = 64;
 
@@ -39,6 +40,22 @@ export function isHookEntry(entry: JsonObject, hook: string, hash: Hash, sha256:
 /** Hash of the parts of an entry that depend on the installation: its address, and the authority of its certificate. */
 export function hookClientHash(client: Json, sha256: Sha256): Hash {
   return toHex(sha256(CLIENT_DOMAIN, canonicalJson(withUrl(client)))) as Hash;
+}
+
+/** An address with a hash in place of its path. The path is the secret that authenticates the API server, and auditors read announcements too. */
+export const concealedUrl = (url: string, sha256: Sha256): string =>
+  url.replace(
+    /^(https:\/\/[^/]*).*/s,
+    (_, origin: string) => `${origin}/sha256-${toHex(sha256(PATH_DOMAIN, utf8Encode(url)))}`,
+  );
+
+/** The hash under which a vote has announced this address and authority, openly or concealed. */
+export function announcedClient(client: Json, announced: readonly Hash[], sha256: Sha256): Hash | undefined {
+  const open = withUrl(client);
+  const forms = isObject(open) ? [open, { ...open, url: concealedUrl(textAt(open, 'url'), sha256) }] : [];
+  // The concealed address itself leads nowhere: a record hook there would fail open.
+  if (/\/sha256-[0-9a-f]{64}$/.test(textAt(open, 'url'))) return undefined;
+  return forms.map((form) => hookClientHash(form, sha256)).find((hash) => announced.includes(hash));
 }
 
 /**

@@ -1,4 +1,5 @@
 import {
+  announcedClient,
   hookClientHash,
   hookEntryHash,
   hookEntryName,
@@ -125,7 +126,7 @@ export class WebhookDetector implements Detector {
       const entry = entries.find((candidate) =>
         expected === undefined ? this.#isValidEntry(candidate, name) : this.#isAnnounced(candidate, expected),
       );
-      return entry === undefined ? [] : [{ name, hash: this.#hashOf(entry), client: this.#clientOf(entry) }];
+      return entry === undefined ? [] : [{ name, hash: this.#hashOf(entry), client: this.#clientOf(entry, expected) }];
     });
   }
 
@@ -197,8 +198,9 @@ export class WebhookDetector implements Detector {
     return hash;
   }
 
-  #clientOf(entry: JsonObject): Hash {
-    return hookClientHash(entry['clientConfig'] ?? null, this.#deps.sha256);
+  #clientOf(entry: JsonObject, expected: ExpectedHook | undefined): Hash {
+    const [client, { sha256 }] = [entry['clientConfig'] ?? null, this.#deps];
+    return announcedClient(client, expected?.announced ?? [], sha256) ?? hookClientHash(client, sha256);
   }
 
   #isValidEntry(entry: JsonObject, name: string): boolean {
@@ -206,7 +208,10 @@ export class WebhookDetector implements Detector {
   }
 
   #isAnnounced(entry: JsonObject, { name, announced }: ExpectedHook): boolean {
-    return announced.includes(this.#clientOf(entry)) && this.#isValidEntry(entry, name);
+    return (
+      announcedClient(entry['clientConfig'] ?? null, announced, this.#deps.sha256) !== undefined &&
+      this.#isValidEntry(entry, name)
+    );
   }
 
   #problemOf({ name }: ExpectedHook): Problem | undefined {

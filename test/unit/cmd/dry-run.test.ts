@@ -210,6 +210,7 @@ test('no other command has --dry-run', () => {
     'propose correction',
     'dispute',
     'invite',
+    'enlist',
     'comment',
     // These need a real API server: test/install/installer.test.ts.
     'node set',

@@ -28,7 +28,7 @@ const podLayout = ({ keysSecret, storage, cluster }: NodeValues): NodeLayout => 
 });
 
 /** For Go, this address includes IPv6 where there is any. */
-export const engineConfig = (peerPort: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peerPort)}` });
+const engineConfig = (peerPort: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peerPort)}` });
 
 /** The content of `node.yaml`. */
 export function nodeConfig(values: NodeValues, layout = podLayout(values)): object {

@@ -84,6 +84,14 @@ test('MATCH: a record is proven without a node, through every change of the vali
   expect(await verified()).toEqual([2, '', expect.stringContaining(`the chain ${hash}, which you do not trust`)]);
   expect(await verified('--genesis', hash)).toEqual([0, 'MATCH', expect.anything()]);
   expect(await verified('--genesis', join(bundle, 'genesis.json'))).toEqual([0, 'MATCH', expect.anything()]);
+  const invitation = {
+    kind: 'Invitation',
+    genesis: readFileSync(join(bundle, 'genesis.json'), 'utf8'),
+    descriptors: [],
+    namespace: 'chain',
+  };
+  writeFileSync(join(world.home, 'invitation.json'), JSON.stringify(invitation));
+  expect(await verified('--genesis', join(world.home, 'invitation.json'))).toEqual([0, 'MATCH', expect.anything()]);
   beside(made.chain, made.node);
   expect(await world.run('verify', '--bundle', bundle)).toMatchObject({ code: 0 });
 });
