@@ -83,7 +83,7 @@ function withGenesis(genesis: object): string {
 
 test('P9: a new node listens for webhooks on 10250, and no upgrade moves the port of an earlier one', async () => {
   const values = '--set=org=alpha,cluster.hook=a';
-  const portsIn = (text: string) => text.match(/(?<=webhook.*: ?)(7003|10250)\b/g);
+  const portsIn = (text: string) => text.match(/(?<=listen: .*:|webhook, containerPort: )(7003|10250)\b/g);
   const rendered = (appVersion: number) =>
     helm('template', chart, '--kube-version=1.36', values, withGenesis({ appVersion }));
   expect(portsIn(await rendered(8))).toEqual(['10250', '10250']);

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { version } from '../../src/version.ts';
+import { ensureBinaries } from '../../tools/control-plane/build.ts';
 import { NODE, ROOT } from '../../tools/playground/paths.ts';
 import { mustRun } from '../../tools/playground/run-command.ts';
 import { imageArchive, makeImage } from '../../tools/release/image.ts';
@@ -32,7 +33,17 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
     writeFileSync(join(dir, 'passphrase'), 'correct horse\n');
     copyFileSync(join(dir, 'cluster', 'kubeconfig'), join(dir, 'kubeconfig'));
     await machine.must('kubectl', 'apply', '--filename=storage.json');
-    for (const scene of [oldInit, mistypedImage, upgrade, rollback, repair, adoption, oldChart]) {
+    for (const scene of [
+      oldInit,
+      mistypedImage,
+      upgrade,
+      rollback,
+      repair,
+      interruption,
+      adoption,
+      oldChart,
+      newInit,
+    ]) {
       const startedMs = performance.now();
       process.stderr.write(`${scene.name}\n`);
       await scene(people, dir);
@@ -111,18 +122,48 @@ async function upgrade(people: People): Promise<void> {
 
 async function rollback(people: People): Promise<void> {
   const before = [await settings(people), await gate(people)];
-  await expectFailure(people, `kubectl chain node set ${FATAL_SETTING} --yes`, /bypasses it[^]*absent[^]*ready again/);
+  await expectFailure(
+    people,
+    `kubectl chain node set ${FATAL_SETTING} --yes`,
+    /warning: the gate is down[^]*absent[^]*ready again/,
+  );
   expect([await settings(people), await gate(people)]).toEqual(before);
   await expectRecording(people, 'rolled-back');
 }
 
-async function repair(people: People): Promise<void> {
+const REPAIR = `kubectl chain node upgrade --image=kubectl-chain:${version} --yes`;
+const until = (command: string): string => `timeout 200 sh -c 'until ${command}; do sleep 0.1; done'`;
+
+async function breakImage(people: People): Promise<void> {
   await people.must('new', 'kubectl set image statefulset/acme "*=localhost/none:1" -n chain');
-  await people.must('new', `timeout 200 sh -c 'until kubectl get pods -n chain | grep ImagePull; do sleep 2; done'`);
-  const command = `kubectl chain node upgrade --image=kubectl-chain:${version} --yes`;
-  await expectFailure(people, command, /with --bypass-gate/);
-  await people.must('new', `${command} --bypass-gate`);
+  await people.must('new', until('sleep 1; kubectl get pods -n chain | grep ImagePull'));
+}
+
+async function repair(people: People): Promise<void> {
+  await breakImage(people);
+  await expectFailure(people, REPAIR, /with --bypass-gate/);
+  await people.must('new', `${REPAIR} --bypass-gate`);
   await expectRecording(people, 'repaired');
+}
+
+/** A signal leaves no exemption in the gate. `check` finds one that kill -9 has left, and `install` removes it. */
+async function interruption(people: People): Promise<void> {
+  const before = await gate(people);
+  const untilOpen = until('kubectl get validatingwebhookconfigurations -o yaml | grep -q node-repair');
+  const interrupt = async (signal: string): Promise<number> => {
+    await breakImage(people);
+    const { code } = await people.run('new', `${REPAIR} --bypass-gate & ${untilOpen}; kill -${signal} $!; wait $!`);
+    await people.must('new', REPAIR);
+    return code;
+  };
+  expect([await interrupt('INT'), await gate(people)]).toEqual([130, before]);
+  await interrupt('KILL');
+  expect(await gate(people)).toContain('node-repair');
+  const { out } = await people.run('alice', 'kubectl chain check');
+  process.stderr.write(out);
+  expect(out).toMatch(/webhook a/);
+  await people.must('alice', 'kubectl chain install --yes');
+  expect(await gate(people)).not.toContain('node-repair');
 }
 
 async function adoption(people: People): Promise<void> {
@@ -138,13 +179,33 @@ async function adoption(people: People): Promise<void> {
 
 /** The values that Helm reuses lack all that are newer than the release. */
 async function oldChart(people: People, dir: string): Promise<void> {
-  const values = '--set org=acme,cluster.name= --set-file members.bob=bob.descriptor.json';
+  const values = '--set org=acme,cluster.name=,monitoring.dashboard=true --set-file members.bob=bob.descriptor.json';
   const untilKeys = (tag: string): string =>
     `timeout 200 sh -c 'until kubectl get pod/other-0 -n other -o jsonpath="{..image} {.status.phase}" | grep -q "${tag}.* Running"; do sleep 2; done' 2>/dev/null && kubectl logs other-0 -n other -c keys`;
   await people.must('new', `helm install other ${dir}/release/manifests/chart -n other --create-namespace ${values}`);
   const descriptor = await people.must('new', untilKeys(RELEASE.version));
+  expect(await people.must('new', 'kubectl chain node settings --node other')).toContain('dashboard: true');
   await people.must('new', `helm upgrade other ${CHART} -n other --reuse-values`);
   // It waits for its genesis, and Kubernetes may not replace a pod that is not ready.
   await people.must('new', 'kubectl delete pod/other-0 -n other --wait=false --ignore-not-found');
   expect(await people.must('new', untilKeys(version))).toBe(descriptor);
+}
+
+/** With today's default zone, a rollback needs no bypass, and causes no finding. Then Helm 4 adopts the node. */
+async function newInit(people: People): Promise<void> {
+  const run = (command: string) => people.must('erin', command);
+  await run(`kubectl chain uninstall --yes && ${until('kubectl delete namespace chain other --ignore-not-found')}`);
+  await run('kubectl chain init acme --name second --me erin --member bob.descriptor.json --govern shop --yes');
+  await run('kubectl chain status --wait-for=healthy --timeout=120s');
+  await expectFailure(people, `kubectl chain node set ${FATAL_SETTING} --yes`, /^(?![^]*warning: )[^]*ready again/);
+  await run('kubectl chain status --wait-for=healthy --timeout=120s');
+  expect(await run('kubectl chain audit --findings -o wide')).toContain('No resources found');
+
+  const { helm4 } = await ensureBinaries(['helm4']);
+  const release = `acme ${CHART} -n chain --wait`;
+  await run(
+    `kubectl chain node settings --export | ${helm4} install ${release} -f - --take-ownership --server-side=false`,
+  );
+  await run(`${helm4} upgrade ${release} --reset-then-reuse-values --atomic --set logLevel=warn`);
+  expect(await settings(people)).toContain('logLevel: warn');
 }

@@ -3,6 +3,7 @@ import { acceptedFile } from '../chain/node-descriptors.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { addTrust } from '../keys/trust.ts';
+import { ROLLBACK_NOTE } from '../node/gate-bypass.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, readHomeConfig, writePrivately } from '../terminal/home.ts';
@@ -39,6 +40,7 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
       terminal.stderr(
         `note: your node will observe the API server at ${printable(secrets.server)}: check that it is the right one\n`,
       );
+  if (options.yes !== true && (options.image ?? options.cometbft) !== undefined) terminal.stderr(ROLLBACK_NOTE);
   await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
   const steps = await accept(terminal, invitation, options);
   terminal.stdout(`chain/${name} joined\n`);

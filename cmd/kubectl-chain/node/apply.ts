@@ -7,6 +7,7 @@ import { planNode, type Plan, type Write } from './plan.ts';
 import { replaceStuckPod } from './rollout.ts';
 import type { NodeSpec } from './values.ts';
 
+/** A write has no precondition: controllers raise the resourceVersion with each status, and a rollback must not fail for that. */
 const SERVER_FIELDS = ['resourceVersion', 'uid', 'creationTimestamp', 'generation'];
 
 export function printWarnings(terminal: Terminal, { warnings }: Plan): void {
@@ -22,7 +23,7 @@ export async function applyNode(
 ): Promise<void> {
   if ((await kube.get(`/api/v1/namespaces/${node.namespace}`)) === undefined) {
     const after = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: node.namespace } };
-    await write(kube, { before: undefined, after });
+    await write(kube, { before: undefined, after, isShared: true });
   }
   const plan = await planNode(kube, node, scale);
   printWarnings(terminal, plan);
@@ -35,7 +36,11 @@ export async function replaceStuckPods(terminal: Terminal, kube: KubeApi, writes
     if (before !== undefined && after?.kind === 'StatefulSet') await replaceStuckPod(terminal, kube, after.metadata);
 }
 
-export async function write(kube: KubeApi, { before, after }: Write, flags: readonly string[] = []): Promise<void> {
+export async function write(
+  kube: KubeApi,
+  { before, after, isShared = false }: Write,
+  flags: readonly string[] = [],
+): Promise<void> {
   const run = (args: readonly string[], object: unknown) =>
     kube.run([...args, ...flags, '--filename=-'], JSON.stringify(object));
   if (after === undefined) return void (await run(['delete', '--ignore-not-found', '--wait=false'], before));
@@ -44,6 +49,7 @@ export async function write(kube: KubeApi, { before, after }: Write, flags: read
     await run([before === undefined ? 'create' : 'replace', '--field-manager=kubectl-chain'], object);
   } catch (error) {
     // Nodes that are installed at the same time race for the objects that they share.
-    if (!isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes('(AlreadyExists)')) throw error;
+    if (!isShared || !isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes('(AlreadyExists)'))
+      throw error;
   }
 }

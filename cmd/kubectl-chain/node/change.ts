@@ -9,7 +9,7 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { printWarnings, replaceStuckPods, write } from './apply.ts';
 import { changedSettings, helmCommand } from './describe.ts';
-import { isGateDown, untilGateAnswers, withGateBypassed } from './gate-bypass.ts';
+import { isGateDown, ROLLBACK_NOTE, untilGateAnswers, withGateBypassed } from './gate-bypass.ts';
 import { installedNodes, isReady, type InstalledNode } from './installed.ts';
 import { nodeObjects } from './objects/all.ts';
 import { imageOf, VERSION_LABEL } from './objects/parts.ts';
@@ -42,7 +42,7 @@ export async function changeNode(
   const wanted = { ...node, values };
   await checkSettings(kube, wanted);
   const plan = await planNode(kube, wanted);
-  const { writes } = plan;
+  let { writes } = plan;
   for (const line of changedSettings(node.values, values)) terminal.stderr(`  ${printable(line)}\n`);
   printWarnings(terminal, plan);
   if (options.dryRun === true) {
@@ -52,6 +52,7 @@ export async function changeNode(
   if (writes.length > 0) {
     const restarts = writes.some((one) => restartsPod(one, node));
     if (restarts) await warnOfOutage(terminal, kube, node);
+    if (restarts && isReady(node) && options.wait !== false) terminal.stderr(ROLLBACK_NOTE);
     await confirm(terminal, options, `change ${restarts ? 'and restart ' : ''}the node ${node.namespace}/${node.name}`);
     if (imageOf(values) !== imageOf(node.values)) await testImage(terminal, kube, wanted, timeoutMs);
     const [now] = await installedNodes(kube, node.namespace, node.name);
@@ -60,6 +61,8 @@ export async function changeNode(
         `somebody else has changed the node ${node.name} meanwhile`,
         'Nothing was changed. Run the command again.',
       );
+    // The question and the test take time, in which fields without a setting may have been edited too.
+    ({ writes } = await planNode(kube, wanted));
   }
   const done: Write[] = [];
   try {
@@ -174,7 +177,9 @@ async function recover(
     );
   terminal.stderr(`rolling back, because ${visibleLines(error.message.split('\n')[0] ?? '')}\n`);
   // In the same order, so that the pod starts after its ConfigMap is back.
-  const inverse = done.map(({ before, after }) => ({ before: after, after: before }));
+  const inverse = done
+    .filter(({ isShared }) => isShared !== true)
+    .map(({ before, after }) => ({ before: after, after: before }));
   const undone: Write[] = [];
   try {
     await throughGate(terminal, kube, node, isApplied, () => writeRemaining(terminal, kube, inverse, undone));

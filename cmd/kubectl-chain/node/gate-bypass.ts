@@ -6,11 +6,16 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../installed-gate/configurations.ts';
 import { printable } from '../terminal/printable.ts';
+import { uninterrupted } from '../terminal/signals.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { pollUntil } from './rollout.ts';
 
 const CONDITION = 'node-repair';
 const PROPAGATION_TIMEOUT_MS = 30_000;
+
+/** To be shown before the question that leads to a restart. */
+export const ROLLBACK_NOTE =
+  'note: a pod that does not become ready is rolled back. If the gate is down then and refuses that (failClosed: all), the rollback bypasses it\n';
 
 /** True if a write failed because the chain cannot decide, never because it decided against the write. */
 export const isGateDown = (error: unknown): boolean =>
@@ -43,15 +48,18 @@ export async function withGateBypassed<T>(
   ];
   const expression = `!(request.userInfo.username == ${user} && (${targets.join(' || ')}))`;
   terminal.stderr(
-    `warning: the gate is down, so ${printable(username)} bypasses it in the namespace ${namespace} for this repair. Observers may report a finding. If this command is interrupted, run \`kubectl chain install\`\n`,
+    `warning: the gate is down, so ${printable(username)} bypasses it in the namespace ${namespace} for this repair. Observers may report a finding. If this command is killed, run \`kubectl chain install\`\n`,
   );
-  try {
-    await setConditions(kube, [{ name: CONDITION, expression }]);
-    await untilGateAnswers(terminal, kube, namespace);
-    return await body();
-  } finally {
-    await setConditions(kube, []);
-  }
+  return uninterrupted(async () => {
+    try {
+      await setConditions(kube, [{ name: CONDITION, expression }]);
+      await untilGateAnswers(terminal, kube, namespace);
+      return await body();
+    } finally {
+      // Ctrl-C also ends the kubectl that is running.
+      await setConditions(kube, []).catch(() => setConditions(kube, []));
+    }
+  });
 }
 
 async function setConditions(kube: KubeApi, added: readonly JsonObject[]): Promise<void> {

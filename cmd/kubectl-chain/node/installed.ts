@@ -1,12 +1,15 @@
 /** Finds the nodes that run as pods of a cluster. It needs a kubeconfig, but no trusted chain, and no node that answers. */
-import { utf8Decode } from '../../../src/codec/index.ts';
+import { at, textAt } from '../../../src/change/json.ts';
+import { canonicalText, utf8Decode } from '../../../src/codec/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { ConfigMap, Service, StatefulSet } from '../../../src/kube/objects.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { isHelmManaged, liveValues } from './live-values.ts';
-import type { KubeObject } from './objects/parts.ts';
+import { storedRelease } from '../prediction/helm-release.ts';
+import { documentIn, liveValues } from './live-values.ts';
+import { mergePatch } from './merge.ts';
+import { MANAGER_LABEL, type KubeObject } from './objects/parts.ts';
 import { refuse } from './refuse.ts';
-import type { NodeSpec } from './values.ts';
+import { DEFAULT_VALUES, type NodeSpec } from './values.ts';
 
 export interface InstalledNode extends NodeSpec {
   /** Also if Flux or Argo CD renders the chart. */
@@ -53,21 +56,39 @@ export async function installedNodes(
     return installedNodes(kube, 'chain', name);
   }
   const wanted = objects.filter(({ metadata }) => name === undefined || metadata.name === name);
-  return [...Map.groupBy(wanted, ({ metadata }) => `${metadata.namespace}/${metadata.name}`).values()].flatMap(
-    (own) => {
-      const statefulSet = own.find((one) => one.kind === 'StatefulSet');
-      const files = own.find((one) => one.kind === 'ConfigMap');
-      const service = own.find((one) => one.kind === 'Service');
-      if (statefulSet === undefined || files === undefined) return [];
-      return {
-        name: statefulSet.metadata.name,
-        namespace: statefulSet.metadata.namespace ?? '',
-        values: liveValues(statefulSet, files, service),
-        isHelmManaged: isHelmManaged(statefulSet),
-        statefulSet,
-      };
+  const nodes = [];
+  for (const own of Map.groupBy(wanted, ({ metadata }) => `${metadata.namespace}/${metadata.name}`).values()) {
+    const statefulSet = own.find((one) => one.kind === 'StatefulSet');
+    const files = own.find((one) => one.kind === 'ConfigMap');
+    const service = own.find((one) => one.kind === 'Service');
+    if (statefulSet === undefined || files === undefined) continue;
+    const stored = documentIn(files, 'values.json') ?? (await earlierValues(kube, statefulSet));
+    nodes.push({
+      name: statefulSet.metadata.name,
+      namespace: statefulSet.metadata.namespace ?? '',
+      values: liveValues(stored, statefulSet, files, service),
+      isHelmManaged: isHelmManaged(statefulSet),
+      statefulSet,
+    });
+  }
+  return nodes;
+}
+
+const isHelmManaged = ({ metadata }: StatefulSet): boolean => metadata.labels?.[MANAGER_LABEL] === 'Helm';
+
+/** Before 0.3.0, `init` created no NetworkPolicy, and only Helm's own record had the values for the broker and for monitoring. */
+async function earlierValues(kube: KubeApi, set: StatefulSet): Promise<unknown> {
+  if (!isHelmManaged(set)) return { networkPolicy: { enabled: false } };
+  const { name, namespace = '', annotations } = set.metadata;
+  const release = await storedRelease(kube, annotations?.['meta.helm.sh/release-name'] ?? name, namespace).catch(
+    (error: unknown) => {
+      if (isForbidden(error)) return undefined;
+      throw error;
     },
   );
+  // The values of a parent chart have another shape.
+  if (textAt(release, 'chart', 'metadata', 'name') !== 'kubectl-chain') return {};
+  return mergePatch(DEFAULT_VALUES, JSON.parse(canonicalText(at(release, 'config') ?? {})));
 }
 
 /** Throws CLI_NODE unless exactly one node fits. */

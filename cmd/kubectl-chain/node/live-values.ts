@@ -21,17 +21,18 @@ const BOOKKEEPING = [
   'meta.helm.sh/release-namespace',
 ];
 
-export const isHelmManaged = ({ metadata }: StatefulSet): boolean => metadata.labels?.[MANAGER_LABEL] === 'Helm';
-
 const named = <T extends { readonly name?: string }>(items: readonly T[] | undefined, name: string): T | undefined =>
   items?.find((item) => item.name === name);
 
 const nodeContainerOf = (set: StatefulSet): Container | undefined => named(set.spec?.template.spec?.containers, 'node');
 
-export function liveValues(set: StatefulSet, files: ConfigMap, service: Service | undefined): NodeValues {
+export function liveValues(
+  stored: unknown,
+  set: StatefulSet,
+  files: ConfigMap,
+  service: Service | undefined,
+): NodeValues {
   const config = documentIn(files, 'node.yaml') as Partial<NodeConfig> | undefined;
-  // Before 0.3.0, only the chart created a NetworkPolicy.
-  const stored = documentIn(files, 'values.json') ?? { networkPolicy: { enabled: isHelmManaged(set) } };
   const patches = [fromFiles(files), config && fromConfig(config), fromPod(set, config?.engine !== undefined)];
   const values = withDefaults({
     ...(patches.reduce(mergePatch, stored) as Fields),
@@ -43,7 +44,7 @@ export function liveValues(set: StatefulSet, files: ConfigMap, service: Service 
   return withDefaults({ ...values, ...additions(set, values), config: omit(added, ['log', 'notify', 'observe']) });
 }
 
-function documentIn({ metadata: { name, namespace }, data }: ConfigMap, file: string): Fields | undefined {
+export function documentIn({ metadata: { name, namespace }, data }: ConfigMap, file: string): Fields | undefined {
   try {
     const document: unknown = parse(data?.[file] ?? '');
     return isMap(document) ? document : undefined;

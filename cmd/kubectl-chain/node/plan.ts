@@ -16,6 +16,8 @@ import { valueAt, type NodeSpec } from './values.ts';
 export interface Write {
   readonly before: KubeObject | undefined;
   readonly after: KubeObject | undefined;
+  /** Other nodes may create or use the object too, so a rollback leaves it. */
+  readonly isShared?: boolean;
 }
 
 export interface Plan {
@@ -139,5 +141,9 @@ async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Wri
     before === undefined || Object.entries(NODE_LABEL).every(([key, value]) => before.metadata.labels?.[key] === value);
   const after = mergePatch(omit(before ?? {}, ['spec']), budget) as KubeObject;
   const absent = ofHook.filter((object) => sameIn(live, object) === undefined);
-  return [...when(isOurs, { before, after }), ...absent.map((object) => ({ before: undefined, after: object }))];
+  const writes = [
+    ...when(isOurs, { before, after }),
+    ...absent.map((object) => ({ before: undefined, after: object })),
+  ];
+  return writes.map((write) => ({ ...write, isShared: true }));
 }

@@ -190,7 +190,7 @@ export const objectsIn = async (kube: KubeApi, manifest: string): Promise<readon
   manifest.includes('kind') ? kube.read(['--filename=-'], manifest) : [];
 
 /** From the Secrets of Helm: the last deployed revision, or else the last attempt. */
-async function storedRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {
+export async function storedRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {
   const secrets = pathOf({ group: '', version: 'v1', resource: 'secrets' }, namespace, '');
   for (const status of ['status=deployed', 'status in (failed,superseded,uninstalling)']) {
     const selector = encodeURIComponent(`owner=helm,name=${release},${status}`);
