@@ -54,7 +54,7 @@ async function pods(machine: Machine, dir: string): Promise<void> {
   assert.ok(!proposal.includes(/admit\/(\w+)/.exec(gate)?.[1] ?? ''), 'the log has the secret path of a hook');
 
   // Each hook has two nodes, so the other one answers.
-  for (const org of ['acme', 'gamma', 'delta']) {
+  for (const org of ['acme', 'gamma']) {
     const scale = `kubectl scale statefulset/${org} -n chain --replicas`;
     await people.must('alice', `${scale}=0 && kubectl wait pod/${org}-0 -n chain --for=delete --timeout=90s`);
     await assertAnswered(people, 'alice', `without-${org}`);

@@ -20,7 +20,7 @@ import { imageOf } from '../node/objects/parts.ts';
 import { pollUntil, rolloutOf, START_TIMEOUT_MS, untilReady } from '../node/rollout.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
-import { loadProposals, proposalIds } from '../proposals/proposal.ts';
+import { loadProposals, proposalIds, type LoadedProposal } from '../proposals/proposal.ts';
 import { wait } from '../proposals/wait.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder } from '../terminal/home.ts';
@@ -56,8 +56,10 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
   const requests = (options.request ?? []).map(readRequest);
   const kube = new KubeApi(terminal, options);
   const [plan, proposed] = await withSession(terminal, options, async (session) => {
+    // Before the plan, so that a proposal which is executed in between is not made again.
+    const live = await liveProposals(session);
     const planned = await planEnlistment(session, kube, orgs);
-    return [planned, await proposalOf(session, planned)] as const;
+    return [planned, proposalOf(live, planned)] as const;
   });
   const { namespace } = plan.invitation.content;
   const pods = await installedNodes(kube, namespace);
@@ -87,7 +89,7 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
   await standBy(enlistment);
   if (mustPropose) await propose();
   if (plan.config.length > 0) {
-    const id = proposed ?? (await withSession(terminal, options, (session) => proposalOf(session, plan)));
+    const id = proposed ?? proposalOf(await withSession(terminal, options, liveProposals), plan);
     if (id === undefined) refuse('the proposal is no longer open', 'Run this command again.');
     terminal.stderr(`\nNext, the committee votes:\n  kubectl chain vote ${id} --approve\n`);
     if (!isWaiting) return terminal.stderr(afterVote(enlistment));
@@ -106,9 +108,10 @@ function afterVote({ orgs, newHooks, options: { request = [] } }: Enlistment): s
   return `${urgency}:\n  kubectl chain enlist ${words.join(' ')} --wait 24h\n`;
 }
 
-async function proposalOf({ reader }: Session, { config }: EnlistPlan): Promise<number | undefined> {
-  if (config.length === 0) return undefined;
-  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
+const liveProposals = async ({ reader }: Session): Promise<readonly LoadedProposal[]> =>
+  loadProposals(reader, (await proposalIds(reader)).live, false);
+
+function proposalOf(live: readonly LoadedProposal[], { config }: EnlistPlan): number | undefined {
   return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal.id;
 }
 
@@ -146,7 +149,7 @@ async function standBy(enlistment: Enlistment): Promise<void> {
   for (const { manifest } of await accessChanges(kube, record, roles)) await write(kube, applying(manifest));
   await configureHooks(enlistment, newHooks);
   for (const pod of await podsOf(enlistment, newHooks)) {
-    await assignDuties(terminal, kube, pod, { ...record, observers: [] }, { yes: true, wait: false });
+    await assignDuties(withoutOutput(terminal), kube, pod, { ...record, observers: [] }, { yes: true, wait: false });
     await untilStarted(enlistment, pod);
   }
   if (newHooks.some(({ orgs }) => orgs.some((org) => hosts.has(org)))) await writeInvitation(enlistment, newHooks);
