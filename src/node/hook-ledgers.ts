@@ -11,7 +11,7 @@ import type { TicketService } from '../../webhook/ledger/tickets.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import { ClusterScopes } from '../views/cluster-scopes.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
-import type { Bodies } from '../replica/bodies.ts';
+import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import type { NodeCore } from './core.ts';
@@ -41,7 +41,7 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
   const warn = (message: string, details: object): void => log.warn(details, message);
   const putBody: PutBody = (hash, bytes, command) => {
     const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
-    return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster))], undefined, sealed);
+    return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster)), nodesOfCluster(cluster)], undefined, sealed);
   };
   const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
     reader: app,

@@ -15,7 +15,7 @@ import type { ObservationPayload, ObservedResult } from '../modules/admission/ty
 import type { Store } from '../store/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
 import { policiesOf } from '../views/current-policies.ts';
-import type { Bodies } from '../replica/bodies.ts';
+import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import { entitled, type ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { ClusterSettings, NodeConfig } from '../config/config.ts';
@@ -212,7 +212,7 @@ export class ObserverService {
         return outcome.kind === 'committed' && outcome.result.decision === 'DONE';
       },
       missed: (count) => metrics.observationsMissed.inc(count),
-      keepBody: (hash, bytes, orgs) => bodies.keep(hash, bytes, orgs),
+      keepBody: (hash, bytes, orgs) => bodies.keep(hash, bytes, [...orgs, nodesOfCluster(cluster)]),
       bodyOrgs: () => [...entitled(host.app.cluster(cluster))],
       publishFinding: async (report) => {
         const outcome = await own.submit({ kind: 'finding', cluster, ...report });

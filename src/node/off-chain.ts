@@ -6,7 +6,7 @@ import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { ClusterId } from '../types/brand.ts';
-import { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
+import { ClusterKeys, entitled } from '../../webhook/ledger/cluster-keys.ts';
 import { CommandLines } from '../../webhook/ledger/command-lines.ts';
 import type { NodeCore } from './core.ts';
 
@@ -22,6 +22,7 @@ export interface OffChain {
 
 export function offChainParts({ config, self, host, own, log, info, warn, now }: NodeCore): OffChain {
   const { app, mesh, store } = host;
+  const clusters = (): readonly ClusterId[] => stateDocument<readonly ClusterId[]>(app, KEY.clusters) ?? [];
   const clusterKeys = new ClusterKeys({
     dir: join(config.dataDir, 'cluster-keys'),
     self: self.id,
@@ -30,7 +31,7 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     network: mesh,
     cluster: (name) => app.cluster(name),
     registered: (name) => app.clusterKeyId(name),
-    clusters: () => stateDocument<readonly ClusterId[]>(app, KEY.clusters) ?? [],
+    clusters,
     publish: async (cluster, keyId) => void (await own.submit({ kind: 'cluster-key', cluster, keyId })),
     info,
     warn,
@@ -44,6 +45,7 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     live: () => app.liveProposals(),
     checkDetails: (proposal, details) => app.checkDetails(proposal, details),
     gathered: (id) => app.gatheredDetails(id),
+    clusters: () => clusters().map((name) => ({ name, orgs: entitled(app.cluster(name)) })),
     refusedAt: (leaf) => attestationAt(store, leaf),
     isErased: (hash) => app.isErased(hash),
     retentionMs: () => app.params().bodyRetentionMs,

@@ -16,6 +16,8 @@ const retryMs = 1_000;
 const fetchedAtOnceMax = 16;
 /** Used instead of an organisation: everybody may read the body. Bodies of proposals contain only metadata, like the chain itself. */
 export const ANYBODY = '*';
+/** Used beside the organisations: a node that serves this cluster later may fetch the body too. */
+export const nodesOfCluster = (cluster: string): string => `cluster/${cluster}`;
 
 interface BodyInfo {
   readonly orgs: readonly string[];
@@ -45,6 +47,8 @@ interface Deps {
   readonly gathered: (proposal: number) => ProposalDetails | undefined;
   /** The refused change, for a proposal that was opened automatically. */
   readonly refusedAt: (leaf: LeafIndex) => ChangeAttestation | undefined;
+  /** Each cluster, with the organisations that serve it today. */
+  readonly clusters: () => readonly { readonly name: string; readonly orgs: ReadonlySet<string> }[];
   readonly isErased: (hash: Hash) => boolean;
   /** How long a body is kept after it was last needed. */
   readonly retentionMs: () => number;
@@ -160,8 +164,17 @@ export class Bodies {
     const hash = toHex(request) as Hash;
     const bytes = this.#deps.isErased(hash) ? undefined : this.#deps.store.getBody(hash);
     if (bytes === undefined) throw new ChainError('BODY_UNKNOWN', { hash });
-    if (!this.mayRead(from, hash)) throw new ChainError('BODY_FORBIDDEN', { hash, org: from });
+    if (!this.mayRead(from, hash) && !this.#servesClusterOf(from, hash))
+      throw new ChainError('BODY_FORBIDDEN', { hash, org: from });
     return bytes;
+  }
+
+  /** A later observer compares objects with earlier changes. A body that names no cluster, as before 0.3, could be of any. */
+  #servesClusterOf(org: string, hash: Hash): boolean {
+    const clusters = this.#deps.clusters();
+    const readers = this.#deps.store.bodyInfo(hash)?.orgs ?? [];
+    const named = clusters.filter(({ name }) => readers.includes(nodesOfCluster(name)));
+    return clusters.length > 0 && (named.length > 0 ? named : clusters).every(({ orgs }) => orgs.has(org));
   }
 
   /** The body, from this node or from a peer; asks those in `likely` first. Undefined if no connected peer has it. */

@@ -43,12 +43,17 @@ export async function reviewCluster(
             `once this is in force, governed changes fail until a cluster administrator has installed hook ${hook} (kubectl chain enlist, or install)`,
         ),
       ],
-      notes: when(
-        before !== undefined &&
-          (!isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])) ||
-            canonicalText(before.operators ?? []) !== canonicalText(cluster.operators ?? [])),
-        'after the vote, a cluster administrator must run kubectl chain install',
-      ),
+      notes: [
+        ...missingIn(before?.observers ?? cluster.observers, cluster.observers).map(
+          (org) => `the node of ${org} reads the cluster's objects, Secrets too, and the contents of earlier changes`,
+        ),
+        ...when(
+          before !== undefined &&
+            (!isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])) ||
+              canonicalText(before.operators ?? []) !== canonicalText(cluster.operators ?? [])),
+          'after the vote, a cluster administrator must run kubectl chain install',
+        ),
+      ],
     }),
   });
   const exempted = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce)).map(({ user }) => user);

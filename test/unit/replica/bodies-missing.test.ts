@@ -37,6 +37,7 @@ describe('P8: proposals whose bodies nobody has', () => {
     let askedBefore = -1;
     const published = new Promise<number>((resolve) => {
       const bodies = new Bodies({
+        clusters: () => [],
         store: {
           bodyInfo: () => undefined,
           getBody: (hash) => held.get(hash),

@@ -3,7 +3,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { toHex } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { detailsOf, encodeDetails } from '../../../src/modules/proposals/details.ts';
-import { ANYBODY, Bodies } from '../../../src/replica/bodies.ts';
+import { ANYBODY, Bodies, nodesOfCluster } from '../../../src/replica/bodies.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
 import { attested, updateRequest } from '../cmd/chain-fixtures.ts';
@@ -51,6 +51,7 @@ function node(more: Partial<Deps> = {}) {
     checkDetails: () => undefined,
     refusedAt: () => undefined,
     gathered: () => undefined,
+    clusters: () => [],
     isErased: () => false,
     retentionMs: () => 1_000,
     nowMs: () => 0,
@@ -80,6 +81,19 @@ test('P5: a body is given to the organisations that may see it, also when it is 
   await bodies.keep(bodyHash, body, ['alpha']);
   await bodies.keep(bodyHash, body, ['gamma']);
   expect(['alpha', 'beta', 'gamma'].map((org) => asks(org))).toEqual(['has it', 'BODY_FORBIDDEN', 'has it']);
+});
+
+test('P4, P5: a node that serves a cluster later gets the earlier bodies of that cluster, and of no other', async () => {
+  const clusters = [
+    { name: 'shop', orgs: new Set(['beta', 'delta']) },
+    { name: 'depot', orgs: new Set(['gamma', 'delta']) },
+  ];
+  const { bodies, asks } = node({ clusters: () => clusters });
+  const served = () => ['beta', 'gamma', 'delta'].filter((org) => asks(org) === 'has it');
+  await bodies.keep(bodyHash, body, ['alpha']);
+  expect(served()).toEqual(['delta']);
+  await bodies.keep(bodyHash, body, [nodesOfCluster('shop')]);
+  expect(served()).toEqual(['beta', 'delta']);
 });
 
 test('P5: voters on a change can read its body during the vote, and nobody else can', async () => {

@@ -47,6 +47,7 @@ function node(peers: readonly Peer[] = []): Peer {
     },
   };
   const bodies = new Bodies({
+    clusters: () => [],
     store: {
       bodyInfo: (hash: Hash) => held.get(hash)?.info,
       getBody: (hash: Hash) => held.get(hash)?.bytes,
