@@ -1,10 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isChainError } from '../../../src/errors/chain-error.ts';
 import { call, type ApiResult } from '../harness/objects.ts';
 import { AUTHOR, EXEMPT_USER, WAIT_MS, type Run } from './run.ts';
 
 /** P8 allows these under load and while a node restarts; etcd has timeouts too. */
-const UNAVAILABLE =
-  /failed calling webhook|timed out|Timeout[:.]|handshake timeout|deadline exceeded|no leader|try again|storage is \(re\)initializing|ECONNRESET|socket hang up|WEBHOOK_DEADLINE|NODE_NOT_READY|NO_QUORUM|OUTCOME_UNKNOWN|CLIENT_UNREACHABLE|CLIENT_BEHIND/;
+const UNAVAILABLE = [
+  /failed calling webhook|timed out|Timeout[:.]|handshake timeout|deadline exceeded|no leader/,
+  /try again later|storage is \(re\)initializing|ECONNRESET|socket hang up/,
+  /WEBHOOK_(?:DEADLINE|BUSY|USER_BUSY|HOOK_DOWN)|ADMISSION_QUEUE_LONG|OUTCOME_(?:UNKNOWN|TOO_LATE)/,
+  /NODE_NOT_READY|NO_QUORUM|API_OVERLOADED|CLIENT_(?:UNREACHABLE|BEHIND)/,
+];
+const isUnavailable = (message: string): boolean => UNAVAILABLE.some((pattern) => pattern.test(message));
 const BACKOFF_MS = 1_000;
 
 /** Sends again while the cluster is unavailable, as a pipeline does. An earlier attempt may have been admitted or stored. */
@@ -16,10 +22,11 @@ export async function untilAnswered<T>(
   for (const deadline = performance.now() + WAIT_MS; ; await sleep(BACKOFF_MS)) {
     try {
       const answer = await send();
-      if (UNAVAILABLE.test(errorOf(answer))) throw new Error(errorOf(answer));
+      if (isUnavailable(errorOf(answer))) throw new Error(errorOf(answer));
       return answer;
     } catch (error) {
-      if (!UNAVAILABLE.test(String(error)) || performance.now() > deadline) throw error;
+      const said = isChainError(error) ? `${error.code} ${error.message}` : String(error);
+      if (!isUnavailable(said) || performance.now() > deadline) throw error;
       journal.count('unavailable');
     }
   }
