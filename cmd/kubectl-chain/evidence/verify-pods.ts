@@ -1,8 +1,8 @@
 import { mutatorsOf, requestedLabels, selectsCreation, type MutatorObject } from '../../../src/change/index.ts';
-import { at, textAt } from '../../../src/change/json.ts';
+import { at, listAt, textAt } from '../../../src/change/json.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { observersNeeded } from '../../../src/machine/active-config.ts';
-import type { Json } from '../../../src/types/json.ts';
+import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import { validatorsNow } from '../chain/committee-nodes.ts';
@@ -125,5 +125,16 @@ function byPresentMutators(
   if (reports.arePodsRewritten) return { outcome: 'MATCH', reason: 'the API server rewrites Pods' };
   if (mutators === undefined)
     return { outcome: needsApproval ? 'UNPROVEN' : 'MATCH', reason: 'you may not list mutators' };
-  return { outcome: 'DRIFT', reason: 'no approved or adopted mutator selects it' };
+  return mayPredateTemplate(object, owner)
+    ? { outcome: 'UNPROVEN', reason: 'it may be of an earlier template or owner; delete it to get a new one' }
+    : { outcome: 'DRIFT', reason: 'no approved or adopted mutator selects it' };
+}
+
+/** These controllers keep no revisions, and replace a Pod neither when their template changes nor when they adopt it. */
+function mayPredateTemplate(pod: JsonObject, owner: JsonObject): boolean {
+  if (!['ReplicaSet', 'ReplicationController'].includes(textAt(owner, 'kind'))) return false;
+  // A Deployment makes a new ReplicaSet for each template.
+  if (listAt(owner, 'metadata', 'ownerReferences').some((one) => at(one, 'kind') === 'Deployment')) return false;
+  const isAdopted = textAt(pod, 'metadata', 'generateName') !== `${textAt(owner, 'metadata', 'name')}-`;
+  return isAdopted || at(owner, 'metadata', 'generation') !== 1;
 }

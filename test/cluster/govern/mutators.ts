@@ -10,6 +10,7 @@ import { allFindings, openFindings } from '../harness/findings.ts';
 import { restart, stopAll } from '../harness/killing.ts';
 import { asAdmin, call, createNamespace, proposalOf, withImage } from '../harness/objects.ts';
 import { until } from '../harness/outage.ts';
+import { has } from '../mutations/stage.ts';
 import { world } from './shared-playground.ts';
 
 const NS = 'mutated';
@@ -159,6 +160,19 @@ describe('an unapproved mutator excuses nothing', { timeout: 300_000 }, () => {
       outcome: 'MATCH',
       pods: [{ differences: ['container web runs web:1 instead of web:2'], reason: 'of another revision' }],
     });
+  });
+
+  test('a Pod that its ReplicaSet keeps from an earlier template is no drift', async () => {
+    const { playground } = world;
+    const sets = '/apis/apps/v1/namespaces/kept/replicasets';
+    await createNamespace(playground, 'kept');
+    await asAdmin(playground, 'POST', sets, web);
+    await until('its Pod', async () => has(1, 'status', 'replicas')(await asAdmin(playground, 'GET', `${sets}/web`)));
+    await asAdmin(playground, 'PATCH', `${sets}/web`, withImage('web', 'web:2'));
+    await until('the record of the change', async () => (await verified('replicaset/web', 'kept')).pods !== undefined);
+    expect((await verified('replicaset/web', 'kept')).pods).toMatchObject([
+      { outcome: 'UNPROVEN', reason: expect.stringContaining('of an earlier template') },
+    ]);
   });
 
   test('P4 a swapped image is found while its Pod runs: without the mutator, with a new label, after a restart', async () => {
