@@ -52,9 +52,12 @@ export const comparedForm = (object: JsonObject | null): JsonObject => comparabl
 
 function withoutControllers(object: JsonObject | null): JsonObject | null {
   const metadata = object?.['metadata'] as JsonObject | undefined;
-  const annotations = metadata?.['annotations'] as JsonObject | undefined;
+  // Null after a server-side apply has removed the last one from a custom resource.
+  const annotations = metadata?.['annotations'] as JsonObject | null | undefined;
   if (object === null || metadata === undefined || annotations === undefined) return object;
-  const kept = Object.fromEntries(Object.entries(annotations).filter(([key]) => !controllerAnnotations.includes(key)));
+  const kept = Object.fromEntries(
+    Object.entries(annotations ?? {}).filter(([key]) => !controllerAnnotations.includes(key)),
+  );
   const { annotations: _annotations, ...rest } = metadata;
   return { ...object, metadata: Object.keys(kept).length === 0 ? rest : { ...rest, annotations: kept } };
 }

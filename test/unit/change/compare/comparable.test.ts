@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { comparedForm } from '../../../../cmd/kubectl-chain/evidence/as-recorded.ts';
 import { comparableSides, CustomResource, jsonEqual } from '../../../../src/change/index.ts';
 import { attestReview, bytesOf, context, secret, secretUpdate, type Plain } from '../reviews.ts';
 
@@ -45,6 +46,10 @@ test.each<[string, boolean, read: Plain, admitted: Plain]>([
 test('a key of a Secret without a value is the same as the empty one that is read back', () => {
   const review = secretUpdate(secret({ key: '' }), secret({ key: null }));
   expect(attestReview(bytesOf(review), { ...context, appVersion: 8 }).empty).toBe(true);
+});
+
+test('verify compares a record in which an apply has removed the last annotation', () => {
+  expect(comparedForm({ metadata: { name: 'x', annotations: null } })).toEqual({ metadata: { name: 'x' } });
 });
 
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
