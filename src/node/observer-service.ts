@@ -197,6 +197,7 @@ export class ObserverService {
         app: host.app,
         mempool: host.mempool,
         findBody: (hash) => bodies.find(hash),
+        localDetails: (proposal) => bodies.localDetails(proposal),
         ledger: admission,
         now: () => performance.now(),
         warn,

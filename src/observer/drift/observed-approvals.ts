@@ -32,6 +32,8 @@ interface Deps {
   readonly app: LedgerReader & Pick<Application, 'info'>;
   readonly mempool: Pick<Mempool, 'witnessesOf'>;
   readonly findBody: (hash: Hash) => Promise<Uint8Array | undefined>;
+  /** If the vote on a refused change was faster than all nodes, none has stored its details, and only this finds them. */
+  readonly localDetails: (proposal: Proposal) => Uint8Array | undefined;
   /** Undefined on a node that answers no hook. */
   readonly ledger: () => AdmissionLedger | undefined;
   /** Milliseconds of a clock that never jumps. */
@@ -112,13 +114,11 @@ export class ObservedApprovals {
     await admission.decide(attestation, body, Date.now() + decisionMs);
   }
 
-  async #changesOf({
-    details,
-  }: Proposal): Promise<readonly { readonly change: ProposedChange; readonly index: number }[]> {
-    const hash = details as Hash;
+  async #changesOf(proposal: Proposal): Promise<readonly { readonly change: ProposedChange; readonly index: number }[]> {
+    const hash = proposal.details as Hash;
     const known = this.#listed.get(hash);
     if (known !== undefined) return known;
-    const bytes = await this.#find(hash);
+    const bytes = this.#deps.localDetails(proposal) ?? (await this.#find(hash));
     if (bytes === undefined) return [];
     const changes = changesOf(decodeDetails(bytes), sha256)
       .map(({ binding: _binding, ...change }, index) => ({ change, index }))

@@ -3,6 +3,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { toHex } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { detailsOf, encodeDetails } from '../../../src/modules/proposals/details.ts';
+import { ObservedApprovals } from '../../../src/observer/drift/observed-approvals.ts';
 import { ANYBODY, Bodies, nodesOfCluster } from '../../../src/replica/bodies.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
@@ -219,4 +220,18 @@ test('a node that was slower than the vote still knows the body of a proposal th
   const { bodies } = node({ refusedAt: () => ({ ...change, admissionUid: 'x' }) as never });
   expect(bodies.localDetails(approved)).toEqual(details);
   expect(bodies.localDetails({ ...approved, origin: 'propose' })).toBeUndefined();
+});
+
+test('an observer does not wait for the body of such a proposal', async () => {
+  const { cluster } = change.attributes;
+  const approved = { ...open, cluster, state: 'APPROVED', unused: 'READY', origin: 'refusal' } as Proposal;
+  const { bodies } = node({ refusedAt: () => ({ ...change, admissionUid: 'x' }) as never });
+  const approvals = new ObservedApprovals({
+    cluster,
+    app: { liveProposals: () => [approved] },
+    findBody: (hash: Hash) => bodies.find(hash),
+    localDetails: (proposal: Proposal) => bodies.localDetails(proposal),
+    now: () => 0,
+  } as never);
+  expect(await approvals.of(change.attributes)).toEqual([]);
 });
