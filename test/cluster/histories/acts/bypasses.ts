@@ -35,10 +35,13 @@ function forgeChild(childKind: string, owners: readonly string[]): Act {
   async function play({ run, subject, random }: Actor): Promise<void> {
     const actorOf = (other: Partial<Subject>) =>
       new Actor(run, { ...subject, ...other }, how, random.u32(), EXEMPT_USER);
-    // The subject itself may be terminating, or amid a rollout.
+    // The subject itself may be terminating, or have a template whose Pods Kubernetes rejects.
     const owner = actorOf({ name: `${subject.name}-owner` });
     const manifest = owner.manifest() as { spec: object };
-    await owner.send('POST', owner.pathOf(), { ...manifest, spec: { ...manifest.spec, replicas: 1, paused: false } });
+    const containers = [{ name: 'main', image: 'app:1' }];
+    const template = { metadata: { labels: { app: owner.subject.name } }, spec: { containers } };
+    const spec = { ...manifest.spec, template, replicas: 1, paused: false };
+    await owner.send('POST', owner.pathOf(), { ...manifest, spec });
     const children = `${actorOf({ kind }).pathOf()}?labelSelector=app=${owner.subject.name}`;
     let child = '';
     const hasChild = async (): Promise<boolean> => {
