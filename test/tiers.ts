@@ -42,6 +42,7 @@ export const EXCLUSIVE_FILES = [
   ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'store-signers', 'zones'].map(
     (name) => `test/cluster/${name}.test.ts`,
   ),
+  'test/cluster/histories/histories.test.ts',
   'test/fault/etcd/storage.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
@@ -92,7 +93,7 @@ export function filesOf({ tiers, takes = () => true }: Batch): readonly string[]
 
 /** These tests have no chain, found their own by the commands of the manual, or need earlier rules. */
 const withoutEngine =
-  /\/(?:tools\/.*|kubeconfig|match-conditions|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration|zone-conditions)\.test\.ts$/;
+  /\/(?:tools\/.*|histories|kubeconfig|match-conditions|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration|zone-conditions)\.test\.ts$/;
 
 /** What `npm run test:cometbft` runs. */
 export const COMETBFT_FILES = filesOf({ tiers: ['cluster', 'cli'], takes: (file) => !withoutEngine.test(file) });

@@ -114,7 +114,9 @@ export class ObservedApprovals {
     await admission.decide(attestation, body, Date.now() + decisionMs);
   }
 
-  async #changesOf(proposal: Proposal): Promise<readonly { readonly change: ProposedChange; readonly index: number }[]> {
+  async #changesOf(
+    proposal: Proposal,
+  ): Promise<readonly { readonly change: ProposedChange; readonly index: number }[]> {
     const hash = proposal.details as Hash;
     const known = this.#listed.get(hash);
     if (known !== undefined) return known;
