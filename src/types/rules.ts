@@ -54,6 +54,8 @@ export const SINCE_VERSION = {
   exemptions: 8,
   /** What a policy for a whole namespace needs: baselines, types of Secrets, and no votes on evictions or metrics. */
   governedNamespaces: 8,
+  /** Every observer knows announcements that hide the secret path of a webhook. */
+  concealedPaths: 8,
   /** Several findings of one kind and subject can be open, and each of their objects has its time. */
   separateFindings: 8,
   /** A policy can have the store refuse what controllers did not make from a template. */

@@ -42,12 +42,12 @@ export function hookClientHash(client: Json, sha256: Sha256): Hash {
   return toHex(sha256(CLIENT_DOMAIN, canonicalJson(withUrl(client)))) as Hash;
 }
 
-/** An address with a hash in place of its path. The path is the secret that authenticates the API server, and auditors read announcements too. */
+/**
+ * An address with a hash in place of its secret, which authenticates the API server: auditors read announcements too. Voters still see the route,
+ * because a gate that called `/record` would admit everything.
+ */
 export const concealedUrl = (url: string, sha256: Sha256): string =>
-  url.replace(
-    /^(https:\/\/[^/]*).*/s,
-    (_, origin: string) => `${origin}/sha256-${toHex(sha256(PATH_DOMAIN, utf8Encode(url)))}`,
-  );
+  url.replace(/(?<=\/(?:admit|record)\/)[\w-]{22,}$/, `sha256-${toHex(sha256(PATH_DOMAIN, utf8Encode(url)))}`);
 
 /** The hash under which a vote has announced this address and authority, openly or concealed. */
 export function announcedClient(client: Json, announced: readonly Hash[], sha256: Sha256): Hash | undefined {

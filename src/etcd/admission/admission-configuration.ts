@@ -1,9 +1,9 @@
 import {
+  announcedClient,
   approvedContent,
   at,
   attest,
   GUARD_NAME,
-  hookClientHash,
   hookEntryProblems,
   installedHook,
   isHookEntry,
@@ -98,7 +98,8 @@ function isEntryOf(hook: string, installed: JsonObject, governance: Governance):
   if (entry === undefined) return false;
   const expected = governance.expectedHooks.find(({ name }) => name === hook);
   if (expected !== undefined && isHookEntry(entry, hook, expected.hash, sha256)) return true;
-  const isAnnounced = expected?.announced.includes(hookClientHash(entry['clientConfig'] ?? null, sha256)) ?? true;
+  const isAnnounced =
+    expected === undefined || announcedClient(entry['clientConfig'] ?? null, expected.announced, sha256) !== undefined;
   return isAnnounced && hookEntryProblems(entry, hook, governance.settings).length === 0;
 }
 

@@ -28,12 +28,12 @@ test.each([
   expect(withEnlisted(record, orgsIn(newcomers), committee)).toEqual(record);
 });
 
-test('P1: a concealed announcement hides the path, and fits only its own address and authority', () => {
-  const client = { url: 'https://hook.chain.svc:443/admit/secret', caBundle: 'Y2E=' };
+test('P1: a concealed announcement hides only the secret, and fits only its own address and authority', () => {
+  const client = { url: 'https://hook.chain.svc:443/admit/secret-of-22-or-more-chars', caBundle: 'Y2E=' };
   const concealed = { ...client, url: concealedUrl(client.url, sha256) };
   const hash = hookClientHash(concealed, sha256);
-  expect(concealed.url).toMatch(/^https:\/\/hook\.chain\.svc:443\/sha256-[0-9a-f]{64}$/);
-  const service = { name: 'hook', namespace: 'chain', path: '/admit/secret' };
+  expect(concealed.url).toMatch(/^https:\/\/hook\.chain\.svc:443\/admit\/sha256-[0-9a-f]{64}$/);
+  const service = { name: 'hook', namespace: 'chain', path: '/admit/secret-of-22-or-more-chars' };
   expect(announcedClient({ service, caBundle: client.caBundle }, [hash], sha256)).toBe(hash);
   for (const other of [
     concealed,

@@ -1,4 +1,6 @@
 /** What `install --dry-run` makes of an installed gate. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import {
   CONFIGURATIONS,
@@ -16,7 +18,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import { CLUSTER, genesisOf } from '../../app/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';
-import { cleanUp, newWorld, pin, type World } from '../fake-terminal.ts';
+import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 
 cleanUp();
 const endpoint = 'https://a.example';
@@ -140,4 +142,18 @@ test("it creates the chain's namespace, and puts nothing into kube-system", asyn
 test('it asks before it takes a gate for that of a further cluster, of which the chain expects nothing yet', async () => {
   expecting(gateWith(), {}, ['depot' as ClusterId]);
   expect((await world.run('install', '--cluster-name=depot')).err).toContain('[CLI_CONFIRM]');
+});
+
+test('propose authority keeps the secret path off the log', async () => {
+  expecting(gateWith());
+  const [secret, ca] = ['s'.repeat(22), join(world.home, 'ca.crt')];
+  writeFileSync(ca, pem);
+  const flags = [
+    `--hook=hook-0=${hook.url}/${secret}`,
+    `--webhook-ca=${ca}`,
+    `--key=${keyFile(world, 'ann of alpha')}`,
+  ];
+  const { out, err } = await world.run('propose', 'authority', ...flags, '--dry-run');
+  expect(out + err).toMatch(/\/admit\/sha256-[^]*\/record\/sha256-/);
+  expect(out + err).not.toContain(secret);
 });
