@@ -148,7 +148,7 @@ export class Attribution implements ObjectSink {
     namespaces: readonly string[] = ['*'],
   ): void {
     this.#deps.older?.listed(resource, objects, namespaces);
-    this.#progress.readTo(resource, listVersion);
+    this.#progress.listed(resource, listVersion);
     this.#listedMs = this.#deps.now();
     const isNew = isObservedOnly(resource.group) && this.#deps.observed.baseline.load(resource) === undefined;
     if (isNew) this.#deps.observed.baseline.begin(resource);

@@ -16,6 +16,7 @@ import type { Verdicts } from '../mutators/verdicts.ts';
 import { contentText } from '../watch/normalised-object.ts';
 import { isSameContent, searchRecords, comparablePair, type RecordDeps, type Search } from './object-records.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
+import type { ReadProgress } from './read-progress.ts';
 import { matchTemplate, type TemplateDeps, type TemplateMatch } from './template-match.ts';
 import { controllerOf, isStrayClaim, trace, type TraceDeps } from './owner-chain.ts';
 import {
@@ -27,6 +28,7 @@ import {
 } from './tracked-object.ts';
 
 export interface JudgeDeps extends TraceDeps, TemplateDeps, DeletionDeps, RecordDeps, UpdateDeps {
+  readonly progress: Pick<ReadProgress, 'mayHaveMissed'>;
   readonly verdicts?: Pick<Verdicts, 'unexcusedAt' | 'forget'>;
   readonly isUnvotedEviction?: (name: ObjectName, object: JsonObject) => Promise<boolean>;
 }
@@ -111,8 +113,9 @@ async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: Obje
   if (isExcluded && !isBootstrapRole(tracked, version) && !(await isStrayClaim(deps, tracked.name, resource, object))) {
     const found = await trace(deps, tracked.name, resource, object);
     if (isUnseen && isDeleting && (found === 'absent' || found === 'untraced')) return 'uncompared';
-    // It was listed between the deletion of its owner and its own.
-    if (isUnseen && found === 'absent' && tracked.waiting.some(({ isDeleted }) => isDeleted)) return 'uncompared';
+    // It was deleted after an owner that this observer could not see.
+    const isCollected = found === 'absent' && tracked.waiting.some(({ isDeleted }) => isDeleted);
+    if (isCollected && (isUnseen || mayHaveMissedOwner(deps, tracked.name, first, version))) return 'uncompared';
     if (found === 'untraced') return 'unjustified';
     if (found !== 'traced') return found;
     const match = await matchOwner(deps, tracked.name, first, version, whole);
@@ -124,6 +127,18 @@ async function judgeWrite(deps: JudgeDeps, tracked: TrackedObject, version: Obje
   if (missing !== undefined) return missing;
   if (isUnseen && whole.length === 0 && (isDeleting || search.hasSubresource)) return 'uncompared';
   return search.isRecorded ? 'other-content' : 'no-record';
+}
+
+/** After an absence, one watch may replay the past while that of the owners is too old for it, and lists again. */
+function mayHaveMissedOwner(
+  deps: JudgeDeps,
+  { name }: ObjectName,
+  { resource, object }: WatchedObject,
+  { resourceVersion }: ObjectVersion,
+): boolean {
+  const controller = controllerOf(resource, name, object);
+  const served = controller && deps.resourceOf(controller.apiVersion, controller.kind);
+  return served !== undefined && deps.progress.mayHaveMissed(served, resourceVersion);
 }
 
 /** An object of a controller runs what its owner specifies, or what an admitted change of its own has made of that. */

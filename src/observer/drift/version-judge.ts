@@ -16,7 +16,7 @@ const graceMs = 1_000;
 /** How long an approved version waits for its record after another one has replaced it. */
 const replacedMs = 30_000;
 
-export interface VersionDeps extends Omit<JudgeDeps, 'operators'> {
+export interface VersionDeps extends Omit<JudgeDeps, 'operators' | 'progress'> {
   /** Data for kinds for which the API server calls no webhook. */
   readonly observed: ObservedDeps;
   /** The writes that the committee currently exempts for operators. */
@@ -70,7 +70,12 @@ export class VersionJudge {
     // Read before the log, because later arrivals were not checked.
     const caughtUpMs = this.#caughtUpMs;
     const operators = this.#deps.operators().map(operatorExclusion);
-    const deps = { ...this.#deps, exclusions: [...this.#deps.exclusions, ...operators], operators };
+    const deps = {
+      ...this.#deps,
+      exclusions: [...this.#deps.exclusions, ...operators],
+      operators,
+      progress: this.#progress,
+    };
     const judging = isObservedOnly(tracked.name.group) ? judgeObserved : judge;
     const judgement = await judging(deps, tracked, version).catch(unlessUnanswered);
     if (judgement === 'wait' || judgement === 'recorded' || judgement === 'derived' || judgement === 'uncompared')

@@ -292,6 +292,21 @@ describe('P4 a terminating object', () => {
     listed(owned);
     expect(await found()).toEqual(['unjustified 20']);
   });
+
+  test.for([
+    [25n, []],
+    [15n, ['unjustified 20']],
+  ] as const)(
+    'that came and went is no finding only if its owners were listed later: at %s',
+    async ([listedAt, expected]) => {
+      const owners = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'gone', uid: 'gone', controller: true }];
+      const owned = patched(pod, { metadata: { ownerReferences: owners } });
+      attribution.listed(resourceOf('batch/v1', 'Job'), [], listedAt, ['*']);
+      watched(owned);
+      watched(patched(owned, at(21)), true);
+      expect(await found()).toEqual(expected);
+    },
+  );
 });
 
 describe('P4 a deletion', () => {
