@@ -160,8 +160,7 @@ async function interruption(people: People): Promise<void> {
   await interrupt('KILL');
   expect(await gate(people)).toContain('node-repair');
   const { out } = await people.run('alice', 'kubectl chain check');
-  process.stderr.write(out);
-  expect(out).toMatch(/webhook a/);
+  expect(out).toContain('webhook a: not the expected entry');
   await people.must('alice', 'kubectl chain install --yes');
   expect(await gate(people)).not.toContain('node-repair');
 }

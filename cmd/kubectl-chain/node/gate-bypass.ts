@@ -48,7 +48,7 @@ export async function withGateBypassed<T>(
   ];
   const expression = `!(request.userInfo.username == ${user} && (${targets.join(' || ')}))`;
   terminal.stderr(
-    `warning: the gate is down, so ${printable(username)} bypasses it in the namespace ${namespace} for this repair. Observers may report a finding. If this command is killed, run \`kubectl chain install\`\n`,
+    `warning: the gate is down, so ${printable(username)} bypasses it in the namespace ${namespace} for this repair. Expect a finding, which a vote ratifies. If this command is killed, run \`kubectl chain install\`\n`,
   );
   return uninterrupted(async () => {
     try {
