@@ -249,7 +249,7 @@ program
   .requiredOption('--config <file>', 'NodeConfig file')
   .requiredOption('--out <folder>', 'new folder for the backup')
   .action(async (options: { config: string; out: string }) => {
-    const { runBackup } = await import('../src/operate/restore.ts');
+    const { runBackup } = await import('../src/operate/backup/restore.ts');
     await runBackup(options);
   });
 
@@ -260,7 +260,7 @@ program
   .option('--through <height>', 'highest height at which the node may have signed (default: ask the peers)', height)
   .option('--store-through <height>', 'the same for the store that takes the place of etcd', height)
   .action(async (options: { config: string; through?: number; storeThrough?: number }) => {
-    const { runRestore } = await import('../src/operate/restore.ts');
+    const { runRestore } = await import('../src/operate/backup/restore.ts');
     await runRestore(options);
   });
 

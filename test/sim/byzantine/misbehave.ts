@@ -22,7 +22,7 @@ export function misbehave(world: World, node: SimNode): void {
   if (node.mayBeDamaged && !node.isDamaged && prng.chance(0.6)) damage(world, node);
 }
 
-/** The first time, it takes a backup. Later the node restarts from it, or from nothing, and is told so (src/operate/restore.ts). */
+/** The first time, it takes a backup. Later the node restarts from it, or from nothing, and is told so (src/operate/backup/restore.ts). */
 function recover(world: World, node: SimNode): void {
   if (node.backup === null) return void (node.backup = node.copyDisk());
   // Before the second block is decided, enough others may be at genesis for a founding, and then the node cannot know.

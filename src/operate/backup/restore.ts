@@ -1,19 +1,19 @@
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { ChainError } from '../errors/chain-error.ts';
-import { copyStore, openStore, openStoreForReading } from '../store/index.ts';
-import { syncDirectory } from '../files/sync-directory.ts';
-import { readNodeConfig } from '../config/config.ts';
-import { readGenesis } from './genesis-command.ts';
-import { backUpStoreFolder, fenceStoreFolder } from './store-folder.ts';
-import { forkKey } from '../replica/signing/stored-fork.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { copyStore, openStore, openStoreForReading } from '../../store/index.ts';
+import { syncDirectory } from '../../files/sync-directory.ts';
+import { readNodeConfig } from '../../config/config.ts';
+import { readGenesis } from '../genesis-command.ts';
+import { backUpStoreFolder, fenceStoreFolder } from '../store-folder.ts';
+import { forkKey } from '../../replica/signing/stored-fork.ts';
 import {
   boundedFence,
   cometFolderKey,
   fenceKey,
   unboundedFence,
   walCreatedKey,
-} from '../replica/signing/signing-fence.ts';
+} from '../../replica/signing/signing-fence.ts';
 
 export interface RestoreOptions {
   readonly config: string;
