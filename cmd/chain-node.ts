@@ -3,6 +3,9 @@
 import { isIP } from 'node:net';
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { isChainError } from '../src/errors/chain-error.ts';
+import { LOSS_REASON_MAX } from '../src/modules/gaps/types.ts';
+import type { ArchiveOptions } from '../src/operate/backup/backup.ts';
+import type { RestoreOptions } from '../src/operate/backup/restore.ts';
 import type { OrgId } from '../src/types/brand.ts';
 import { version } from '../src/version.ts';
 import type { FailoverFlags } from '../webhook/failover/config.ts';
@@ -20,6 +23,12 @@ function height(text: string): number {
 function revision(text: string): number {
   if (!/^[1-9]\d{0,14}$/.test(text)) throw new InvalidArgumentError('must be a revision of etcd');
   return Number(text);
+}
+
+function lossReason(text: string): string {
+  if (!/^\s*[^\s-]/.test(text) || text.length > LOSS_REASON_MAX)
+    throw new InvalidArgumentError(`must say why, in at most ${LOSS_REASON_MAX} characters`);
+  return text;
 }
 
 function address(text: string, portMin: number): string {
@@ -245,21 +254,33 @@ program
 
 program
   .command('backup')
-  .description('back up the database of a running or stopped node')
+  .description('back up a running or stopped node')
   .requiredOption('--config <file>', 'NodeConfig file')
-  .requiredOption('--out <folder>', 'new folder for the backup')
-  .action(async (options: { config: string; out: string }) => {
-    const { runBackup } = await import('../src/operate/backup/restore.ts');
-    await runBackup(options);
+  .option('--archive <file>', 'new tar.gz with the database, the configuration and the private keys; - for stdout')
+  .option('--include <folder...>', 'further folders whose files go into the archive; - for stdin')
+  .option('--origin <text>', 'where the node runs, for the manifest of the archive')
+  .addOption(
+    new Option('--out <folder>', 'instead of an archive: new folder for the database, without keys').conflicts([
+      'archive',
+      'include',
+      'origin',
+    ]),
+  )
+  .action(async (options: ArchiveOptions & { archive?: string; out?: string }, command: Command) => {
+    const { backUpDatabase, backUpNode } = await import('../src/operate/backup/backup.ts');
+    if (options.out !== undefined) await backUpDatabase(options.config, options.out);
+    else await backUpNode(options.archive ?? command.error('error: missing --archive or --out'), options);
   });
 
 program
   .command('restore')
-  .description('prepare a stopped node to start from a backup, or without its write-ahead log')
+  .description('restore a stopped node from a backup, or prepare it to start without its write-ahead log')
   .requiredOption('--config <file>', 'NodeConfig file')
+  .option('--from <backup>', 'archive or folder of `backup`; - for stdin (default: the data folder as it is)')
+  .option('--accept-data-loss <reason>', 'give up the blocks that no node has; the log shows the reason', lossReason)
   .option('--through <height>', 'highest height at which the node may have signed (default: ask the peers)', height)
   .option('--store-through <height>', 'the same for the store that takes the place of etcd', height)
-  .action(async (options: { config: string; through?: number; storeThrough?: number }) => {
+  .action(async (options: RestoreOptions) => {
     const { runRestore } = await import('../src/operate/backup/restore.ts');
     await runRestore(options);
   });

@@ -141,7 +141,13 @@ export function isLie(error: ChainError): boolean {
   return !noLies.has(error.code);
 }
 
-const noLies = new Set<string>(['CLIENT_UNREACHABLE', 'CLIENT_REFUSED', 'CLIENT_BEHIND', 'CLIENT_OUTCOME_UNKNOWN']);
+const noLies = new Set<string>([
+  'CLIENT_UNREACHABLE',
+  'CLIENT_REFUSED',
+  'CLIENT_BEHIND',
+  'CLIENT_DATA_LOSS',
+  'CLIENT_OUTCOME_UNKNOWN',
+]);
 
 /** True if a node refused with this code. */
 export function isRefusal(error: unknown, code: string): boolean {

@@ -11,11 +11,16 @@ import {
   type CertifiedHead,
   type LoadedGenesis,
 } from '../ledger/index.ts';
+import { LOSSES_KEY } from '../modules/gaps/state-keys.ts';
+import type { DataLoss } from '../modules/gaps/types.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Json } from '../types/json.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import { listOf, objectOf } from './answer.ts';
+import { describeLoss, lossOf } from './data-loss.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
-import type { LastSeenStore } from './last-seen.ts';
+import type { LastSeen, LastSeenStore } from './last-seen.ts';
+import { documentOf, statePath, stateValues } from './state-values.ts';
 import { ValidatorHistory, type ProvenValidatorSet } from './validator-history.ts';
 
 const { sha256 } = nativeBackend;
@@ -110,17 +115,34 @@ export class Heads {
   /** Verifies a head, checks that it extends the newest one seen, and remembers it. */
   async verified(json: Json, endpoint: string): Promise<CertifiedHead> {
     const head = await this.#valid(json, endpoint);
-    const { height } = head.header;
+    const { height, timeMs, appVersion } = head.header;
     const blockId = blockIdOf(head.header, sha256);
     const seen = this.#options.lastSeen.get();
-    if (seen !== null) {
-      if (height < seen.height) throw new ChainError('CLIENT_BEHIND', { height, seen: seen.height });
-      if (height === seen.height && blockId !== seen.blockId) throw new ChainError('CLIENT_ROLLED_BACK', { height });
-      if (height > seen.height) await this.requireContinued(endpoint, { size: seen.logSize, root: seen.logRoot }, head);
+    try {
+      if (seen !== null) {
+        if (height < seen.height) throw new ChainError('CLIENT_BEHIND', { height, seen: seen.height });
+        if (height === seen.height && blockId !== seen.blockId) throw new ChainError('CLIENT_ROLLED_BACK', { height });
+        if (height > seen.height)
+          await this.requireContinued(endpoint, { size: seen.logSize, root: seen.logRoot }, head);
+      }
+    } catch (error) {
+      const mayBeLost = seen !== null && timeMs > (seen.timeMs ?? 0) && appVersion >= SINCE_VERSION.dataLosses;
+      throw (mayBeLost ? await this.#recordedLoss(seen, endpoint) : undefined) ?? error;
     }
     const { logSize, logRoot } = head.state;
-    if (height !== seen?.height) this.#options.lastSeen.put({ height, blockId, logSize, logRoot });
+    if (height !== seen?.height) this.#options.lastSeen.put({ height, blockId, logSize, logRoot, timeMs });
     return head;
+  }
+
+  /** The better error, if the node proves that a restore gave up the head that was seen. */
+  async #recordedLoss(seen: LastSeen, endpoint: string): Promise<ChainError | undefined> {
+    const anyHead = { verified: (json: Json) => this.#valid(json, endpoint) };
+    const state = await this.#pool
+      .get(endpoint, statePath([LOSSES_KEY]))
+      .then((answer) => stateValues(anyHead, [LOSSES_KEY], answer, endpoint))
+      .catch(() => undefined);
+    const loss = state && lossOf(documentOf<DataLoss[]>(state.values, LOSSES_KEY), seen);
+    return loss && new ChainError('CLIENT_DATA_LOSS', { seen: seen.height, loss: describeLoss(loss) });
   }
 
   async #valid(json: Json, endpoint: string): Promise<CertifiedHead> {

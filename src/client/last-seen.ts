@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { replaceDurableFile } from '../files/durable-file.ts';
 import type { Hash } from '../types/brand.ts';
 
 /** The newest verified head. A reader never accepts an older one. */
@@ -8,6 +9,8 @@ export interface LastSeen {
   readonly blockId: Hash;
   readonly logSize: number;
   readonly logRoot: Hash;
+  /** Of the block. Releases before 0.3 did not store it. */
+  readonly timeMs?: number;
 }
 
 /** Keeps the newest head, because parallel reads may end in any order. */
@@ -63,6 +66,16 @@ export function fileLastSeen(file: string, warn: (message: string) => void): Las
       }
     },
   };
+}
+
+/** Replaces a head that the chain has lost. Returns the file that keeps the lost one as evidence. */
+export function rewindLastSeen(file: string, lost: LastSeen, present: LastSeen): string {
+  const kept = `${file}.lost-${lost.blockId.slice(0, 16)}`;
+  replaceDurableFile(kept, JSON.stringify(lost), 0o600);
+  replaceDurableFile(`${file}.${present.height}`, JSON.stringify(present), 0o600);
+  for (const height of heightsOf(file)) if (height !== present.height) rmSync(`${file}.${height}`, { force: true });
+  rmSync(file, { force: true });
+  return kept;
 }
 
 function heightsOf(file: string): readonly number[] {

@@ -1,8 +1,8 @@
 import { nativeBackend } from '../crypto/index.ts';
 import { stateProofFromJson, verifyStateEntry, type CertifiedHead } from '../ledger/index.ts';
 import { parseDocument } from '../machine/documents.ts';
+import type { Json } from '../types/json.ts';
 import { listOf, malformed, objectOf } from './answer.ts';
-import type { Heads } from './heads.ts';
 import type { Answer } from './transport.ts';
 
 export interface StateValues {
@@ -24,7 +24,7 @@ export function statePath(keys: readonly string[]): string {
 
 /** The values of these keys from the answer of a node to `statePath`. Throws CLIENT_ANSWER_FORM, LEDGER_STATE_PROOF and the errors of an invalid head. */
 export async function stateValues(
-  heads: Heads,
+  heads: { verified(json: Json, endpoint: string): Promise<CertifiedHead> },
   keys: readonly string[],
   answer: Answer,
   endpoint: string,

@@ -155,6 +155,16 @@ export const nodeConfigSchema = z.strictObject({
     .default([]),
   /** Who is notified of proposals and findings: see src/notify. An address may contain a secret, so no message shows it. */
   notify: z.array(receiverSchema).max(10).default([]),
+  /** The node writes archives with its keys into `dir`, and deletes all but the newest `keep`. The rest are defaults of `chain-node backup`. */
+  backup: z
+    .strictObject({
+      dir: file,
+      everyMs: millisecondsSchema(z.int().min(1_000)).default(3_600_000),
+      keep: z.int().min(1).default(24),
+      include: z.array(file).default([]),
+      origin: z.string().default(''),
+    })
+    .optional(),
   /** A node that is this many blocks behind fetches the state first, and the missing blocks in the background. */
   catchUp: z
     .strictObject({ snapshotFromBlocks: z.int().min(10).max(1_000_000_000) })
@@ -242,7 +252,7 @@ function absolutePaths(config: z.infer<typeof nodeConfigSchema>, base: string): 
     ...(cluster.kubeconfig === undefined ? {} : { kubeconfig: at(cluster.kubeconfig) }),
     ...(cluster.auditLog === undefined ? {} : { auditLog: at(cluster.auditLog) }),
   });
-  const { webhook, cluster, keys, notify, store, engine } = config;
+  const { webhook, cluster, keys, notify, store, engine, backup } = config;
   return {
     ...config,
     genesisFile: at(config.genesisFile),
@@ -288,6 +298,7 @@ function absolutePaths(config: z.infer<typeof nodeConfigSchema>, base: string): 
             ...(engine.runDir === undefined ? {} : { runDir: at(engine.runDir) }),
           },
         }),
+    ...(backup === undefined ? {} : { backup: { ...backup, dir: at(backup.dir), include: backup.include.map(at) } }),
     observe: config.observe.map(seenAt),
   };
 }

@@ -13,6 +13,7 @@ import { apiErrors } from './registry/api.ts';
 import { clientErrors } from './registry/client.ts';
 import { clusterErrors } from './registry/cluster.ts';
 import { nodeErrors } from './registry/node.ts';
+import { backupErrors } from './registry/backup.ts';
 import { brokerErrors } from './registry/broker.ts';
 import { cliErrors } from './registry/cli.ts';
 import { transferErrors } from './registry/transfer.ts';
@@ -61,6 +62,7 @@ export const registry = {
   ...clientErrors,
   ...clusterErrors,
   ...nodeErrors,
+  ...backupErrors,
   ...brokerErrors,
   ...transferErrors,
   ...cliErrors,

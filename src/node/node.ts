@@ -34,6 +34,7 @@ import { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import { offChainParts, type OffChain } from './off-chain.ts';
 import type { NodePorts } from './ports.ts';
 import { Readiness } from './readiness.ts';
+import { ScheduledBackups } from './scheduled-backups.ts';
 import { nodeStatus } from './status.ts';
 import { CertificateExpiry } from './certificate-expiry.ts';
 import { TlsReload } from './tls-reload.ts';
@@ -236,7 +237,8 @@ export class ChainNode {
           warn,
         }),
     );
-    this.#tasks = [...this.#validator.all, this.#tls, this.#expiry, retention, clusterKeys, ...notifiers];
+    const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
+    this.#tasks = [...this.#validator.all, this.#tls, this.#expiry, retention, clusterKeys, ...notifiers, ...backups];
   }
 
   /**
@@ -247,6 +249,8 @@ export class ChainNode {
     const { config, log, beforeWebhook } = this.#options;
     await listening('the mesh', config.peer.listen, this.#host.start());
     void this.#startupSync.resolve();
+    // The only validator records its loss before any other block, so no reader gets the new history without it.
+    await this.#validator.losses.check();
     await this.#api.start();
     if (config.metrics !== undefined)
       this.#stopMetrics = await serveMetrics(this.#metrics.registry, config.metrics.listen);

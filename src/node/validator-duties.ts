@@ -6,6 +6,7 @@ import { EngineReport } from '../replica/signing/engine-report.ts';
 import { Handovers } from '../replica/signing/handovers.ts';
 import { Joining } from '../replica/signing/joining.ts';
 import { KeyRotations } from '../replica/signing/key-rotation.ts';
+import { LossReport } from '../replica/signing/loss-report.ts';
 import { Poller } from '../replica/signing/poller.ts';
 import type { Hash } from '../types/brand.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
@@ -17,6 +18,7 @@ const { sha256 } = nativeBackend;
 export interface ValidatorDuties {
   readonly checkpoints: Checkpoints;
   readonly handovers: Handovers;
+  readonly losses: LossReport;
   /** All duties that run in the background. */
   readonly all: readonly BackgroundTask[];
 }
@@ -84,11 +86,22 @@ export function validatorDuties(core: NodeCore): ValidatorDuties {
     now,
     warn,
   });
+  const losses = new LossReport({
+    self: self.id,
+    app,
+    store,
+    publish: (claim) => own.submit({ kind: 'data-loss', ...claim }),
+  });
   const ticker = new Ticker(
     // An old state contains deadlines that the others applied long ago.
     { nextDue: () => (host.catchingUpTo === null ? app.nextDue() : null) },
     ({ dueMs, id }) => void own.submit({ kind: 'tick', dueMs, id, height: app.info().height }),
     now,
   );
-  return { checkpoints, handovers, all: [ticker, handovers, new Poller([rotations, joining, engineReport])] };
+  return {
+    checkpoints,
+    handovers,
+    losses,
+    all: [ticker, handovers, new Poller([rotations, joining, engineReport, losses])],
+  };
 }

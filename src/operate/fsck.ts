@@ -77,6 +77,18 @@ export async function runFsck(options: FsckOptions): Promise<number> {
   }
 }
 
+/** The same checks, up to the first problem. Throws the errors of `openStoreForReading`. */
+export async function firstProblemIn(dataDir: string, genesis: LoadedGenesis): Promise<string | undefined> {
+  const store = await openStoreForReading(dataDir, { chain: genesis.hash, whole: true });
+  try {
+    const [inChain] = problemsOf(store, genesis);
+    const problem = inChain ?? (await checkStoreFolder(dataDir)).problems[0];
+    return problem && `${problem.where}: ${problem.detail}`;
+  } finally {
+    await store.close();
+  }
+}
+
 function pathsOf({ config, dataDir, genesis }: FsckOptions): { dataDir: string; genesisFile: string } {
   if (config !== undefined) {
     const read = readNodeConfig(config);

@@ -43,10 +43,11 @@ export async function repairStoreFolder(
   return { damagedStore };
 }
 
-export async function backUpStoreFolder(dataDir: string, out: string): Promise<void> {
-  if (!hasStore(dataDir)) return;
+/** False if there is none. */
+export async function backUpStoreFolder(dataDir: string, out: string): Promise<boolean> {
+  if (!hasStore(dataDir)) return false;
   await copyStore(storeDirOf(dataDir), storeDirOf(out));
-  console.log('copied the store; its values are encrypted with the key in cluster-keys, which is not in the backup');
+  return true;
 }
 
 /** The store is a second chain, in which an old copy could sign twice as well. The caller has the lock of the data folder. */

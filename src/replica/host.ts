@@ -17,6 +17,7 @@ import type { Mempool } from './pool/mempool.ts';
 import { QueueTime } from './pool/queue-time.ts';
 import type { Submitter } from './pool/submitter.ts';
 import { ReceiptCompleteness } from './receipts/completeness.ts';
+import { faultyMax } from '../math/quorum.ts';
 import { fenceKey, unboundedFence } from './signing/signing-fence.ts';
 import type { SnapshotProgress } from './snapshot/snapshot-fetch.ts';
 import { openTendermint } from './tendermint/open.ts';
@@ -94,10 +95,11 @@ export class ConsensusHost {
     }, housekeepingMs);
   }
 
-  /** A new chain starts only if this node knows that it is new: a height that began fenced stays fenced. */
+  /** A height that began fenced stays fenced. So the engine waits for the fence if the chain may be new, or cannot decide without this node. */
   #join(): void {
     const { engine, fence } = this.#parts;
-    if (fence === null || this.app.info().height > 0) engine.start();
+    const { height, validators } = this.app.info();
+    if (fence === null || (height > 0 && faultyMax(validators.length) > 0)) engine.start();
     fence?.resolve().then((through) => {
       if (through === null) return;
       if (fence.reason !== '') this.#options.log.warn({ through }, fence.reason);

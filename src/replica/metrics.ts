@@ -152,6 +152,10 @@ export function createMetrics() {
       'Unix time at which the certificate of the `api` or the `webhook` ends, or the first CA in the webhook configuration (`hook-ca`)',
       ['certificate'] as const,
     ),
+    backupOverdue: computed(
+      'backup_overdue_seconds',
+      'For how long a scheduled backup has been due; 0 without a schedule',
+    ),
     freeSpace: computed(
       'data_free_bytes',
       'Free space on the disk with the data folder; a node with a full disk stops',

@@ -1,5 +1,5 @@
 import { caBundleIn } from '../../../src/client/descriptor.ts';
-import { fileLastSeen } from '../../../src/client/last-seen.ts';
+import { fileLastSeen, type LastSeenStore } from '../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
 import { utf8Encode } from '../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
@@ -48,7 +48,11 @@ export interface Session {
  * Finds the trusted chain: that of --chain, or that of the kube context, or the only one that is valid for any context. --endpoint only decides which
  * nodes to ask, never whom to trust. Throws CLIENT_NO_TRUST.
  */
-export async function openSession(terminal: Terminal, options: GlobalOptions): Promise<Session> {
+export async function openSession(
+  terminal: Terminal,
+  options: GlobalOptions,
+  lastSeen?: LastSeenStore,
+): Promise<Session> {
   const home = homeFolder(terminal.env);
   const config = readHomeConfig(home);
   const context = kubeContext(terminal.env, options);
@@ -80,7 +84,7 @@ export async function openSession(terminal: Terminal, options: GlobalOptions): P
       },
       flagsOf(optionsForNodes(chain, context, options)),
     ),
-    lastSeen: fileLastSeen(lastSeenFile(home, chain.genesisHash), warn),
+    lastSeen: lastSeen ?? fileLastSeen(lastSeenFile(home, chain.genesisHash), warn),
     nowMs: terminal.nowMs,
     maxAgeMs: durationOption('--max-age', options.maxAge, maxAgeDefaultMs),
   });

@@ -1,5 +1,6 @@
 import type { LoggedBlock, LoggedRecord } from '../../../src/client/log-range.ts';
 import { Admissions } from '../report/admissions.ts';
+import { dataLosses } from '../report/data-losses.ts';
 import type { Decisions } from '../report/decisions.ts';
 import { eventsIn, opposedBy, oppositionOf } from '../report/events.ts';
 import { findingRow, foundText } from '../report/findings.ts';
@@ -72,6 +73,10 @@ export class Narrator {
       );
     if (payload.kind === 'finding' && record.leaf.result.decision === 'DONE')
       return [{ exception: 'finding', author: UNKNOWN_AUTHOR, notes: payload.objects.map(foundText) }];
+    if (payload.kind === 'data-loss') {
+      const { rows } = await dataLosses(this.#source, { ...ALL_CHANGES, sinceMs: 0, untilMs: timeMs });
+      return rows.filter((row) => row.record === record.index);
+    }
     const opposed = opposedBy(record);
     if (opposed !== undefined) return [oppositionOf(record, timeMs, await this.#decisions.proposal(opposed))];
     return eventsIn(record, timeMs, { ...ALL_CHANGES, sinceMs: timeMs, untilMs: timeMs });

@@ -114,6 +114,13 @@ export const keyCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./trust.ts')).listTrust(terminal, options),
   },
   {
+    usage: 'trust accept-loss',
+    description: 'continue with a chain that was restored from a backup, and lacks blocks that this machine has seen',
+    examples: [['Show the recorded loss, and accept it', 'trust accept-loss']],
+    flags: (command) => command.option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, _words, options) => (await import('./accept-loss.ts')).acceptLoss(terminal, options),
+  },
+  {
     usage: 'trust remove <name>',
     description: 'stop trusting a chain',
     examples: [['Stop trusting the chain staging', 'trust remove staging']],

@@ -151,6 +151,7 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       digest: batch,
       reason,
     })),
+    'data-loss': listed(['DATA-LOSS'], ['validators'], ({ node, reason }) => ({ name: node, reason })),
     evidence: listed(['EVIDENCE'], ['validators'], ({ validator }) => ({ name: validator })),
     'spooled-record': listed(
       [...CHANGE_OPERATIONS, 'GAP-OPEN', 'GAP-CLOSED'],

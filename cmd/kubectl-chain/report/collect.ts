@@ -6,6 +6,7 @@ import type { Change } from './admissions.ts';
 import { Changes } from './changes.ts';
 import type { VotedPolicy } from './configuration.ts';
 import { countsOf, type Counts } from './counts.ts';
+import { dataLosses } from './data-losses.ts';
 import { Decisions } from './decisions.ts';
 import { eventsIn, opposedBy, oppositionOf } from './events.ts';
 import { Findings } from './findings.ts';
@@ -215,7 +216,9 @@ export class Report {
       this.#others.push(...(await openGates(source, scope, cluster)));
     }
     this.#others.push(...unrecorded.rows, ...(await this.#findings.rows(source, scope, findings)));
-    this.#problems.push(...unrecorded.problems);
+    const lost = await dataLosses(source, scope);
+    this.#others.push(...lost.rows);
+    this.#problems.push(...unrecorded.problems, ...lost.problems);
     return openZones;
   }
 

@@ -1,6 +1,7 @@
 /** The kinds of exception, in the order of the report. */
 export const EXCEPTIONS = [
   'incomplete',
+  'data-loss',
   'break-glass',
   'ticket',
   'no-quorum',
@@ -66,7 +67,7 @@ export interface Row {
   readonly unresolved: boolean;
   /** Block time, RFC 3339. */
   readonly time: string;
-  /** Only of a gap, a finding or an open gate, which begins at `time`; null if it has not ended. Gaps go by the observers' clocks. */
+  /** Only of a gap, a loss, a finding or an open gate, which begins at `time`; null if it has not ended. Gaps go by the observers' clocks. */
   readonly until?: string | null;
   readonly record: number | null;
   /** Further records of the same request, which the API server had reviewed again. */

@@ -19,7 +19,12 @@ export const clientErrors = {
   CLIENT_BEHIND: entry<{ height: number; seen: number }>(
     503,
     (p) => `the nodes are at height ${p.height}, but this client has already seen height ${p.seen}`,
-    'The nodes are still syncing, or somebody rolled them back. Try again; if it persists, tell the other organisations.',
+    'The nodes are still syncing, or somebody rolled them back. Try again; if it persists, ask their operators. If they restored a backup: `kubectl chain trust accept-loss`.',
+  ),
+  CLIENT_DATA_LOSS: entry<{ seen: number; loss: string }>(
+    409,
+    (p) => `the chain has lost height ${p.seen}, which this client has seen: ${p.loss}`,
+    'Confirm the restore with the operator, then run `kubectl chain trust accept-loss`. Restart a broker or sentry instead.',
   ),
   CLIENT_ROLLED_BACK: entry<{ height: number }>(
     502,

@@ -1,6 +1,12 @@
 import { entry } from '../../errors/define.ts';
 
 export const gapErrors = {
+  LEDGER_DATA_LOSS: entry<{ height: number }>(
+    409,
+    (p) =>
+      `a loss cannot begin after height ${p.height}: that block is in the future, or not after the node's last loss`,
+    'A restored node reports its loss by itself. If the error persists, check its clock.',
+  ),
   LEDGER_CANARY_REPORT: entry<{ cluster: string; reason: string }>(
     409,
     (p) => `the report on the canaries of cluster ${p.cluster} is refused: ${p.reason}`,

@@ -2,6 +2,7 @@ import type { Kinds } from '../../machine/kind.ts';
 import { byNode } from '../../machine/signers.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeCanaryReport } from './canary-report.ts';
+import { executeDataLoss } from './data-loss.ts';
 
 export const transactions = {
   'canary-report': {
@@ -12,6 +13,15 @@ export const transactions = {
     naturalKey: (p) => [p.cluster, p.node, p.throughMs],
     check: 'execute',
     execute: executeCanaryReport,
+  },
+  'data-loss': {
+    since: SINCE_VERSION.dataLosses,
+    signer: byNode,
+    lane: 'reserved',
+    isSentByAllNodes: false,
+    naturalKey: (p) => [p.node, p.height],
+    check: 'execute',
+    execute: executeDataLoss,
   },
 } satisfies Partial<Kinds>;
 

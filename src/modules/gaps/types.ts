@@ -1,4 +1,4 @@
-import type { ClusterId, LeafIndex } from '../../types/brand.ts';
+import type { ClusterId, LeafIndex, ValidatorId } from '../../types/brand.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
 
 /**
@@ -39,8 +39,32 @@ export interface CanaryReportPayload extends NodePayload, CanaryTimeline {
   readonly previous: Pick<LoggedTimeline, 'leaf' | 'throughMs'> | null;
 }
 
+export const LOSS_REASON_MAX = 500;
+
+/** A node's word that the chain was restored from a backup, and its later blocks given up. The newest is stored under `loss-claim/<node>`. */
+export interface LossClaim {
+  /** The last block that was kept, and its time. */
+  readonly height: number;
+  readonly sinceMs: number;
+  /** The time of the restore. */
+  readonly untilMs: number;
+  readonly reason: string;
+}
+
+export interface DataLossPayload extends NodePayload, LossClaim {
+  readonly kind: 'data-loss';
+}
+
+/** What f + 1 validators claim. `losses` has the list of all. */
+export interface DataLoss extends LossClaim {
+  readonly nodes: readonly ValidatorId[];
+  /** The claim that completed it. */
+  readonly record: LeafIndex;
+}
+
 declare module '../../types/transaction.ts' {
   interface Payloads {
     'canary-report': CanaryReportPayload;
+    'data-loss': DataLossPayload;
   }
 }

@@ -1,12 +1,10 @@
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { copyStore, openStore, openStoreForReading } from '../../store/index.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
-import { readNodeConfig } from '../../config/config.ts';
-import { readGenesis } from '../genesis-command.ts';
-import { backUpStoreFolder, fenceStoreFolder } from '../store-folder.ts';
-import { forkKey } from '../../replica/signing/stored-fork.ts';
+import type { LoadedGenesis } from '../../ledger/index.ts';
+import { notePendingLoss, type PendingLoss } from '../../replica/signing/loss-report.ts';
 import {
   boundedFence,
   cometFolderKey,
@@ -14,68 +12,148 @@ import {
   unboundedFence,
   walCreatedKey,
 } from '../../replica/signing/signing-fence.ts';
+import { forkKey } from '../../replica/signing/stored-fork.ts';
+import { openStore, ProcessLock } from '../../store/index.ts';
+import { readGenesis } from '../genesis-command.ts';
+import { fenceStoreFolder } from '../store-folder.ts';
+import { adopt, setAside, stage } from './staging.ts';
+import { storedHead, type StoredHead } from './stored-head.ts';
 
 export interface RestoreOptions {
   readonly config: string;
+  /** The backup. If absent, the data directory already has it, or has only lost its log. */
+  readonly from?: string;
   /** The operator confirms that this node signed nothing above this height. If absent, the node asks its peers. */
   readonly through?: number;
   /** The same for the store that takes the place of etcd. */
   readonly storeThrough?: number;
+  /** The reason for which the operator gives up the blocks that no node has any more. */
+  readonly acceptDataLoss?: string;
 }
 
+interface Plan {
+  readonly height: number;
+  readonly through: number | undefined;
+  readonly storeThrough: number | undefined;
+  readonly loss: PendingLoss | undefined;
+}
+
+/** These refer to blocks that were given up. */
+const AHEAD_OF_BACKUP = ['spool', 'owed', 'cometbft'];
+
 /**
- * Marks the data folder of a stopped node as restored from a backup, or as one without its log. The node then does not
- * know what it signed later. So it is fenced at first (see `SigningFence`), and begins a new log. Keeps the old log. Throws
- * STORE_NOT_FOUND, STORE_IN_USE.
+ * Restores a stopped node. The node does not know what it signed after the backup, so it is fenced at first (see `SigningFence`), and begins a new log.
+ * Throws STORE_NOT_FOUND, STORE_IN_USE and the BACKUP errors.
  */
-export async function runRestore({ config: file, through, storeThrough }: RestoreOptions): Promise<void> {
-  const config = readNodeConfig(file);
+export async function runRestore(options: RestoreOptions): Promise<void> {
+  const config = readNodeConfig(options.config);
   const genesis = await readGenesis(config.genesisFile);
-  if (!existsSync(join(config.dataDir, 'db', 'data.mdb')))
-    throw new ChainError('STORE_NOT_FOUND', { dir: config.dataDir });
-  const store = await openStore(config.dataDir, { chain: genesis.hash });
+  const kept = join(config.dataDir, `replaced-${Date.now()}`);
+  const { height, through, loss } =
+    options.from === undefined
+      ? await restoreInPlace(config, genesis, options, kept)
+      : await restoreFrom(options.from, config, genesis, options, kept);
+  if (existsSync(kept)) console.log(`kept the replaced files in ${kept}`);
+  console.log(
+    `restored at height ${height}. ` +
+      (through === undefined
+        ? 'After the start, the node only observes until it has passed the height that its peers are working on.'
+        : `The node only observes up to height ${through}, and signs from height ${through + 1} on.`),
+  );
+  if (loss === undefined) return;
+  console.log(
+    `All blocks after height ${loss.height} are given up. The node records this loss, with version 8 of the rules or later. Members who saw such a block run: kubectl chain trust accept-loss`,
+  );
+  if (config.engine !== undefined)
+    console.log(`If the chain runs on CometBFT, set engine.restartHeight to ${loss.height + 1}.`);
+  if (config.webhook !== undefined && !existsSync(join(config.dataDir, 'cluster-keys')))
+    console.error(
+      'warning: copy cluster-keys from the old data directory: the webhook needs it, and this backup lacks it',
+    );
+}
+
+async function restoreInPlace(
+  { dataDir }: NodeConfig,
+  genesis: LoadedGenesis,
+  options: RestoreOptions,
+  kept: string,
+): Promise<Plan> {
+  const plan = planOf(await storedHead(dataDir, genesis), undefined, options);
+  await fence(dataDir, genesis, plan);
+  if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);
+  return plan;
+}
+
+async function restoreFrom(
+  from: string,
+  config: NodeConfig,
+  genesis: LoadedGenesis,
+  options: RestoreOptions,
+  kept: string,
+): Promise<Plan> {
+  const { dataDir, org } = config;
+  const staged = join(dataDir, 'restoring');
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  const lock = await ProcessLock.take(dataDir);
+  try {
+    rmSync(staged, { recursive: true, force: true });
+    await stage(from, staged, org, genesis);
+    // The present database may be damaged in any way.
+    const present = await storedHead(dataDir, genesis).catch(() => undefined);
+    const plan = planOf(await storedHead(join(staged, 'data'), genesis), present, options);
+    await fence(join(staged, 'data'), genesis, plan);
+    if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);
+    adopt(staged, kept, config);
+    return plan;
+  } finally {
+    rmSync(staged, { recursive: true, force: true });
+    lock.release();
+  }
+}
+
+/** Blocks are lost only if no peer has them: the node is the only validator, or all restore and name the height of their newest backup. */
+function planOf(backup: StoredHead, present: StoredHead | undefined, options: RestoreOptions): Plan {
+  const { height, timeMs, validators } = backup;
+  const { from, through, storeThrough, acceptDataLoss: reason } = options;
+  const unsafe = (why: string): ChainError => new ChainError('BACKUP_UNSAFE', { reason: why });
+  const withoutLoss = { height, through, storeThrough, loss: undefined };
+  if (validators > 1) {
+    if (reason === undefined || through === undefined) return withoutLoss;
+    if (through < height) throw unsafe(`--through is ${through}, but the backup has height ${height}`);
+    return { ...withoutLoss, loss: { height: through, untilMs: Date.now(), reason } };
+  }
+  if (present !== undefined && present.validators > 1)
+    throw unsafe('other validators have joined since the backup, and the node would decide without them');
+  if (through !== undefined && through > height)
+    throw unsafe(`--through is ${through}, but no other validator can decide the blocks after height ${height}`);
+  if (reason !== undefined) return { ...withoutLoss, through: height, loss: { height, untilMs: Date.now(), reason } };
+  // The operator confirms that the database has every block, and only the log is lost.
+  if (from === undefined && through !== undefined) return withoutLoss;
+  const seen = present && present.height > height ? `; the present database has height ${present.height}` : '';
+  throw new ChainError('BACKUP_DATA_LOSS', { height, time: new Date(timeMs).toISOString(), seen });
+}
+
+async function fence(dataDir: string, genesis: LoadedGenesis, { through, storeThrough, loss }: Plan): Promise<void> {
+  const store = await openStore(dataDir, { chain: genesis.hash });
   try {
     // In this order, so that the node is fenced after an interruption, and this command can run again.
+    if (loss !== undefined) await notePendingLoss(store.local, loss);
     await store.local.put(
       fenceKey,
       through === undefined ? unboundedFence('restored') : boundedFence('restored', through),
     );
-    const wal = join(config.dataDir, 'wal');
+    const wal = join(dataDir, 'wal');
     if (existsSync(wal)) {
       const kept = `${wal}-${Date.now()}`;
       renameSync(wal, kept);
-      syncDirectory(config.dataDir);
+      syncDirectory(dataDir);
       console.log(`moved the old consensus log to ${kept}`);
     }
     await store.local.delete(walCreatedKey);
     await store.local.delete(cometFolderKey);
     await store.local.delete(forkKey);
-    await fenceStoreFolder(config.dataDir, storeThrough);
-    console.log(
-      `restored at height ${Math.max(0, store.lastHeight())}. ` +
-        (through === undefined
-          ? 'After the start, the node only observes until it has passed the height that its peers are working on.'
-          : `The node only observes up to height ${through}, and signs from height ${through + 1} on.`),
-    );
+    await fenceStoreFolder(dataDir, storeThrough);
   } finally {
     await store.close();
-  }
-}
-
-/**
- * Copies the store of a node, running or not, to a new folder: compacted, without log and keys. To restore it, replace the data folder with it and
- * run `chain-node restore`. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND.
- */
-export async function runBackup(options: { readonly config: string; readonly out: string }): Promise<void> {
-  const config = readNodeConfig(options.config);
-  const genesis = await readGenesis(config.genesisFile);
-  if (existsSync(options.out)) throw new ChainError('NODE_FILE_EXISTS', { file: options.out });
-  await copyStore(config.dataDir, options.out);
-  await backUpStoreFolder(config.dataDir, options.out);
-  const copy = await openStoreForReading(options.out, { chain: genesis.hash });
-  try {
-    console.log(`copied the chain up to height ${Math.max(0, copy.lastHeight())} to ${options.out}`);
-  } finally {
-    await copy.close();
   }
 }

@@ -405,6 +405,7 @@ export const payloads: readonly Payload[] = [
     transitions: [{ atMs: 5, state: 'proven' }],
     throughMs: 9,
   },
+  { ...base, kind: 'data-loss', node, height: 7, sinceMs: 5, untilMs: 9, reason: 'volume deleted' },
   { ...base, kind: 'breakglass-refund', node, owner: 'beta' as OrgId, record: 7 },
   { ...base, kind: 'store-anchor', node, header, certificate: 'AQE=' },
   {

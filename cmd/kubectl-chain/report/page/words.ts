@@ -7,6 +7,10 @@ export type Explained = readonly [title: string, meaning: string];
 /** The most serious first. */
 export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   incomplete: ['Not complete', 'The log could not prove that nothing is missing.'],
+  'data-loss': [
+    'Lost records',
+    'The log was restored from a backup. Whatever was recorded between the backup and the restore is gone.',
+  ],
   finding: [
     'Bypass or failed control',
     'Observers found a change that bypassed the gate, or a control that did not work. Such a finding stays open until it is repaired or accepted by vote.',

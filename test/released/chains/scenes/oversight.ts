@@ -86,6 +86,13 @@ function canaries(chain: Recorder): void {
   report([['closed', chain.nowMs]]);
 }
 
+function dataLoss(chain: Recorder): void {
+  const { height, timeMs: sinceMs } = chain.app.info();
+  const claim = { kind: 'data-loss', height, sinceMs, untilMs: sinceMs + HOUR_MS, reason: 'fire' } as const;
+  chain.offer({ ...claim, ...node('alpha'), height: height + 100 });
+  for (const org of ['alpha', 'beta', 'gamma']) chain.send({ ...claim, ...node(org) });
+}
+
 function enforcedTemplates(chain: Recorder): void {
   const name = chain.fresh('templates');
   const mutations = { paths: ['/spec/volumes/**'], images: ['proxy:*'] };
@@ -233,4 +240,5 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'baseline', since: 8, play: baseline },
   { name: 'enforced templates', since: 8, play: enforcedTemplates },
   { name: 'canaries', since: 8, play: canaries },
+  { name: 'data loss', since: 8, play: dataLoss },
 ];

@@ -1,0 +1,47 @@
+import { describeLoss, lossOf } from '../../../src/client/data-loss.ts';
+import { fileLastSeen, memoryLastSeen, rewindLastSeen, type LastSeen } from '../../../src/client/last-seen.ts';
+import { documentOf } from '../../../src/client/state-values.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import { LOSSES_KEY } from '../../../src/modules/gaps/state-keys.ts';
+import type { DataLoss } from '../../../src/modules/gaps/types.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { openSession } from '../chain/session.ts';
+import type { GlobalOptions } from '../output/options.ts';
+import { confirm } from '../terminal/confirm.ts';
+import { lastSeenFile } from '../terminal/home.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+/** Gives up the newest head that this machine has seen. Unless a loss explains why the nodes lack that head, it throws what every read throws. */
+export async function acceptLoss(
+  terminal: Terminal,
+  options: GlobalOptions & { readonly yes?: boolean },
+): Promise<void> {
+  const present = memoryLastSeen();
+  const { reader, home, chain } = await openSession(terminal, options);
+  const unpinned = (await openSession(terminal, options, present)).reader;
+  try {
+    await reader.head();
+    terminal.stdout(`chain/${chain.name} has every block that this machine has seen\n`);
+  } catch (error) {
+    const file = lastSeenFile(home, chain.genesisHash);
+    const seen = fileLastSeen(file, () => undefined).get();
+    if (seen === null || isChainError(error, 'CLIENT_UNREACHABLE')) throw error;
+    const { head, values } = await unpinned.state([LOSSES_KEY]);
+    const loss = lossOf(documentOf<DataLoss[]>(values, LOSSES_KEY), seen);
+    const { appVersion } = head.header;
+    if (loss === undefined && appVersion >= SINCE_VERSION.dataLosses) throw error;
+    terminal.stderr(
+      loss === undefined
+        ? `warning: the nodes lack a block that this machine has seen, and version ${appVersion} of the rules cannot record why. Ask their operators whether they restored a backup.\n`
+        : `${printable(describeLoss(loss))}\n`,
+    );
+    await confirm(terminal, options, `give up height ${seen.height} of ${chain.name}, which this machine has seen`);
+    const kept = rewindLastSeen(file, seen, present.get() as LastSeen);
+    terminal.stdout(`chain/${chain.name} continues at height ${head.header.height}; ${kept} has the lost head\n`);
+    terminal.stderr('Repeat the votes and key freezes of the lost time. Start each feed anew, with --since.\n');
+  } finally {
+    reader.close();
+    unpinned.close();
+  }
+}

@@ -1,0 +1,25 @@
+import { entry } from '../define.ts';
+
+export const backupErrors = {
+  BACKUP_DAMAGED: entry<{ file: string; reason: string }>(
+    400,
+    (p) => `the backup ${p.file} is unreadable or damaged: ${p.reason}`,
+    'Nothing was replaced. Copy the backup again, or use an earlier one.',
+  ),
+  BACKUP_FOREIGN: entry<{ file: string; found: string; expected: string }>(
+    400,
+    (p) => `the backup ${p.file} belongs to ${p.found}, not to ${p.expected}`,
+    'Nothing was replaced. Use a backup of this node.',
+  ),
+  BACKUP_DATA_LOSS: entry<{ height: number; time: string; seen: string }>(
+    409,
+    (p) =>
+      `the backup ends at height ${p.height} (${p.time}), and no other node has the later blocks${p.seen}. All later records are lost, and later votes, uses of approvals and key freezes are undone`,
+    'Nothing was replaced. If there is no newer backup and the old node will never run again, add --accept-data-loss REASON. The log then shows the loss to members and auditors.',
+  ),
+  BACKUP_UNSAFE: entry<{ reason: string }>(
+    409,
+    (p) => `this restore could fork or halt the chain: ${p.reason}`,
+    'Nothing was replaced. See "Which case is yours" in docs/backup.md.',
+  ),
+};

@@ -1,0 +1,74 @@
+import { execFile } from 'node:child_process';
+import { mkdir, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import type { NodeConfig } from '../config/config.ts';
+import type { NodeMetrics } from '../replica/metrics.ts';
+import type { BackgroundTask, NodeCore } from './core.ts';
+
+/** Also the delay after a failure. */
+const CHECK_EVERY_MS = 60_000;
+
+type Schedule = NonNullable<NodeConfig['backup']>;
+
+/** Writes an archive whenever the newest one is older than the interval, so restarts neither skip nor repeat a backup. */
+export class ScheduledBackups implements BackgroundTask {
+  readonly #core: NodeCore;
+  readonly #schedule: Schedule;
+  readonly #stopped = new AbortController();
+  /** Several nodes and chains may share the directory. */
+  readonly #prefix: string;
+  #dueMs: number;
+
+  constructor(core: NodeCore, schedule: Schedule, metrics: Pick<NodeMetrics, 'backupOverdue'>) {
+    this.#core = core;
+    this.#schedule = schedule;
+    this.#prefix = `${core.config.org}.${core.genesis.hash.slice(0, 8)}.`;
+    this.#dueMs = core.now();
+    metrics.backupOverdue.onScrape((gauge) => gauge.set(Math.max(0, core.now() - this.#dueMs) / 1_000));
+  }
+
+  start(): void {
+    void this.#run(this.#stopped.signal);
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.#backUpIfDue(signal).catch((error: unknown) => {
+        if (!signal.aborted) this.#core.warn('the scheduled backup failed', { reason: (error as Error).message });
+      });
+      await sleep(Math.min(CHECK_EVERY_MS, this.#schedule.everyMs), undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  async #backUpIfDue(signal: AbortSignal): Promise<void> {
+    const [{ dir, everyMs, keep }, { config, host, info, now }] = [this.#schedule, this.#core];
+    await mkdir(dir, { recursive: true, mode: 0o700 });
+    const names = (await readdir(dir)).filter((name) => name.startsWith(this.#prefix)).toSorted();
+    const startedMs = now();
+    const archives = names.filter((name) => timeIn(name) <= startedMs);
+    if (archives.length > 0) this.#dueMs = timeIn(archives.at(-1) ?? '') + everyMs;
+    // A node that has lost its data must not displace the backups that still have it.
+    const isSound = host.app.info().height > 0 && host.catchingUpTo === null && host.halted === null;
+    if (startedMs < this.#dueMs || !isSound) return;
+    for (const name of names) if (name.endsWith('.partial')) await rm(join(dir, name));
+    const file = join(dir, `${this.#prefix}${new Date(startedMs).toISOString().replace(/:|\.\d+/g, '')}.tar.gz`);
+    // LMDB forbids opening a database twice in one process.
+    const command = [process.argv[1] ?? '', 'backup', `--config=${config.file}`, `--archive=${file}`];
+    await promisify(execFile)(process.execPath, command, { signal });
+    this.#dueMs = startedMs + everyMs;
+    info("wrote a backup, which holds the node's private keys", { file });
+    for (const name of archives.toReversed().slice(keep - 1)) await rm(join(dir, name));
+  }
+}
+
+/** NaN unless the name is that of an archive. */
+function timeIn(name: string): number {
+  const parts = /\.([\d-]{10}T\d\d)(\d\d)(\d\dZ)\.tar\.gz$/.exec(name);
+  return parts === null ? Number.NaN : Date.parse(parts.slice(1).join(':'));
+}

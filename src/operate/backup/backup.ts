@@ -1,0 +1,86 @@
+import { createWriteStream, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import type { Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { describeBackup, HOLDS_KEYS, writeBackupArchive, type BackupSummary } from '../../files/backup-archive.ts';
+import { renameDurably } from '../../files/durable-file.ts';
+import { copyStore } from '../../store/index.ts';
+import { version } from '../../version.ts';
+import { readGenesis } from '../genesis-command.ts';
+import { backUpStoreFolder } from '../store-folder.ts';
+import { accessFiles, DATABASES, dataKeysIn, filesIn, identityFiles } from './node-files.ts';
+import { storedHead } from './stored-head.ts';
+
+export interface ArchiveOptions {
+  readonly config: string;
+  /** Directories whose files go to `include/NAME/`; `-` puts standard input into `include/stdin`. */
+  readonly include?: readonly string[];
+  readonly origin?: string;
+}
+
+/** Copies the databases of a node, running or not, to a new directory: compacted, without log and keys. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND. */
+export async function backUpDatabase(configFile: string, out: string): Promise<void> {
+  const config = readNodeConfig(configFile);
+  const genesis = await readGenesis(config.genesisFile);
+  if (existsSync(out)) throw new ChainError('NODE_FILE_EXISTS', { file: out });
+  await copyStore(config.dataDir, out);
+  if (await backUpStoreFolder(config.dataDir, out))
+    console.log('copied the store; its values are encrypted with the key in cluster-keys, which is not in the backup');
+  const { height, validators } = await storedHead(out, genesis);
+  console.log(`copied the chain up to height ${height} to ${out}`);
+  if (validators === 1) console.log('The only node also needs its keys and cluster-keys: --archive includes them.');
+}
+
+/** Writes all that a new machine needs into one file, or with `-` to standard output. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND. */
+export async function backUpNode(file: string, options: ArchiveOptions): Promise<void> {
+  const config = readNodeConfig(options.config);
+  if (file === '-') {
+    await archive(config, options, process.stdout);
+    return console.error(HOLDS_KEYS);
+  }
+  if (existsSync(file)) throw new ChainError('NODE_FILE_EXISTS', { file });
+  const partial = `${file}.${process.pid}.partial`;
+  const out = createWriteStream(partial, { fd: openSync(partial, 'wx', 0o600), flush: true });
+  try {
+    const summary = await archive(config, options, out);
+    renameDurably(partial, file);
+    console.log(`backed up ${describeBackup(summary)} to ${file}\n${HOLDS_KEYS}`);
+  } finally {
+    rmSync(partial, { force: true });
+  }
+}
+
+async function archive(config: NodeConfig, options: ArchiveOptions, out: Writable): Promise<BackupSummary> {
+  const { dataDir, org, backup } = config;
+  const { include = backup?.include ?? [], origin = backup?.origin ?? '' } = options;
+  const genesis = await readGenesis(config.genesisFile);
+  const copy = mkdtempSync(join(tmpdir(), 'chain-node-backup-'));
+  try {
+    await copyStore(dataDir, copy);
+    await backUpStoreFolder(dataDir, copy);
+    const summary = { version, chain: genesis.hash, org, origin, ...(await storedHead(copy, genesis)) };
+    const paths = new Map([...identityFiles(config, dirname(config.api.key)), ...accessFiles(config)]);
+    paths.set('genesis.json', config.genesisFile).set('node.yaml', config.file);
+    for (const name of dataKeysIn(dataDir)) paths.set(`data/${name}`, join(dataDir, name));
+    const files = new Map<string, Buffer | string>();
+    for (const dir of include) {
+      if (dir === '-') files.set('include/stdin', await buffer(process.stdin));
+      else for (const name of filesIn(requireFile(dir))) paths.set(`include/${basename(dir)}/${name}`, join(dir, name));
+    }
+    for (const key of [config.keys.vote, config.keys.tx, config.keys.checkpoint, config.peer.key]) requireFile(key);
+    for (const [name, path] of paths) if (existsSync(path)) files.set(name, readFileSync(path));
+    for (const name of DATABASES) if (existsSync(join(copy, name))) files.set(`data/${name}`, join(copy, name));
+    await writeBackupArchive(summary, files, out);
+    return summary;
+  } finally {
+    rmSync(copy, { recursive: true, force: true });
+  }
+}
+
+function requireFile(file: string): string {
+  if (existsSync(file)) return file;
+  throw new ChainError('NODE_FILE_UNREADABLE', { what: 'file to back up', file, reason: 'it does not exist' });
+}

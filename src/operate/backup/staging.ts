@@ -1,0 +1,71 @@
+/** A backup is unpacked and verified beside the node's data, on the same file system, and only then takes its place. */
+import { createReadStream, existsSync, linkSync, mkdirSync, readFileSync, renameSync, statSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { NodeConfig } from '../../config/config.ts';
+import { ChainError, isChainError } from '../../errors/chain-error.ts';
+import { readBackupArchive, requireBackupOf } from '../../files/backup-archive.ts';
+import { createDurableFile, renameDurably, replaceDurableFile } from '../../files/durable-file.ts';
+import { syncDirectory } from '../../files/sync-directory.ts';
+import type { LoadedGenesis } from '../../ledger/index.ts';
+import { firstProblemIn } from '../fsck.ts';
+import { accessFiles, DATABASES, dataKeysIn, identityFiles } from './node-files.ts';
+
+/** `from`: an archive, `-` for one on standard input, or a directory of `backup --out`. Throws BACKUP_DAMAGED, BACKUP_FOREIGN. */
+export async function stage(from: string, staged: string, org: string, genesis: LoadedGenesis): Promise<void> {
+  const write = (name: string, content: AsyncIterable<Buffer>): Promise<void> =>
+    writeFile(withParent(join(staged, name)), content, { mode: 0o600, flush: true });
+  const file = from === '-' ? 'on standard input' : from;
+  if (statSync(from, { throwIfNoEntry: false })?.isDirectory() === true) {
+    for (const name of [...DATABASES, ...dataKeysIn(from)])
+      if (existsSync(join(from, name))) await write(`data/${name}`, createReadStream(join(from, name)));
+  } else {
+    const manifest = await readBackupArchive(file, from === '-' ? process.stdin : createReadStream(from), write);
+    requireBackupOf(file, manifest, { org, chain: genesis.hash });
+  }
+  const reason = await firstProblemIn(join(staged, 'data'), genesis).catch((error: unknown) => {
+    if (isChainError(error, 'STORE_NOT_FOUND')) return 'it has no database';
+    if (isChainError(error, 'STORE_DAMAGED')) return error.message;
+    if (!isChainError(error, 'STORE_OTHER_CHAIN')) throw error;
+    const { found, expected } = error.payload;
+    throw new ChainError('BACKUP_FOREIGN', { file, found: `chain ${found}`, expected });
+  });
+  if (reason !== undefined) throw new ChainError('BACKUP_DAMAGED', { file, reason });
+}
+
+/**
+ * Keeps what it replaces in `kept`. The order makes an interruption safe: the old database without its log is fenced, so is the new one, and the node
+ * never has keys without a database, with which the only validator would begin the chain anew.
+ */
+export function adopt(staged: string, kept: string, config: NodeConfig): void {
+  const { dataDir } = config;
+  setAside(dataDir, ['wal', 'store'], kept);
+  for (const name of [...dataKeysIn(join(staged, 'data')), ...DATABASES]) {
+    const [source, target] = [join(staged, 'data', name), join(dataDir, name)];
+    if (!existsSync(source)) continue;
+    if (existsSync(target)) linkSync(target, withParent(join(kept, name)));
+    renameDurably(source, withParent(target));
+  }
+  syncDirectory(dataDir);
+  const missing = [...accessFiles(config)].filter(([, target]) => !existsSync(target));
+  for (const [name, target] of [...identityFiles(config, join(staged, 'tls')), ...missing]) {
+    if (!existsSync(join(staged, name))) continue;
+    const content = readFileSync(join(staged, name));
+    const before = existsSync(target) ? readFileSync(target) : undefined;
+    if (before?.equals(content) === true) continue;
+    if (before !== undefined) createDurableFile(withParent(join(kept, name)), before, 0o600);
+    replaceDurableFile(withParent(target), content, 0o600);
+    if (before !== undefined) console.log(`replaced ${target}`);
+  }
+}
+
+export function setAside(dataDir: string, names: readonly string[], kept: string): void {
+  for (const name of names)
+    if (existsSync(join(dataDir, name))) renameSync(join(dataDir, name), withParent(join(kept, name)));
+  syncDirectory(dataDir);
+}
+
+function withParent(path: string): string {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  return path;
+}
