@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { isChainError } from '../src/errors/chain-error.ts';
-import { LOSS_REASON_MAX } from '../src/modules/gaps/types.ts';
+import { isLossReason, LOSS_REASON_RULE } from '../src/modules/gaps/types.ts';
 import type { ArchiveOptions } from '../src/operate/backup/backup.ts';
 import type { RestoreOptions } from '../src/operate/backup/restore.ts';
 import type { OrgId } from '../src/types/brand.ts';
@@ -26,8 +26,7 @@ function revision(text: string): number {
 }
 
 function lossReason(text: string): string {
-  if (!/^\s*[^\s-]/.test(text) || text.length > LOSS_REASON_MAX)
-    throw new InvalidArgumentError(`must say why, in at most ${LOSS_REASON_MAX} characters`);
+  if (!isLossReason(text)) throw new InvalidArgumentError(LOSS_REASON_RULE);
   return text;
 }
 
@@ -258,12 +257,10 @@ program
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('--archive <file>', 'new tar.gz with the database, the configuration and the private keys; - for stdout')
   .option('--include <folder...>', 'further folders whose files go into the archive; - for stdin')
-  .option('--origin <text>', 'where the node runs, for the manifest of the archive')
   .addOption(
     new Option('--out <folder>', 'instead of an archive: new folder for the database, without keys').conflicts([
       'archive',
       'include',
-      'origin',
     ]),
   )
   .action(async (options: ArchiveOptions & { archive?: string; out?: string }, command: Command) => {

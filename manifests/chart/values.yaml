@@ -73,6 +73,13 @@ storage:
   # Folder on the volume for the data of the chain. If the node started with a wrong genesis, set another one, such as store-2, together with the right genesis.
   folder: store
 
+# Scheduled backups, as in docs/backup.md. They hold the node's private keys, and are not encrypted.
+backup:
+  # An existing PersistentVolumeClaim, whose volume must outlive the namespace (reclaim policy Retain). Empty: no schedule.
+  claim: ''
+  every: 1h
+  keep: 24
+
 resources:
   requests: { cpu: 100m, memory: 384Mi }
   limits: { memory: 1Gi }

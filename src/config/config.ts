@@ -155,14 +155,13 @@ export const nodeConfigSchema = z.strictObject({
     .default([]),
   /** Who is notified of proposals and findings: see src/notify. An address may contain a secret, so no message shows it. */
   notify: z.array(receiverSchema).max(10).default([]),
-  /** The node writes archives with its keys into `dir`, and deletes all but the newest `keep`. The rest are defaults of `chain-node backup`. */
+  /** The node writes archives with its keys into `dir`, and deletes all but the newest `keep`. `include` is the default of `chain-node backup --include`. */
   backup: z
     .strictObject({
       dir: file,
       everyMs: millisecondsSchema(z.int().min(1_000)).default(3_600_000),
       keep: z.int().min(1).default(24),
       include: z.array(file).default([]),
-      origin: z.string().default(''),
     })
     .optional(),
   /** A node that is this many blocks behind fetches the state first, and the missing blocks in the background. */

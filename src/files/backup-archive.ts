@@ -31,8 +31,6 @@ const manifestSchema = z.object({
   height: z.int().min(0),
   timeMs: z.int().min(0),
   validators: z.int().min(1),
-  /** Where the node ran; for a pod, NAMESPACE/NAME. */
-  origin: z.string(),
   files: z.record(entryName, sha256),
 });
 

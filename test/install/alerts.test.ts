@@ -62,6 +62,7 @@ const metrics: Readonly<Record<string, readonly [labels: string, good: string, b
   open_zone_gap: ['', '0x30', '1x30'],
   spool_records: ['', '10000x30', '10001x30'],
   data_free_bytes: ['', '1073741824x30', '1073741823x30'],
+  backup_overdue_seconds: ['', '3600x30', '3601x30'],
   owed_lost_total: ['', '0x30', '1x30'],
   certificate_end_timestamp_seconds: ['certificate="api"', '2500000x30', '2400000x30'],
 };
@@ -89,7 +90,7 @@ test('every alert fires with the label namespace, by which an AlertmanagerConfig
   const { true: ofNoNode = [], false: ofNode = [] } = Object.groupBy(all, (alert) =>
     String(alert.includes('NotScraped')),
   );
-  expect([ofNoNode.length, ofNode.length]).toEqual([1, 13]);
+  expect([ofNoNode.length, ofNode.length]).toEqual([1, 14]);
   expect(mismatches(node(false), 'namespace', { '20m': ofNode })).toBe('');
   const elsewhere = { 'up{job="kubectl-chain", namespace="other", pod="alpha-0"}': '1x30' };
   expect(mismatches(elsewhere, 'namespace', { '10m': [], '20m': ofNoNode })).toBe('');

@@ -81,6 +81,7 @@ const RICH = {
   engine: { cometbft: true, address: 'chain.example:443', sentries: [`${'a'.repeat(40)}@sentry.example:7006`] },
   service: { type: 'LoadBalancer', annotations: { internal: 'true' }, webhook: true },
   storage: { size: '20Gi', storageClassName: 'fast', folder: 'store-2' },
+  backup: { claim: 'backups', every: '6h', keep: 8 },
   resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '2Gi' } },
   notify: { receivers: [{ url: 'https://chat.example/?a=<ü>&b' }], secret: 'files' },
   broker: {

@@ -5,7 +5,7 @@ import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { kubeContext, type KubeContext } from './kubeconfig.ts';
 import type { KubectlOptions } from '../output/options.ts';
-import type { KubectlResult, Terminal } from '../terminal/terminal.ts';
+import type { KubectlFiles, KubectlResult, Terminal } from '../terminal/terminal.ts';
 
 /** A resource as the API server serves it. */
 export interface ServedResource {
@@ -50,14 +50,14 @@ export class KubeApi {
   }
 
   /** One request at a time while a credential plugin asks the user: nobody can answer two prompts at once. */
-  async #kubectl(args: readonly string[], stdin?: string): Promise<KubectlResult> {
+  async #kubectl(args: readonly string[], stdin?: string, files?: KubectlFiles): Promise<KubectlResult> {
     const { hasCredentialPlugin, serverPath } = this.#context;
     const lostPath = serverPath === '' ? '' : await (this.#lostPath ??= this.#findLostPath());
     const given = args.map((arg, i) =>
       args[i - 1] === '--raw' ? lostPath + arg : arg.replace(/^--raw=/, `--raw=${lostPath}`),
     );
     while (this.#mayPrompt && this.#running !== undefined) await this.#running;
-    const result = this.#terminal.kubectl([...this.#flags, ...given], stdin, hasCredentialPlugin);
+    const result = this.#terminal.kubectl([...this.#flags, ...given], stdin, hasCredentialPlugin, files);
     if (this.#mayPrompt)
       this.#running = result
         .then(({ hasPrompted }) => {
@@ -78,8 +78,8 @@ export class KubeApi {
   }
 
   /** Returns standard output. Throws CLI_KUBECTL with the message of kubectl. */
-  async run(args: readonly string[], stdin?: string): Promise<Uint8Array> {
-    const { code, stdout, stderr } = await this.#kubectl(args, stdin);
+  async run(args: readonly string[], stdin?: string, files?: KubectlFiles): Promise<Uint8Array> {
+    const { code, stdout, stderr } = await this.#kubectl(args, stdin, files);
     if (code !== 0)
       throw new ChainError('CLI_KUBECTL', { command: args[0] ?? '', reason: refusalIn(stderr) || `exit code ${code}` });
     return stdout;

@@ -83,4 +83,39 @@ export const nodeCommands: readonly CommandDefinition[] = [
       ),
     run: async (terminal, _words, options) => (await import('./set.ts')).upgrade(terminal, options),
   },
+  {
+    usage: 'node backup <file>',
+    description: "write a node's database, settings and private keys to a new file",
+    examples: [
+      ['Back up the running node', 'node backup acme.tar.gz'],
+      ['Fetch the newest scheduled backup', 'node backup acme.tar.gz --from-claim backups'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option('--from-claim <name>', 'fetch a scheduled backup from this PersistentVolumeClaim; needs no node')
+        .option(
+          '--archive <name>',
+          'with --from-claim: the file to fetch, or the start of its name (default: the newest)',
+        )
+        .option('--image <reference>', "with --from-claim: image of the pod that reads it (default: the node's)"),
+    run: async (terminal, [file = ''], options) => (await import('./backup/backup.ts')).backUp(terminal, file, options),
+  },
+  {
+    usage: 'node restore <file>',
+    description: 'restore a node from a backup, also if its volume or namespace is gone',
+    examples: [
+      ['Restore one node of several', 'node restore alpha.tar.gz'],
+      ['Restore the only node', 'node restore acme.tar.gz --accept-data-loss INC-42'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option('--accept-data-loss <reason>', 'give up the blocks that no node has; the log shows the reason')
+        .option('--through <height>', 'only if all nodes are lost: the height of the newest backup of any node')
+        .option('--new-cluster', 'restore into another cluster; the old node must be gone for good')
+        .option('--set <key=value>', 'change a setting, as `node set` does; repeat for several', collect)
+        .option('--dry-run', 'check the file and show what would happen')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, [file = ''], options) =>
+      (await import('./backup/restore.ts')).restore(terminal, file, options),
+  },
 ];

@@ -56,7 +56,7 @@ export function documentIn({ metadata: { name, namespace }, data }: ConfigMap, f
   }
 }
 
-function fromFiles({ data = {} }: ConfigMap): Fields {
+export function fromFiles({ data = {} }: Pick<ConfigMap, 'data'>): Fields {
   const members = Object.entries(data).flatMap(([file, descriptor]) => {
     const name = /^member-(.+)\.json$/.exec(file)?.[1];
     return name === undefined ? [] : [[name, descriptor] as const];

@@ -26,6 +26,7 @@ export type NodeValues = Readonly<{
   engine: { cometbft: boolean; address: string; sentries: readonly string[] };
   service: { type: string; annotations: Labels; webhook: boolean };
   storage: { size: string; storageClassName: string; folder: string };
+  backup: { claim: string; every: string; keep: number };
   resources: object;
   notify: { receivers: readonly object[]; secret: string };
   broker: {

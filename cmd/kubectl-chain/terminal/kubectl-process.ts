@@ -33,14 +33,14 @@ export function findKubectl(env: Terminal['env']): string {
 /** `show` gets the output of a credential plugin while kubectl waits for it. */
 export function runKubectl(
   env: Terminal['env'],
-  [args, stdin, hasCredentialPlugin]: Parameters<Terminal['kubectl']>,
+  [args, stdin, hasCredentialPlugin, files]: Parameters<Terminal['kubectl']>,
   show: (text: string) => void,
 ): Promise<KubectlResult> {
   const file = findKubectl(env);
   const [command, given, stdio] =
-    hasCredentialPlugin && isatty(0) && process.platform !== 'win32'
+    hasCredentialPlugin && files === undefined && isatty(0) && process.platform !== 'win32'
       ? withTerminalAsStdin(file, args, stdin)
-      : [file, args, ['pipe', 'pipe', 'pipe'] as StdioOptions];
+      : [file, args, [files?.stdin ?? 'pipe', files?.stdout ?? 'pipe', 'pipe'] as StdioOptions];
   return new Promise((resolve, reject) => {
     const child = spawn(command, given, { stdio, env: { ...env, ...withoutUserDefaults(env) } });
     const out: Buffer[] = [];

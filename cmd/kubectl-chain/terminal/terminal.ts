@@ -8,6 +8,12 @@ export interface KubectlResult {
   readonly hasPrompted?: boolean;
 }
 
+/** Open files that take the place of kubectl's streams, for data that may exceed memory. */
+export interface KubectlFiles {
+  readonly stdin?: number;
+  readonly stdout?: number;
+}
+
 /** All access of a command to the outside; tests replace it. */
 export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -36,6 +42,7 @@ export interface Terminal {
     args: readonly string[],
     stdin: string | undefined,
     hasCredentialPlugin: boolean,
+    files?: KubectlFiles,
   ) => Promise<KubectlResult>;
   readonly sleep: (ms: number) => Promise<void>;
   /** HTTPS to nodes. Services of the cluster (hosts that end in .svc) are reached through `kubectl port-forward` with these flags. */

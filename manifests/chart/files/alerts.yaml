@@ -87,3 +87,9 @@
   annotations:
     summary: '{{ $labels.pod }}: a certificate ends soon ({{ $labels.certificate }})'
     description: 'It ends in {{ $value | humanizeDuration }}. After the end of a certificate of the hooks, every change is refused. Replace it: docs/certificates.md.'
+- alert: KubectlChainBackupOverdue
+  expr: max by (namespace, pod) (kubectl_chain_backup_overdue_seconds) > 3600
+  labels: { severity: warning }
+  annotations:
+    summary: '{{ $labels.pod }} has missed a scheduled backup'
+    description: 'The log of the pod has the reason. Check that the volume for backups is writable and has space.'

@@ -43,6 +43,13 @@ observe: {{ toJson . }}
 {{- with .Values.notify.receivers }}
 notify: {{ toJson . }}
 {{- end }}
+{{- if (.Values.backup).claim }}
+backup:
+  dir: /backup
+  everyMs: {{ .Values.backup.every | default "1h" }}
+  keep: {{ .Values.backup.keep | default 24 }}
+  include: [/config, /pod{{ if .Values.keysSecret }}, /secret{{ end }}{{ if .Values.notify.secret }}, /notify{{ end }}{{ if .Values.observe.secret }}, /observe{{ end }}]
+{{- end }}
 {{- if ne .Values.logLevel "info" }}
 log: {level: {{ .Values.logLevel }}}
 {{- end }}

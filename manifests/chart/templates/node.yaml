@@ -122,6 +122,10 @@ spec:
             {{- if .Values.observe.secret }}
             - { name: observe, mountPath: /observe, readOnly: true }
             {{- end }}
+            {{- if (.Values.backup).claim }}
+            - { name: backup, mountPath: /backup }
+            - { name: pod, mountPath: /pod }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - { name: config, configMap: { name: {{ include "kubectl-chain.name" . | quote }} } }
@@ -141,6 +145,14 @@ spec:
         {{- end }}
         {{- if .Values.observe.secret }}
         - { name: observe, secret: { secretName: {{ .Values.observe.secret | quote }}, defaultMode: 0440 } }
+        {{- end }}
+        {{- with (.Values.backup).claim }}
+        - { name: backup, persistentVolumeClaim: { claimName: {{ . | quote }} } }
+        - name: pod
+          downwardAPI:
+            items:
+              - { path: name, fieldRef: { apiVersion: v1, fieldPath: metadata.name } }
+              - { path: namespace, fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } }
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:

@@ -40,6 +40,9 @@ export interface CanaryReportPayload extends NodePayload, CanaryTimeline {
 }
 
 export const LOSS_REASON_MAX = 500;
+export const LOSS_REASON_RULE = `must say why, in at most ${LOSS_REASON_MAX} characters`;
+/** A text that begins with a hyphen is the next flag of a command that lacks its reason. */
+export const isLossReason = (text: string): boolean => /^\s*[^\s-]/.test(text) && text.length <= LOSS_REASON_MAX;
 
 /** A node's word that the chain was restored from a backup, and its later blocks given up. The newest is stored under `loss-claim/<node>`. */
 export interface LossClaim {

@@ -18,7 +18,6 @@ export interface ArchiveOptions {
   readonly config: string;
   /** Directories whose files go to `include/NAME/`; `-` puts standard input into `include/stdin`. */
   readonly include?: readonly string[];
-  readonly origin?: string;
 }
 
 /** Copies the databases of a node, running or not, to a new directory: compacted, without log and keys. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND. */
@@ -55,13 +54,13 @@ export async function backUpNode(file: string, options: ArchiveOptions): Promise
 
 async function archive(config: NodeConfig, options: ArchiveOptions, out: Writable): Promise<BackupSummary> {
   const { dataDir, org, backup } = config;
-  const { include = backup?.include ?? [], origin = backup?.origin ?? '' } = options;
+  const { include = backup?.include ?? [] } = options;
   const genesis = await readGenesis(config.genesisFile);
   const copy = mkdtempSync(join(tmpdir(), 'chain-node-backup-'));
   try {
     await copyStore(dataDir, copy);
     await backUpStoreFolder(dataDir, copy);
-    const summary = { version, chain: genesis.hash, org, origin, ...(await storedHead(copy, genesis)) };
+    const summary = { version, chain: genesis.hash, org, ...(await storedHead(copy, genesis)) };
     const paths = new Map([...identityFiles(config, dirname(config.api.key)), ...accessFiles(config)]);
     paths.set('genesis.json', config.genesisFile).set('node.yaml', config.file);
     for (const name of dataKeysIn(dataDir)) paths.set(`data/${name}`, join(dataDir, name));

@@ -30,6 +30,15 @@ const podLayout = ({ keysSecret, storage, cluster }: NodeValues): NodeLayout => 
 /** For Go, this address includes IPv6 where there is any. */
 const engineConfig = (peerPort: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peerPort)}` });
 
+/** The mounts of Secrets that a backup includes. It has the hook's path in any case. */
+export const backedUpSecrets = ({ keysSecret, notify, observe }: NodeValues): readonly string[] =>
+  Object.keys(nonEmpty({ '/secret': keysSecret, '/notify': notify.secret, '/observe': observe.secret }));
+
+function backupConfig(values: NodeValues): object {
+  const { every, keep } = values.backup;
+  return { dir: '/backup', everyMs: every, keep, include: ['/config', '/pod', ...backedUpSecrets(values)] };
+}
+
 /** The content of `node.yaml`. */
 export function nodeConfig(values: NodeValues, layout = podLayout(values)): object {
   const { keysDir, tlsDir, dataDir, pathSecretFile, metricsHost, access, runDir = '' } = layout;
@@ -56,6 +65,7 @@ export function nodeConfig(values: NodeValues, layout = podLayout(values)): obje
     ...(name !== '' && { cluster: { name, podsRewritten, ...access, ...(apply && { apply }) } }),
     ...(cometbft && { engine: { ...engineConfig(values.port), ...nonEmpty({ runDir, address, sentries }) } }),
     ...nonEmpty({ observe: values.observe.clusters, notify: values.notify.receivers }),
+    ...(values.backup.claim !== '' && { backup: backupConfig(values) }),
     ...(values.logLevel !== 'info' && { log: { level: values.logLevel } }),
   };
   return mergePatch(generated, values.config) as object;

@@ -37,6 +37,19 @@ const mountedSecrets = ({ keysSecret, cluster, notify, observe }: NodeValues) =>
     { name: 'observe', mountPath: '/observe', secret: observe.secret },
   ].filter(({ secret }) => secret !== '');
 
+/** A scheduled backup includes the name and namespace of its pod, so that a restore needs nothing else. */
+function backupVolumes({ backup }: NodeValues) {
+  const items = ['name', 'namespace'].map((path) => ({
+    path,
+    fieldRef: { apiVersion: 'v1', fieldPath: `metadata.${path}` },
+  }));
+  const volumes = [
+    { name: 'backup', persistentVolumeClaim: { claimName: backup.claim } },
+    { name: 'pod', downwardAPI: { items } },
+  ];
+  return when(backup.claim, ...volumes);
+}
+
 export function statefulSet(node: NodeSpec): StatefulSet {
   const { values } = node;
   return singleton(metadataOf(node), selectorOf(node), values.storage, {
@@ -58,6 +71,7 @@ export function statefulSet(node: NodeSpec): StatefulSet {
         // CometBFT reads the vote key from a file, which must not reach a disk.
         ...when(values.engine.cometbft, { name: 'engine', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }),
         ...mountedSecrets(values).map(({ name, secret }) => secretVolume(name, secret)),
+        ...backupVolumes(values),
         ...values.extraVolumes,
       ],
     },
@@ -113,6 +127,7 @@ function nodeContainer(values: NodeValues): Container {
       ...MOUNTS,
       ...when(engine.cometbft, { name: 'engine', mountPath: '/run/engine' }),
       ...mountedSecrets(values).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
+      ...backupVolumes(values).map(({ name }) => ({ name, mountPath: `/${name}` })),
       ...values.extraVolumeMounts,
     ],
   };

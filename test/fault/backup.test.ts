@@ -1,0 +1,126 @@
+import { appendFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { openStore } from '../../src/store/index.ts';
+import { numberKey } from '../../src/store/lmdb/key.ts';
+import type { Hash } from '../../src/types/brand.ts';
+import { runPlugin } from '../../tools/playground/run-plugin.ts';
+import { Committee, type FaultNode } from './harness/committee.ts';
+import { waitFor } from './harness/wait-for.ts';
+
+const succeeded = { code: 0, stderr: '' };
+const refused = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
+const ACCEPT = '--accept-data-loss=disk failed';
+
+let committee: Committee;
+let node: FaultNode;
+const file = (name: string): string => join(committee.dir, name);
+const plugin = (...args: string[]) => runPlugin(args, { env: { HOME: committee.dir, KUBECTL_CHAIN_HOME: file('home') } });
+
+async function start(one: FaultNode): Promise<void> {
+  await one.start();
+  await one.ready();
+}
+
+beforeAll(async () => {
+  committee = await Committee.found(1, { profile: 'single' });
+  node = committee.node('alpha');
+  await committee.start();
+  await committee.mustChange('kept');
+  await plugin('trust', 'add', 'fault', '--genesis', node.files.genesis, '--ca-bundle', node.files.descriptor);
+});
+
+afterAll(() => committee?.close());
+
+describe('P3: the only node', () => {
+  let lostTime: string[];
+
+  it('is backed up while it runs, to a private file that says what it holds', async () => {
+    expect((await node.command('backup', '--archive', file('node.tgz'))).stdout).toContain('private keys');
+    expect(statSync(file('node.tgz')).mode & 0o777).toBe(0o600);
+    expect(await node.command('backup', '--out', file('database'))).toMatchObject(succeeded);
+    const since = new Date().toISOString();
+    for (const name of ['lost-1', 'lost-2', 'lost-3']) await committee.mustChange(name);
+    lostTime = ['--since', since, '--until', new Date().toISOString()];
+    expect((await plugin('audit', '-A')).stdout).toContain('lost-3');
+  });
+
+  it('keeps its data while it runs, if the backup is damaged, and until the loss is accepted', async () => {
+    expect(await node.command('restore', '--from', file('node.tgz'), ACCEPT)).toMatchObject(refused('STORE_IN_USE'));
+    await node.stop();
+    const database = (): Buffer => readFileSync(join(node.files.dataDir, 'db', 'data.mdb'));
+    const before = database();
+    writeFileSync(file('cut.tgz'), readFileSync(file('node.tgz')).subarray(0, -1_000));
+    const copy = await openStore(file('database'), { chain: committee.founded.genesisHash as Hash });
+    await copy.table.write([[numberKey('certificate', 1), null]]);
+    await copy.close();
+    for (const damaged of ['cut.tgz', 'database'])
+      expect(await node.command('restore', '--from', file(damaged), ACCEPT)).toMatchObject(refused('BACKUP_DAMAGED'));
+    expect(await node.command('restore', '--from', file('node.tgz'))).toMatchObject(refused('the present database has height'));
+    expect(database().equals(before)).toBe(true);
+  });
+
+  it('decides again after the loss of its data and keys, and a member who saw more must accept that', async () => {
+    const { dataDir, nodeDir } = node.files;
+    for (const dir of [dataDir, join(nodeDir, 'keys'), join(nodeDir, 'tls')]) rmSync(dir, { recursive: true });
+    expect(await node.command('restore', '--from', file('node.tgz'), ACCEPT)).toMatchObject(succeeded);
+    await start(node);
+    expect(await node.command('backup', '--out', file('after-loss'))).toMatchObject(succeeded);
+    // Below, at and above the height that the member has seen.
+    for (const name of ['new-1', 'new-2', 'new-3', 'new-4']) {
+      expect(await plugin('audit', '-A')).toMatchObject(refused('"disk failed"'));
+      await committee.mustChange(name);
+    }
+    expect(await plugin('trust', 'accept-loss')).toMatchObject(refused('CLI_CONFIRM'));
+    expect(await plugin('trust', 'accept-loss', '--yes')).toMatchObject({ code: 0 });
+    const { stdout } = await plugin('audit', '-A');
+    expect(['kept', 'lost-1', 'new-4'].filter((name) => stdout.includes(name))).toEqual(['kept', 'new-4']);
+  });
+
+  it('shows auditors the loss in a period that ended before the restore, also offline, and in the feed', async () => {
+    const shown = { code: 2, stdout: expect.stringMatching(/data-loss.*restored from a backup/) };
+    expect(await plugin('report', '-A', ...lostTime)).toMatchObject(shown);
+    await plugin('export', ...lostTime, '--out', file('export'));
+    const offline = ['--offline', '--genesis', committee.founded.genesisHash];
+    expect(await plugin('verify', '--bundle', file('export'), ...offline, ...lostTime)).toMatchObject(shown);
+    expect((await plugin('feed')).stdout).toContain('"exception":"data-loss"');
+  });
+
+  it('cannot excuse a later rollback with that loss', async () => {
+    await node.stop();
+    writeFileSync(join(node.files.dataDir, 'db', 'data.mdb'), readFileSync(file('after-loss/db/data.mdb')));
+    expect(await node.command('restore')).toMatchObject(refused('BACKUP_DATA_LOSS'));
+    expect(await node.command('restore', '--through=0')).toMatchObject(succeeded);
+    await start(node);
+    expect((await plugin('trust', 'accept-loss', '--yes')).stderr).toContain('CLIENT_BEHIND');
+  });
+
+  it('writes backups on a schedule, and deletes only its own old ones', async () => {
+    await node.stop();
+    const ofDay = (org: string, day: number): string => `${org}.${committee.founded.genesisHash.slice(0, 8)}.2020-01-0${day}T000000Z.tar.gz`;
+    const [oldest, ...kept] = [ofDay('alpha', 1), ofDay('alpha', 2), ofDay('beta', 1)] as const;
+    for (const name of [oldest, ...kept]) writeFileSync(file(name), '');
+    appendFileSync(node.files.config, `backup: {dir: ${committee.dir}, everyMs: 1h, keep: 2}\n`);
+    await start(node);
+    const archives = (): string[] => globSync('*.tar.gz', { cwd: committee.dir }).toSorted();
+    await waitFor('the oldest backup is deleted', async () => (archives().includes(oldest) ? undefined : true));
+    expect(archives()).toEqual([kept[0], expect.stringMatching(/^alpha\./), kept[1]]);
+  });
+});
+
+it('P7: one of two nodes refuses foreign backups, and signs at once after a restore on an idle chain', async () => {
+  const two = await Committee.found(2, { profile: 'single' });
+  onTestFinished(() => two.close());
+  await two.start();
+  await two.mustChange('before');
+  const beta = two.node('beta');
+  await two.node('alpha').command('backup', '--archive', file('peer.tgz'));
+  await beta.command('backup', '--out', file('beta'));
+  await beta.stop();
+  for (const foreign of ['peer.tgz', 'after-loss'])
+    expect(await beta.command('restore', '--from', file(foreign))).toMatchObject(refused('BACKUP_FOREIGN'));
+  expect(await beta.command('restore', '--from', file('beta'))).toMatchObject(succeeded);
+  await start(beta);
+  await two.node('alpha').ready();
+  await two.mustChange('after');
+});
