@@ -1,6 +1,7 @@
 import { appendFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
 import { openStore } from '../../src/store/index.ts';
 import { numberKey } from '../../src/store/lmdb/key.ts';
 import type { Hash } from '../../src/types/brand.ts';
@@ -90,13 +91,21 @@ describe('P3: the only node', () => {
     await node.stop();
     writeFileSync(join(node.files.dataDir, 'db', 'data.mdb'), readFileSync(file('after-loss/db/data.mdb')));
     expect(await node.command('restore')).toMatchObject(refused('BACKUP_DATA_LOSS'));
-    expect(await node.command('restore', '--through=0')).toMatchObject(succeeded);
+    // Like the snapshot of a volume, which is started without the command.
+    rmSync(join(node.files.dataDir, 'wal'), { recursive: true });
+    const store = await openStore(node.files.dataDir, { chain: committee.founded.genesisHash as Hash });
+    await store.local.delete(walCreatedKey);
+    await store.close();
     await start(node);
     expect((await plugin('trust', 'accept-loss', '--yes')).stderr).toContain('CLIENT_BEHIND');
   });
 
-  it('writes backups on a schedule, and deletes only its own old ones', async () => {
+  it('P9: takes --through as the acceptance of a loss', async () => {
     await node.stop();
+    expect(await node.command('restore', '--through=99')).toMatchObject({ code: 0, stdout: expect.stringContaining('given up') });
+  });
+
+  it('writes backups on a schedule, and deletes only its own old ones', async () => {
     const ofDay = (org: string, day: number): string => `${org}.${committee.founded.genesisHash.slice(0, 8)}.2020-01-0${day}T000000Z.tar.gz`;
     const [oldest, ...kept] = [ofDay('alpha', 1), ofDay('alpha', 2), ofDay('beta', 1)] as const;
     for (const name of [oldest, ...kept]) writeFileSync(file(name), '');

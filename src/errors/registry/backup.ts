@@ -15,7 +15,7 @@ export const backupErrors = {
     409,
     (p) =>
       `the backup ends at height ${p.height} (${p.time}), and no other node has the later blocks${p.seen}. All later records are lost, and later votes, uses of approvals and key freezes are undone`,
-    'Nothing was replaced. If there is no newer backup and the old node will never run again, add --accept-data-loss REASON. The log then shows the loss to members and auditors.',
+    'Nothing was replaced. If there is no newer backup, no validator has joined since, and the old node will never run again, add --accept-data-loss REASON. The log then shows the loss to members and auditors.',
   ),
   BACKUP_UNSAFE: entry<{ reason: string }>(
     409,

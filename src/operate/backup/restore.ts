@@ -114,7 +114,7 @@ async function restoreFrom(
 /** Blocks are lost only if no peer has them: the node is the only validator, or all restore and name the height of their newest backup. */
 function planOf(backup: StoredHead, present: StoredHead | undefined, options: RestoreOptions): Plan {
   const { height, timeMs, validators } = backup;
-  const { from, through, storeThrough, acceptDataLoss: reason } = options;
+  const { through, storeThrough, acceptDataLoss: reason } = options;
   const unsafe = (why: string): ChainError => new ChainError('BACKUP_UNSAFE', { reason: why });
   const withoutLoss = { height, through, storeThrough, loss: undefined };
   if (validators > 1) {
@@ -124,11 +124,9 @@ function planOf(backup: StoredHead, present: StoredHead | undefined, options: Re
   }
   if (present !== undefined && present.validators > 1)
     throw unsafe('other validators have joined since the backup, and the node would decide without them');
-  if (through !== undefined && through > height)
-    throw unsafe(`--through is ${through}, but no other validator can decide the blocks after height ${height}`);
-  if (reason !== undefined) return { ...withoutLoss, through: height, loss: { height, untilMs: Date.now(), reason } };
-  // The operator confirms that the database has every block, and only the log is lost.
-  if (from === undefined && through !== undefined) return withoutLoss;
+  // Before 0.3, --through was the way to let the only node sign again. No peer can decide the heights up to it.
+  const accepted = reason ?? (through === undefined ? undefined : `restore --through ${through}`);
+  if (accepted !== undefined) return { ...withoutLoss, through: height, loss: { height, untilMs: Date.now(), reason: accepted } };
   const seen = present && present.height > height ? `; the present database has height ${present.height}` : '';
   throw new ChainError('BACKUP_DATA_LOSS', { height, time: new Date(timeMs).toISOString(), seen });
 }

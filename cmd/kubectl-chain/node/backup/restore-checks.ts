@@ -120,7 +120,7 @@ export function acceptedLoss(
   const seen = lastSeen !== null && lastSeen.height > height ? `; this machine has seen height ${lastSeen.height}` : '';
   if (options.acceptDataLoss === undefined)
     throw new ChainError('BACKUP_DATA_LOSS', { height, time: new Date(timeMs).toISOString(), seen });
-  return `All blocks after height ${options.through ?? height} are given up${seen}.`;
+  return `All blocks after height ${options.through ?? height} are given up${seen}. If any node still has one, such as a validator that joined later, the chain forks.`;
 }
 
 /** Without one of its volumes, the pod would wait for ever. */
