@@ -16,7 +16,8 @@ const ACCEPT = '--accept-data-loss=disk failed';
 let committee: Committee;
 let node: FaultNode;
 const file = (name: string): string => join(committee.dir, name);
-const plugin = (...args: string[]) => runPlugin(args, { env: { HOME: committee.dir, KUBECTL_CHAIN_HOME: file('home') } });
+const plugin = (...args: string[]) =>
+  runPlugin(args, { env: { HOME: committee.dir, KUBECTL_CHAIN_HOME: file('home') } });
 
 async function start(one: FaultNode): Promise<void> {
   await one.start();
@@ -57,7 +58,9 @@ describe('P3: the only node', () => {
     await copy.close();
     for (const damaged of ['cut.tgz', 'database'])
       expect(await node.command('restore', '--from', file(damaged), ACCEPT)).toMatchObject(refused('BACKUP_DAMAGED'));
-    expect(await node.command('restore', '--from', file('node.tgz'))).toMatchObject(refused('the present database has height'));
+    expect(await node.command('restore', '--from', file('node.tgz'))).toMatchObject(
+      refused('the present database has height'),
+    );
     expect(database().equals(before)).toBe(true);
   });
 
@@ -102,11 +105,15 @@ describe('P3: the only node', () => {
 
   it('P9: takes --through as the acceptance of a loss', async () => {
     await node.stop();
-    expect(await node.command('restore', '--through=99')).toMatchObject({ code: 0, stdout: expect.stringContaining('given up') });
+    expect(await node.command('restore', '--through=99')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('given up'),
+    });
   });
 
   it('writes backups on a schedule, and deletes only its own old ones', async () => {
-    const ofDay = (org: string, day: number): string => `${org}.${committee.founded.genesisHash.slice(0, 8)}.2020-01-0${day}T000000Z.tar.gz`;
+    const ofDay = (org: string, day: number): string =>
+      `${org}.${committee.founded.genesisHash.slice(0, 8)}.2020-01-0${day}T000000Z.tar.gz`;
     const [oldest, ...kept] = [ofDay('alpha', 1), ofDay('alpha', 2), ofDay('beta', 1)] as const;
     for (const name of [oldest, ...kept]) writeFileSync(file(name), '');
     appendFileSync(node.files.config, `backup: {dir: ${committee.dir}, everyMs: 1h, keep: 2}\n`);

@@ -126,7 +126,8 @@ function planOf(backup: StoredHead, present: StoredHead | undefined, options: Re
     throw unsafe('other validators have joined since the backup, and the node would decide without them');
   // Before 0.3, --through was the way to let the only node sign again. No peer can decide the heights up to it.
   const accepted = reason ?? (through === undefined ? undefined : `restore --through ${through}`);
-  if (accepted !== undefined) return { ...withoutLoss, through: height, loss: { height, untilMs: Date.now(), reason: accepted } };
+  if (accepted !== undefined)
+    return { ...withoutLoss, through: height, loss: { height, untilMs: Date.now(), reason: accepted } };
   const seen = present && present.height > height ? `; the present database has height ${present.height}` : '';
   throw new ChainError('BACKUP_DATA_LOSS', { height, time: new Date(timeMs).toISOString(), seen });
 }

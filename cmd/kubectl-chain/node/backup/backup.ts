@@ -56,7 +56,13 @@ function create(partial: string, file: string): number {
 }
 
 async function takeBackup(kube: KubeApi, { name, namespace, values }: NodeSpec, stdout: number): Promise<void> {
-  const state: ClusterState = { name, namespace, values, rbac: await rbacIn(kube, namespace), clusterUid: await clusterUid(kube) };
+  const state: ClusterState = {
+    name,
+    namespace,
+    values,
+    rbac: await rbacIn(kube, namespace),
+    clusterUid: await clusterUid(kube),
+  };
   const exec = ['exec', `${name}-0`, `--namespace=${namespace}`, '--container=node', '--stdin', '--'];
   const includes = ['-', ...backedUpSecrets(values)].map((dir) => `--include=${dir}`);
   const command = ['chain-node', 'backup', '--config=/config/node.yaml', '--archive=-', ...includes];

@@ -13,7 +13,7 @@ import type { GlobalOptions } from '../../output/options.ts';
 import { homeFolder, lastSeenFile } from '../../terminal/home.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import { getObjects, installedNodes, type InstalledNode, type NodeChoice } from '../installed.ts';
-import type { KubeObject } from '../objects/parts.ts';
+import { genesisOf, type KubeObject } from '../objects/parts.ts';
 import { statefulSet } from '../objects/stateful-set.ts';
 import { titleOf } from '../plan.ts';
 import { refuse } from '../refuse.ts';
@@ -91,9 +91,12 @@ export async function checkRunningNodes(
     throw error;
   });
   if (session === undefined) return;
-  const { reader, chain } = session;
+  const { reader, chain, published } = session;
   try {
     requireBackupOf(file, manifest, { org: manifest.org, chain: chain.genesisHash });
+    const known = published.endpoints(genesisOf(target.values).validators?.map(({ apiUrl }) => apiUrl) ?? []);
+    if (manifest.validators === 1 && published.endpoints([]).length > 0 && known.length > 1)
+      throw unsafe(`the backup has one validator, but this machine knows ${known.join(', ')}`);
     const answering = (await reader.statuses()).filter(({ status }) => status !== null);
     for (const { endpoint, status } of answering) {
       const isOwn = status?.['org'] === manifest.org;
