@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quorumOf } from '../math/quorum.ts';
+import { faultyMax, quorumOf } from '../math/quorum.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import type { Mesh } from '../net/index.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
@@ -17,7 +17,6 @@ import type { Mempool } from './pool/mempool.ts';
 import { QueueTime } from './pool/queue-time.ts';
 import type { Submitter } from './pool/submitter.ts';
 import { ReceiptCompleteness } from './receipts/completeness.ts';
-import { faultyMax } from '../math/quorum.ts';
 import { fenceKey, unboundedFence } from './signing/signing-fence.ts';
 import type { SnapshotProgress } from './snapshot/snapshot-fetch.ts';
 import { openTendermint } from './tendermint/open.ts';

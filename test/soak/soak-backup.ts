@@ -42,7 +42,7 @@ class Team extends People {
     await this.until(author, `${create} --dry-run=server`);
     const proposed = await this.must(
       author,
-      `${create} --dry-run=client -o yaml >change.yaml && kubectl chain propose -f change.yaml --yes`,
+      `${create} --dry-run=client -o yaml >change.yaml && kubectl chain propose change -f change.yaml --yes`,
     );
     const id = /proposal\/(\d+)/.exec(proposed)?.[1];
     for (const voter of voters) await this.must(voter, `kubectl chain vote ${id} --approve --yes`);

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, utf8Decode, utf8Encode } from '../../codec/index.ts';
-import { quorumOf } from '../../math/quorum.ts';
+import { faultyMax, quorumOf } from '../../math/quorum.ts';
 import { decodeCertificate } from '../../ledger/certificate.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
 import type { ValidatorId } from '../../types/brand.ts';
@@ -77,7 +77,7 @@ interface Deps {
   readonly verify: (certificate: Certificate) => void;
   /** A peer shows a later block than the last one here. */
   readonly onPeerAhead: (height: number, peer: ValidatorId) => void;
-  /** A block was decided, so the chain is not being founded now. May be called repeatedly. */
+  /** A block was decided, so the chain is not being founded now, and the others can decide a height that begins fenced here. May be called repeatedly. */
   readonly onChainStarted: () => void;
   /** Durable when it resolves. */
   readonly save: (stored: Uint8Array) => Promise<void>;
@@ -130,7 +130,7 @@ export class SigningFence {
   async resolve(): Promise<number | null> {
     while (this.#stored.through === null && !this.#stopped) {
       await Promise.all(this.#deps.network.connected().map((peer) => this.#ask(peer)));
-      if (this.#decided > 0) this.#deps.onChainStarted();
+      if (this.#decided > 0 && faultyMax(this.#deps.validators()) > 0) this.#deps.onChainStarted();
       const through = this.#lastFencedHeight();
       if (through === null) {
         await new Promise((resolve) => setTimeout(resolve, askIntervalMs));

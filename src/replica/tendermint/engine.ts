@@ -10,6 +10,7 @@ import {
   type Effect,
   type HaltReason,
 } from '../../consensus/index.ts';
+import { faultyMax } from '../../math/quorum.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { Hash, Height, ValidatorId } from '../../types/brand.ts';
 import type { Block, Certificate, Validator } from '../../types/chain.ts';
@@ -198,7 +199,8 @@ export class Engine implements Ordering {
       this.#inbox.detectDuplicateSignerIn(certificate);
       this.#feed({ type: 'synced-block', certificate });
     }
-    this.#startHeight();
+    // Before `start` the fence is unknown. A height that needs every validator must not begin fenced.
+    if (this.#ticker !== undefined || faultyMax(this.#deps.app.info().validators.length) > 0) this.#startHeight();
   }
 
   stopSigning(): void {

@@ -71,7 +71,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   operate: [
     ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'store', 'net', 'config'],
-    ...['replica/blocks', 'replica/signing', 'etcd/replica'],
+    ...['replica/blocks', 'replica/signing', 'etcd/replica', 'version.ts'],
   ],
 };
 const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'app'];
