@@ -12,9 +12,9 @@ import { createConfigMap, createNamespace, proposalOf, type ApiResult } from '..
 import { twoApprovals } from '../cluster/harness/policies.ts';
 import { OPEN_PER_REQUESTER_MAX } from '../../src/modules/proposals/proposals.ts';
 import { startPlayground, type Playground } from '../../tools/playground/playground.ts';
-import { MemoryWatch } from './memory-watch.ts';
-import { nodeMetrics, sumOf } from './node-metrics.ts';
-import { tally } from './tally.ts';
+import { MemoryWatch } from './measure/memory-watch.ts';
+import { nodeMetrics, sumOf } from './measure/node-metrics.ts';
+import { tally } from './measure/tally.ts';
 
 const DISTINCT = Number(process.env['SOAK_FLOOD_WRITES'] ?? 10_000);
 const REPEATED = Number(process.env['SOAK_FLOOD_REPEATED'] ?? 2_000);

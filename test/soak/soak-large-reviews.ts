@@ -7,7 +7,7 @@ import { quantile } from '../bench/figure.ts';
 import { Committee } from '../fault/harness/committee.ts';
 import type { HookAnswer } from '../../tools/playground/hook-client.ts';
 import { configMapReview } from '../fault/harness/review.ts';
-import { tally } from './tally.ts';
+import { tally } from './measure/tally.ts';
 
 /** Takes some seconds to parse on a fast core: the maximum size for the webhook, in small values, which no API server would store. */
 const KEYS = 700_000;

@@ -9,8 +9,8 @@ import { Committee, type Change, type FaultNode } from '../fault/harness/committ
 import type { HookAnswer } from '../../tools/playground/hook-client.ts';
 import { FloodingPeer } from '../fault/harness/flooding-peer.ts';
 import type { LogRecord } from '../fault/harness/node-reader.ts';
-import { MemoryWatch } from './memory-watch.ts';
-import { tally } from './tally.ts';
+import { MemoryWatch } from './measure/memory-watch.ts';
+import { tally } from './measure/tally.ts';
 
 const MINUTES = Number(process.env['SOAK_OVERLOAD_MINUTES'] ?? 10);
 const RECEIPTS = process.env['SOAK_OVERLOAD_RECEIPTS'] !== 'false';

@@ -1,4 +1,4 @@
-import { anonymousBytes } from '../bench/process-usage.ts';
+import { anonymousBytes } from '../../bench/process-usage.ts';
 
 const SAMPLE_INTERVAL_MS = 500;
 /** Memory that the garbage collector may not have freed between two measurements. */

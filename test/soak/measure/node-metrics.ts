@@ -1,4 +1,4 @@
-import type { Playground } from '../../tools/playground/playground.ts';
+import type { Playground } from '../../../tools/playground/playground.ts';
 
 /** The metrics of every node of a playground. */
 export async function nodeMetrics({ state }: Playground): Promise<readonly string[]> {
