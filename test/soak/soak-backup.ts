@@ -64,6 +64,7 @@ async function onlyNode(team: Team): Promise<void> {
 
   await team.refused('admin', 'kubectl chain node restore cut.tgz --accept-data-loss drill --yes', /BACKUP_DAMAGED/);
   await team.refused('bob', 'kubectl chain node restore ../admin/acme.tgz --yes', /this machine has seen height/);
+  await team.must('admin', 'kubectl chain node restore acme.tgz --accept-data-loss drill --dry-run --yes');
   await team.refused('admin', 'kubectl create namespace chain', /failed calling webhook/);
   await team.must('admin', 'kubectl chain node restore acme.tgz --accept-data-loss drill --yes');
   await team.refused('bob', 'kubectl chain proposals', /"drill"[^]*trust accept-loss/);

@@ -215,6 +215,8 @@ test('no other command has --dry-run', () => {
     // These need a real API server: test/install/installer.test.ts.
     'node set',
     'node upgrade',
+    // In the soak `backup`.
+    'node restore',
   ];
   expect(found.filter((path) => !tested.some((line) => `${line} `.startsWith(`${path} `)))).toEqual([]);
 });
