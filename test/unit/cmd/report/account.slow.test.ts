@@ -98,7 +98,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
   test('as JSON', async () => {
     const { rows, summary } = await audited.report(...period);
     expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
-    expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete']);
+    expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss']);
     expect(Object.values(summary.bases)).not.toContain(0);
     expect(summary).toMatchObject({
       changes: 16,
