@@ -1,7 +1,7 @@
 import { at, followsTemplate, isTerminating, jsonEqual, listAt, selectsLabels, textAt } from '../../../change/index.ts';
 import type { JsonObject } from '../../../types/json.ts';
 import { fieldsAt } from '../templates/content.ts';
-import { builtInController, controllerVersions, hasReplicas, isFinished } from '../templates/origins.ts';
+import { builtInController, controllerVersions, isFinished } from '../templates/origins.ts';
 import { added, exists, keeps, OWNERS, removed, type Candidate, type Entry, type Others } from './entry.ts';
 
 const isControlled = ({ before }: Candidate): boolean => builtInController(before) !== undefined;
@@ -58,11 +58,11 @@ export const WORKLOADS: readonly Entry[] = [
   {
     kinds: ['ReplicaSet', 'ControllerRevision', 'Job', 'ResourceClaim'],
     operations: ['DELETE'],
-    text: 'it has a built-in controller and, as a ReplicaSet, no replicas; or it is a finished Job with a time to live',
+    text: 'it has a built-in controller, or it is a finished Job with a time to live',
     when: (candidate) => {
       const { before } = candidate;
       if (at(before, 'spec', 'ttlSecondsAfterFinished') !== undefined && isFinished(before)) return true;
-      return isControlled(candidate) && (before['kind'] !== 'ReplicaSet' || !hasReplicas(before));
+      return isControlled(candidate);
     },
   },
 ];

@@ -82,7 +82,6 @@ test('heartbeats, bindings and the scale of a ReplicaSet pass without waiting, b
     withMetadata(pod, { finalizers: ['example.com/hold'] }),
     withSpec(set, { template: templateOf('evil') }),
     withSpec(set, { selector: {} }),
-    deletionOf(set),
     deletionOf(job),
   );
 });
@@ -106,6 +105,14 @@ test('owners change only as selectors and deletions say', async () => {
   store(deleted('orphan'));
   await passes(pod);
   await needsRecord(deletionOf(claim));
+});
+
+test('a Deployment may clean up a ReplicaSet that it has just scaled up', async () => {
+  const set = workload('ReplicaSet', { replicas: 1 });
+  store(set);
+  await needsRecord(deletionOf(set));
+  store(workload('Deployment'), owned(set, workload('Deployment')));
+  await passes(deletionOf(set));
 });
 
 test('a ControllerRevision has the template of its owner, for good', async () => {
