@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import type { GlobalOptions } from '../output/options.ts';
-import { readInput } from '../terminal/files.ts';
+import { documentsOf, readInput } from '../terminal/files.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { changeNode, type ChangeOptions } from './change.ts';
 import { findNode, type NodeChoice } from './installed.ts';
@@ -35,12 +35,7 @@ export async function setValues(
   words: readonly string[],
   options: Options & { readonly values?: readonly string[]; readonly setFile?: readonly string[] },
 ): Promise<void> {
-  const patches: unknown[] = [];
-  for (const file of options.values ?? []) {
-    const document = yamlIn(file, await readInput(terminal, file));
-    if (!isMap(document)) throw new ChainError('CLI_FILE', { file, reason: 'it must contain a map of settings' });
-    patches.push(document);
-  }
+  const patches = await patchesIn(terminal, options.values ?? []);
   for (const [path, file] of (options.setFile ?? []).map(assignment))
     patches.push(nested(path, await readInput(terminal, file)));
   patches.push(...words.map(patchOf));
@@ -83,6 +78,14 @@ async function change(
   terminal.stdout(
     `node/${node.name} ${isChanged ? verb : 'unchanged'}${options.dryRun === true ? ' (dry run)' : ''}\n`,
   );
+}
+
+/** A merge patch for each document of these files. Throws CLI_FILE, CLI_CONFIG. */
+export async function patchesIn(terminal: Terminal, files: readonly string[]): Promise<unknown[]> {
+  return (await documentsOf(terminal, files, 'settings')).map((document) => {
+    if (isMap(document.value)) return document.value;
+    throw new ChainError('CLI_FILE', { file: document.placeOf([]).file, reason: 'it must contain a map of settings' });
+  });
 }
 
 /** The merge patch for `KEY=VALUE`. Throws CLI_USAGE. */

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { kubeContext } from '../../../cmd/kubectl-chain/cluster/kubeconfig.ts';
 import { readRequest, requestText } from '../../../cmd/kubectl-chain/founding/exchange.ts';
+import { patchesIn } from '../../../cmd/kubectl-chain/node/set.ts';
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
 import { caBundleOf } from '../../../cmd/kubectl-chain/chain/session.ts';
 import { firstLine } from '../../../cmd/kubectl-chain/chain/signing-key.ts';
@@ -20,7 +21,7 @@ import { makeGenesis, readGenesis } from '../../../src/operate/genesis-command.t
 import { readSentryConfig } from '../../../src/sentry/config.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
-import { cleanUp, keyFile, newWorld, pin } from '../cmd/fake-terminal.ts';
+import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../cmd/fake-terminal.ts';
 import { newChain } from '../cmd/chain-fixtures.ts';
 import { descriptorOf } from '../modules/committee/set-changes.ts';
 import { signerOf, TestChain, validatorOf } from '../app/test-chain.ts';
@@ -111,6 +112,12 @@ const kinds: Readonly<Record<string, Kind>> = {
     flags: ['--request'],
     sample: requestText(nodeDescriptor),
     read: (file) => readRequest(file).node.org,
+  },
+  'settings of a node': {
+    flags: ['--values'],
+    sample: stringify({ logLevel: 'warn', podAnnotations: { owner: 'zoë' } }),
+    read: (file) => patchesIn(terminalOf(world), [file]),
+    isDocument: true,
   },
   GenesisPlan: {
     flags: ['--plan'],
@@ -263,7 +270,7 @@ test('no flag reads another kind of file', () => {
   );
   const [, ofNode = ''] = manual('reference/commands.md').split('\n## chain-node\n');
   for (const [, flag = ''] of ofNode.matchAll(/(--[a-z-]+) <file/g)) found.add(flag);
-  const written = ['--out', '--static-guard'];
+  const written = ['--archive', '--out', '--static-guard'];
   /** Byte for byte, as the program wrote it. */
   const exported = ['--from'];
   /** Anything that somebody notarised. */
