@@ -126,18 +126,22 @@ test(`two API servers on two nodes roll out ${PODS} Pods while a third node is k
   const { playground, committee } = world;
   const second = await secondApiServer();
   // The controllers create each Pod through the first; it is bound and started through the second.
-  await second.serve('kube-scheduler');
   await second.serve('kwok');
+  // Without a scheduler, the rollout cannot end before the node is killed.
+  await playground.cluster.kill('kube-scheduler');
+  const pods = async () => {
+    const list = await second.request('/api/v1/namespaces/prod-shop/pods?labelSelector=app%3Dmany');
+    return list.json<{ items: unknown[] }>().items.length;
+  };
 
   await withVotes('create', 'deployment', 'many', '--image=many:1', `--replicas=${PODS}`);
-  const available = async () => (await statusOf('many')).availableReplicas ?? 0;
-  await expect.poll(available, { ...WAIT, interval: 100 }).toBeGreaterThan(0);
+  await expect.poll(pods, { ...WAIT, interval: 100 }).toBeGreaterThan(0);
   await playground.kill(3);
   const atKill = await txnsOf(1);
-  await expect.poll(available, WAIT).toBe(PODS);
+  await second.serve('kube-scheduler');
+  await expect.poll(() => statusOf('many'), WAIT).toMatchObject({ availableReplicas: PODS });
 
-  const pods = await second.request('/api/v1/namespaces/prod-shop/pods?labelSelector=app%3Dmany');
-  expect(pods.json<{ items: unknown[] }>().items).toHaveLength(PODS);
+  expect(await pods()).toBe(PODS);
   const answered = await Promise.all([txnsOf(0), txnsOf(1)]);
   expect(answered.map((byCode) => Object.keys(byCode))).toEqual([['OK'], ['OK']]);
   expect(answered[1]['OK']).toBeGreaterThan(atKill['OK'] ?? Infinity);
