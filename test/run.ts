@@ -1,7 +1,7 @@
 /**
  * Runs the tests, and ends with one plain line `N passed, N failed, N skipped`. Exits with 1 if anything failed or was skipped, or did not run.
  *   (nothing)          the quick part
- *   rest, all          the other part, or both
+ *   rest, long, all    one of the other parts, or all three
  *   TIER [ARGUMENTS]   a whole tier; the arguments are for vitest, such as a part of a file name
  *   store [ARGUMENTS]  cluster tests with the store in place of etcd
  *   cometbft [ARGUMENTS]   cluster and plugin tests on CometBFT
@@ -24,8 +24,8 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
     ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
     ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft'],
   ] as const,
-  fault: ['etcd', 'etcdctl', 'etcd-history', 'storage-tests', 'cometbft', 'cometbft-test-peer'],
-  install: ['krew', 'cometbft-amd64', ...MACHINE_BINARIES],
+  fault: ['etcd', 'etcdctl', 'etcd-history', 'cometbft', 'cometbft-test-peer'],
+  install: ['cometbft-amd64', ...MACHINE_BINARIES],
 };
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [
   ['types', 'tsc', ['-p', 'tsconfig.json']],
@@ -165,8 +165,8 @@ function stagesOf([name, ...options]: readonly string[]): readonly Stage[] {
     return [[{ tiers: ['cluster', 'cli'], options: options.length > 0 ? options : COMETBFT_FILES }]];
   }
   if (name === undefined) return PARTS.quick;
-  if (name === 'rest' && options.length === 0) return PARTS.rest;
-  if (name === 'all' && options.length === 0) return [...PARTS.quick, ...PARTS.rest];
+  if ((name === 'rest' || name === 'long') && options.length === 0) return PARTS[name];
+  if (name === 'all' && options.length === 0) return Object.values(PARTS).flat();
   console.error(`to choose tests, name their tier: npm run test:TIER -- FILE (${Object.keys(TIERS).join(', ')})`);
   return process.exit(1);
 }
@@ -182,8 +182,6 @@ for (const [i, stage] of stages.entries()) {
   built = ensureBinaries(binariesFor(stages[i + 1] ?? []));
   // Awaited above: a failed build must not end the tests that need none.
   built.catch(() => {});
-  // Only the test of the release needs it, and reports a failure. The tests before that one mostly wait.
-  if (binariesFor(stage).includes('cometbft-amd64')) ensureBinaries(['cometbft-arm64']).catch(() => {});
   await Promise.all(stage.map(runJob));
 }
 for (const what of failures) console.log(`failed: ${what}`);

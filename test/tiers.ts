@@ -31,19 +31,26 @@ export type Stage = readonly (Batch | 'static checks' | 'planted faults')[];
 
 const isSlow = (file: string): boolean => file.endsWith('.slow.test.ts');
 const isQuick = (file: string): boolean => !isSlow(file);
-const isChart = (file: string): boolean => file === 'test/install/chart.test.ts';
+
+/** Each needs the whole machine for minutes. `npm run soak -- long` runs them, and so does `npm run test:all`. */
+export const LONG_FILES = [
+  'test/cluster/store-signers.test.ts',
+  'test/fault/etcd/storage.test.ts',
+  'test/install/chart.test.ts',
+  'test/install/release.test.ts',
+];
+const isLong = (file: string): boolean => LONG_FILES.includes(file);
 
 /**
  * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
  * five seconds, an answer of the record hook or a decision in the open zone within two, a decision on a review of 12 MiB within eight, the store's
- * signatures within four. Kubernetes' storage tests have limits of their own.
+ * signatures within four.
  */
 export const EXCLUSIVE_FILES = [
-  ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'store-signers', 'zones'].map(
+  ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'zones'].map(
     (name) => `test/cluster/${name}.test.ts`,
   ),
   'test/cluster/histories/histories.test.ts',
-  'test/fault/etcd/storage.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 
@@ -56,7 +63,7 @@ export const STORE_FILES = ['approvals', 'mutations', 'peers', 'taken-names'].ma
 );
 
 /** `npm test` is the first part, `npm run test:rest` the second. Nothing in the first one needs Go. */
-export const PARTS: Readonly<Record<'quick' | 'rest', readonly Stage[]>> = {
+export const PARTS: Readonly<Record<'quick' | 'rest' | 'long', readonly Stage[]>> = {
   quick: [
     ['static checks', { tiers: ['unit'], takes: isQuick }],
     // One file at a time, because the nodes of a released state need their own ports.
@@ -68,19 +75,19 @@ export const PARTS: Readonly<Record<'quick' | 'rest', readonly Stage[]>> = {
     [
       {
         tiers: ['cluster', 'cli', 'fault'],
-        takes: (file) => !isExclusive(file),
+        takes: (file) => !isExclusive(file) && !isLong(file),
         options: ['--fileParallelism', '--maxWorkers=3'],
       },
     ],
     // These wait for much of their time. The simulator has its own clock, so it can use that time.
     [
-      { tiers: ['cluster', 'fault'], takes: isExclusive },
+      { tiers: ['cluster'], takes: isExclusive },
       { tiers: ['sim'], takes: isSlow, isBackground: true },
     ],
-    // A real node mostly waits for pods. The chart must refuse no change under load, so only work of the lowest priority runs beside it.
-    [{ tiers: ['install'], takes: isChart }, 'planted faults'],
-    [{ tiers: ['install'], takes: (file) => !isChart(file), options: ['--fileParallelism'] }],
+    // A real node mostly waits for pods. The planted faults have the lowest priority.
+    [{ tiers: ['install'], takes: (file) => !isLong(file), options: ['--fileParallelism'] }, 'planted faults'],
   ],
+  long: [[{ tiers: ['cluster', 'fault'], takes: isLong }], [{ tiers: ['install'], takes: isLong }]],
 };
 
 /** Paths from the root of the repository. */

@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: { persist-credentials: false }
-      - run: .ci/run
+      - run: .ci/run && npm run soak -- long
         env:
           KUBECTL_CHAIN_BINARIES: ${{ runner.tool_cache }}/kubectl-chain
 

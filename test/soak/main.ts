@@ -3,7 +3,18 @@
  * with its figures or throws. Prints one JSON line for each part on stdout, `{soak, ok, ms, figures?, error?}`, and exits with 1 if one failed.
  */
 import { readdirSync } from 'node:fs';
-import { isSoakPart } from './part.ts';
+
+/**
+ * The export of each `soak-NAME.ts`: `soak` throws on the first broken promise, and resolves with figures. It builds and starts everything that it
+ * needs.
+ */
+interface SoakPart {
+  soak(): Promise<Readonly<Record<string, number | string>>>;
+}
+
+function isSoakPart(module: unknown): module is SoakPart {
+  return typeof module === 'object' && module !== null && 'soak' in module && typeof module.soak === 'function';
+}
 
 const known = readdirSync(import.meta.dirname)
   .flatMap((file) => /^soak-(.+)\.ts$/.exec(file)?.[1] ?? [])

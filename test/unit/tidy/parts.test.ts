@@ -1,15 +1,15 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { EXCLUSIVE_FILES, filesOf, PARTS } from '../../tiers.ts';
+import { EXCLUSIVE_FILES, filesOf, LONG_FILES, PARTS } from '../../tiers.ts';
 
 const all = globSync('{cmd,manifests,src,test,tools,webhook}/**/*.test.ts', {
   cwd: join(import.meta.dirname, '..', '..', '..'),
 });
-const jobs = [...PARTS.quick, ...PARTS.rest].flat();
+const jobs = Object.values(PARTS).flat(2);
 const batches = jobs.filter((job) => typeof job !== 'string');
 
-test('every test file is run exactly once, by `npm test` or by `npm run test:rest`', () => {
+test('every test file is in exactly one part', () => {
   expect(batches.flatMap(filesOf).sort()).toEqual(all.toSorted());
 });
 
@@ -22,7 +22,7 @@ test('no batch is empty, because vitest would then run all files of its tiers', 
 });
 
 test('the files that must run alone exist', () => {
-  expect(EXCLUSIVE_FILES.filter((file) => !all.includes(file))).toEqual([]);
+  expect([...EXCLUSIVE_FILES, ...LONG_FILES].filter((file) => !all.includes(file))).toEqual([]);
 });
 
 test('the tests that build a Go verifier are not in `npm test`', () => {
