@@ -1,7 +1,8 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Threshold, Vote } from '../modules/proposals/types.ts';
+import { idOf, membersOfGroup } from './roster.ts';
 
-type Authored = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'thresholds'>;
+type Authored = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'thresholds' | 'roster'>;
 export type Person = Pick<Vote, 'org' | 'member'>;
 
 export const isSamePerson = (a: Proposal['requester'] | Person, b: Person): boolean =>
@@ -38,7 +39,8 @@ export function awaitsClaim(proposal: Authored & Pick<Proposal, 'requirements'>)
   return proposal.requirements.some((requirement) => {
     if (isUnsigned && requirement.signedAuthor === true) return true;
     if (needsAuthor(proposal, requirement) && !hasSignatureForRequester(proposal)) return true;
-    return exclusionOf(proposal, requirement) !== 'none' && isUnclaimed(proposal);
+    const exclusion = requirement.approvers ? requirement.excludeAuthor : exclusionOf(proposal, requirement);
+    return exclusion !== 'none' && isUnclaimed(proposal);
   });
 }
 
@@ -56,6 +58,7 @@ export function exclusionOf(proposal: Authored, { excludeAuthor }: Requirement):
  * is one of the k, and all others vote.
  */
 function needsAuthor(proposal: Authored, requirement: Requirement): boolean {
+  if (requirement.approvals === 0) return false;
   const sole = soleElector(proposal);
   const isPersonal = sole !== undefined && exclusionOf(proposal, requirement) === 'person';
   return isPersonal && sole.voters <= sole.votesRequired && proposal.requester.member !== null;
@@ -113,9 +116,9 @@ export function isSupported({ votes, requester, electors }: Proposal): boolean {
   return votes.some((vote) => vote.choice === 'approve' && vote.frozen !== true && isOther(vote));
 }
 
-/** Whether the requirement leaves this organisation out of its approvals. */
+/** Whether the requirement leaves this organisation out of its approvals. One that asks only for named approvers leaves out all. */
 export function isOrgExcluded(proposal: Authored, requirement: Requirement, org: OrgId): boolean {
-  if (requirement.excludedOrgs?.includes(org) === true) return true;
+  if (requirement.approvals === 0 || requirement.excludedOrgs?.includes(org) === true) return true;
   return exclusionOf(proposal, requirement) === 'org' && authorOrgs(proposal).has(org);
 }
 
@@ -125,13 +128,31 @@ export function isBallotExcluded(proposal: Authored, requirement: Requirement, v
   return exclusionOf(proposal, requirement) === 'person' && isAuthor(proposal, vote);
 }
 
+/** Unlike `exclusionOf`, this never lets an author approve: with a sole elector, `org` excludes the person. */
+export function isApproverExcluded(
+  proposal: Pick<Proposal, 'requester' | 'claims' | 'electors'>,
+  { excludeAuthor }: Pick<Requirement, 'excludeAuthor'>,
+  person: Person,
+): boolean {
+  if (excludeAuthor === 'org' && proposal.electors.length > 1) return authorOrgs(proposal).has(person.org);
+  return excludeAuthor !== 'none' && isAuthor(proposal, person);
+}
+
+/** Whether the requirement names this member, directly or by a team, and does not exclude it. */
+export function isApprover(proposal: Authored, requirement: Requirement, person: Person): boolean {
+  const isNamed = requirement.approvers?.some((group) => membersOfGroup(proposal.roster, group).includes(idOf(person)));
+  return isNamed === true && !isApproverExcluded(proposal, requirement, person);
+}
+
 /** Whether a ballot of this member can matter. From app version 7 on, no authorship takes away the consent of a required organisation, or a veto. */
 export function mayVote(proposal: Authored & Pick<Proposal, 'requirements'>, person: Person): boolean {
   const isNamed = ({ requiredOrgs, veto }: Requirement): boolean =>
     proposal.thresholds !== undefined && [...requiredOrgs, ...veto].includes(person.org);
-  return proposal.requirements.some((one) => isNamed(one) || !isBallotExcluded(proposal, one, person));
+  return proposal.requirements.some(
+    (one) => isNamed(one) || isApprover(proposal, one, person) || !isBallotExcluded(proposal, one, person),
+  );
 }
 
-function isAuthor({ requester, claims }: Authored, person: Person): boolean {
+function isAuthor({ requester, claims }: Pick<Proposal, 'requester' | 'claims'>, person: Person): boolean {
   return isSamePerson(requester, person) || claims.some((claim) => isSamePerson(claim, person));
 }

@@ -1,6 +1,7 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Vote, BallotChoice } from '../modules/proposals/types.ts';
 import { faultyMax } from '../math/quorum.ts';
+import { countApprovers, type ApproversTally } from './approvers.ts';
 import {
   authorOrgs,
   awaitsClaim,
@@ -13,7 +14,7 @@ import {
 
 export type TallyInput = Pick<
   Proposal,
-  'requester' | 'claims' | 'electors' | 'origin' | 'requirements' | 'votes' | 'thresholds'
+  'requester' | 'claims' | 'electors' | 'origin' | 'requirements' | 'votes' | 'thresholds' | 'roster'
 >;
 /** k of the k-of-m rule of an organisation at the time of counting, for proposals without `thresholds`. */
 export type VotesRequired = (org: OrgId) => number;
@@ -32,6 +33,8 @@ export interface RequirementTally {
   readonly undecided: readonly OrgId[];
   /** Required organisations that have not consented. */
   readonly missingOrgs: readonly OrgId[];
+  /** The people whom the policy names. `met`, `impossible` and `undecided` include them. */
+  readonly approvers: ApproversTally;
   readonly met: boolean;
   readonly impossible: boolean;
   readonly vetoed: boolean;
@@ -72,15 +75,18 @@ export function countRequirement(
       : signedOrgVote(proposal, org, kOf(org));
   const missingOrgs = requirement.requiredOrgs.filter((org) => named(org).consent !== 'given');
   const lost = missingOrgs.some((org) => named(org).consent === 'refused');
+  const approvers = countApprovers(proposal, requirement);
   const isAwaited = (org: OrgId): boolean =>
-    [...missingOrgs, ...requirement.veto].includes(org) && named(org).consent === 'open';
+    approvers.awaited.some((person) => person.org === org) ||
+    ([...missingOrgs, ...requirement.veto].includes(org) && named(org).consent === 'open');
   return {
     eligible,
     approvedBy,
     undecided: proposal.electors.filter((org) => open.includes(org) || isAwaited(org)),
     missingOrgs,
-    met: approvedBy.length >= requirement.approvals && missingOrgs.length === 0,
-    impossible: approvedBy.length + open.length < requirement.approvals || lost,
+    approvers,
+    met: approvedBy.length >= requirement.approvals && missingOrgs.length === 0 && approvers.met,
+    impossible: approvedBy.length + open.length < requirement.approvals || lost || approvers.impossible,
     vetoed: requirement.veto.some((org) => named(org).objects),
   };
 }

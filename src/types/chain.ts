@@ -53,6 +53,20 @@ export interface Organisation {
   readonly votesRequired: number;
 }
 
+/** Voters of any organisations, whom policies can name together. From app version 8 on. */
+export interface Team {
+  readonly name: string;
+  /** `ORG/MEMBER`, sorted. */
+  readonly members: readonly string[];
+}
+
+/** One entry of a policy's `approvers`: `count` people who are in one of `teams`, or among `members` (`ORG/MEMBER`). */
+export interface ApproverGroup {
+  readonly teams: readonly string[];
+  readonly members: readonly string[];
+  readonly count: number;
+}
+
 /** One of the w webhook entries and the organisations whose nodes may serve it. No organisation is in two groups. */
 export interface HookGroup {
   readonly name: string;

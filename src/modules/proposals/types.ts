@@ -1,5 +1,6 @@
 import type { BindingMode, ChangeAttributes, Commitments, PerBinding, ResultParts } from '../../types/change.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
+import type { ApproverGroup, Team } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { MemberPayload, NodePayload } from '../../types/payload-base.ts';
 
@@ -108,7 +109,10 @@ export interface Requirement {
   /** Policy name; `configuration` for the configuration of the chain. */
   readonly policy: string;
   readonly policyDigest: Hash;
+  /** Organisations. It can be 0 only with `approvers`. */
   readonly approvals: number;
+  /** People, each of whom counts for one group. From app version 8 on. */
+  readonly approvers?: readonly ApproverGroup[];
   readonly requiredOrgs: readonly OrgId[];
   readonly veto: readonly OrgId[];
   readonly excludeAuthor: 'org' | 'person' | 'none';
@@ -156,6 +160,12 @@ export interface CommentEntry {
 export interface CommentExcerpt extends Pick<CommentEntry, 'org' | 'member'> {
   readonly proposal: number;
   readonly excerpt: string;
+}
+
+/** The voters behind one name in `approvers`. A member who is named directly is a team of one. */
+export interface RosterEntry extends Team {
+  /** Those who left after the proposal was approved. They no longer count. */
+  readonly former?: readonly string[];
 }
 
 /** The k-of-m rule of an organisation. */
@@ -215,6 +225,8 @@ export interface Proposal {
    * it was opened under them, or was open at the upgrade.
    */
   readonly thresholds?: readonly Threshold[];
+  /** Only if a requirement has `approvers`. It follows the configuration while the proposal is open, and then only shrinks. */
+  readonly roster?: readonly RosterEntry[];
   /** Its proposer has proposed one of these changes before, without success. From app version 7 on. */
   readonly repeated?: true;
   /** For a connection or a token: the only Kubernetes user whom the approval serves. Like the next three, from app version 8 on. */

@@ -1,0 +1,77 @@
+import type { Proposal, Requirement } from '../modules/proposals/types.ts';
+import type { ApproverGroup } from '../types/chain.ts';
+import { isApproverExcluded, type Person } from './author.ts';
+import { idOf, membersOfGroup, namesIn, personOf } from './roster.ts';
+import { fillSeats } from './seats.ts';
+
+/** The status of one entry of `approvers`. It is met when `approvedBy` has `count` people. */
+export interface GroupTally extends ApproverGroup {
+  /** Nobody is listed in two groups of a requirement. */
+  readonly approvedBy: readonly Person[];
+  /** Its people who are not excluded and have not voted; empty once it is met. */
+  readonly waitingFor: readonly Person[];
+}
+
+export interface ApproversTally {
+  readonly groups: readonly GroupTally[];
+  /** Everybody whose approval would fill one more seat, also by freeing a colleague who is in two groups. */
+  readonly awaited: readonly Person[];
+  readonly met: boolean;
+  readonly impossible: boolean;
+}
+
+/** Counts the named approvers of a requirement. One that names nobody is met. */
+export function countApprovers(
+  proposal: Pick<Proposal, 'requester' | 'claims' | 'electors' | 'votes' | 'roster'>,
+  requirement: Pick<Requirement, 'approvers' | 'excludeAuthor'>,
+): ApproversTally {
+  const groups = (requirement.approvers ?? []).map((group) => {
+    const people = new Set(membersOfGroup(proposal.roster, group));
+    return { group, people, count: group.count, admits: (id: string) => people.has(id) };
+  });
+  const eligible = [...new Set(groups.flatMap(({ people }) => [...people]))]
+    .filter((id) => !isApproverExcluded(proposal, requirement, personOf(id)))
+    .sort();
+  const choices = new Map(proposal.votes.flatMap((vote) => (vote.frozen ? [] : [[idOf(vote), vote.choice]])));
+  const approving = eligible.filter((id) => choices.get(id) === 'approve');
+  const undecided = eligible.filter((id) => !choices.has(id));
+  // The undecided are seated too, so that somebody of two groups is shown in the one that nobody else can fill.
+  const holders = fillSeats(groups, [...approving, ...undecided]);
+  const seated = holders.flat().filter((id) => choices.has(id));
+  const seats = seatsOf(requirement.approvers);
+  return {
+    groups: groups.map(({ group, admits }, i) => {
+      const approvedBy = approving.filter((id) => holders[i]?.includes(id));
+      const waitingFor = approvedBy.length < group.count ? undecided.filter(admits) : [];
+      return { ...group, approvedBy: approvedBy.map(personOf), waitingFor: waitingFor.map(personOf) };
+    }),
+    awaited: undecided.filter((id) => fillSeats(groups, [...seated, id]).flat().length > seated.length).map(personOf),
+    met: seated.length === seats,
+    impossible: holders.flat().length < seats,
+  };
+}
+
+/** How many different people these groups need. */
+export const seatsOf = (groups: readonly ApproverGroup[] = []): number =>
+  groups.reduce((sum, { count }) => sum + count, 0);
+
+/** Whether all approvals that meet `asked` also meet `required`, whoever is in the teams. */
+export function impliesApprovers(
+  asked: readonly ApproverGroup[] = [],
+  required: readonly ApproverGroup[] = [],
+): boolean {
+  const groups = required.map((group) => ({
+    count: group.count,
+    admits: (other: ApproverGroup) => namesIn(other).every((name) => namesIn(group).includes(name)),
+  }));
+  const seats = asked.flatMap((group) => Array.from({ length: group.count }, () => group));
+  return fillSeats(groups, seats).flat().length === seatsOf(required);
+}
+
+/** `team database or acme/carol` */
+export const groupName = ({ teams, members }: ApproverGroup): string =>
+  [...teams.map((team) => `team ${team}`), ...members].join(' or ');
+
+/** `1 of team database and 2 of team security` */
+export const approversText = (groups: readonly ApproverGroup[]): string =>
+  groups.map((group) => `${group.count} of ${groupName(group)}`).join(' and ');

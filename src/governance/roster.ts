@@ -1,0 +1,54 @@
+import type { Requirement, RosterEntry, Vote } from '../modules/proposals/types.ts';
+import type { OrgId } from '../types/brand.ts';
+import type { ApproverGroup, Organisation, Team } from '../types/chain.ts';
+
+type Person = Pick<Vote, 'org' | 'member'>;
+
+/** `ORG/MEMBER`, as policies and teams name a person. */
+export const idOf = ({ org, member }: Person): string => `${org}/${member}`;
+
+export function personOf(id: string): Person {
+  const slash = id.indexOf('/');
+  return { org: id.slice(0, slash) as OrgId, member: id.slice(slash + 1) };
+}
+
+/** A frozen key is included: a vote can replace it while a proposal waits. */
+export const voterIds = (orgs: readonly Organisation[]): readonly string[] =>
+  orgs.flatMap(({ name: org, members }) =>
+    members.flatMap(({ name, roles }) => (roles.includes('member') ? [idOf({ org, member: name })] : [])),
+  );
+
+/** Only the name of a member has a slash, so the two kinds cannot collide. */
+export const namesIn = ({ teams, members }: ApproverGroup): readonly string[] => [...teams, ...members];
+
+/** The voters behind each name in these requirements, sorted by name. */
+export function rosterOf(
+  requirements: readonly Pick<Requirement, 'approvers'>[],
+  orgs: readonly Organisation[],
+  teams: readonly Team[],
+): readonly RosterEntry[] {
+  const voters = new Set(voterIds(orgs));
+  const names = new Set(requirements.flatMap(({ approvers = [] }) => approvers.flatMap(namesIn)));
+  return [...names].sort().map((name) => ({
+    name,
+    members: (teams.find((team) => team.name === name)?.members ?? [name]).filter((id) => voters.has(id)),
+  }));
+}
+
+/** The roster of an approved proposal gains nobody and keeps those who left, because evidence of an earlier use is counted from it. */
+export function narrowedRoster(roster: readonly RosterEntry[], now: readonly RosterEntry[]): readonly RosterEntry[] {
+  return roster.map((entry) => {
+    const { name, members, former = [] } = entry;
+    const current = now.find((one) => one.name === name)?.members ?? [];
+    const left = members.filter((id) => !current.includes(id));
+    if (left.length === 0) return entry;
+    return { name, members: members.filter((id) => current.includes(id)), former: [...former, ...left] };
+  });
+}
+
+/** The roster as it was when the proposal was approved. */
+export const rosterAtApproval = (roster: readonly RosterEntry[] = []): readonly RosterEntry[] =>
+  roster.map(({ name, members, former = [] }) => ({ name, members: [...members, ...former] }));
+
+export const membersOfGroup = (roster: readonly RosterEntry[] = [], group: ApproverGroup): readonly string[] =>
+  roster.flatMap(({ name, members }) => (namesIn(group).includes(name) ? members : []));
