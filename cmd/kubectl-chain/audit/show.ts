@@ -32,6 +32,7 @@ import { authorLine, proposalReview } from '../proposals/proposal-review.ts';
 import { proposalView } from '../proposals/proposal-view.ts';
 import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from '../proposals/proposal.ts';
 import { baseWarnings, checkedBases } from '../proposals/stated-base.ts';
+import { highlightsOf, summaryText } from '../proposals/summary/summary.ts';
 import { diffOrReason, fetchBody } from '../records/bodies.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../records/record-reference.ts';
 import {
@@ -152,11 +153,13 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
           read.map(({ body }) => body),
         );
   const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
+  const highlights = read.map(({ body }, i) => (body === undefined ? null : highlightsOf(body, bases[i])));
   const appliedBy = await otherAppliers(session, loaded, attested);
   if (!isTable(options)) {
     const changes = described.changes.map((change, i) => ({
       ...change,
       ...(appliedBy[i]?.length && { appliedBy: appliedBy[i] }),
+      summary: highlights[i] ?? null,
       diff: diffs[i]?.diff ?? null,
       diffUnavailable: diffs[i]?.reason ?? '',
     }));
@@ -168,7 +171,12 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const changes = described.changes.map((change, i) =>
     appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
   );
-  await printPaged(terminal, options, 'stdout', proposalReview(terminal, { ...described, changes }, folded.diffs));
+  const summary = summaryText(
+    highlights.flatMap((one) => one ?? []),
+    isFull,
+  );
+  const review = proposalReview(terminal, { ...described, changes }, folded.diffs, summary);
+  await printPaged(terminal, options, 'stdout', review);
   terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(read.map(({ body }) => body)));
   terminal.stderr(outdatedNote(await outdatedChanges(session.reader, loaded, bases)));
   if (loaded.proposal.kind === 'change' && loaded.details === undefined)

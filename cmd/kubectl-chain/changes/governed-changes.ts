@@ -13,6 +13,7 @@ import { canonicalise, canonicaliseWithoutKey, reviewRequest, type PredictedRequ
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { printable } from '../terminal/printable.ts';
 import { contentWarnings } from '../proposals/content-warnings.ts';
+import { highlightsOf, type Highlight } from '../proposals/summary/summary.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */
@@ -24,6 +25,7 @@ export interface GovernedChange {
   readonly request: PredictedRequest;
   readonly change: ProposedChange & { readonly binding: BindingMode };
   readonly diff: readonly string[];
+  readonly highlights: readonly Highlight[];
   /** Digests of the policies that match it. */
   readonly policies: readonly Hash[];
   readonly isRecreated: boolean;
@@ -68,6 +70,7 @@ export async function changesToVoteOn(
         request,
         change: { ...change, binding: bindingOf(matched, attributes, change.digest.result !== undefined) },
         diff: renderDiff(body),
+        highlights: highlightsOf(body),
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
         remarks: [

@@ -15,6 +15,7 @@ import type { SigningOptions } from '../output/options.ts';
 import type { PagerOptions } from '../output/pager.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
+import { highlightsOf } from '../proposals/summary/summary.ts';
 import { describeRejection, rejectionLines } from '../proposals/rejections.ts';
 import { allBodies } from '../records/bodies.ts';
 import { printable } from '../terminal/printable.ts';
@@ -97,15 +98,17 @@ async function governed(
 ): Promise<readonly ShownChange[]> {
   const policies = await policiesInForce(session);
   const titled = changes.map((change) => ({ ...change, title: changeTitle(change.attributes) }));
-  const diffs = (await allBodies(session, identity, id, titled)).map((body) => renderDiff(body));
+  const bodies = await allBodies(session, identity, id, titled);
   const steps = changes.map(({ attributes }) => attributes);
   return changes.flatMap((change, i) => {
     const { attributes, digest } = change;
     const matched = matchedPolicies(policies, attributes);
-    if (matched.length === 0) return [];
+    const body = bodies[i];
+    if (body === undefined || matched.length === 0) return [];
     return {
       change: { ...change, binding: bindingOf(matched, attributes, digest.result !== undefined) },
-      diff: diffs[i] ?? [],
+      diff: renderDiff(body),
+      highlights: highlightsOf(body),
       policies: matched.map((policy) => policy.digest),
       isRecreated: otherRecreationStep(steps, attributes) >= 0,
       remarks: [],

@@ -23,6 +23,7 @@ import { printPaged, type PagerOptions } from '../output/pager.ts';
 import type { ClusterRequests, PredictedRequest } from '../prediction/canonical.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
+import { summaryText } from '../proposals/summary/summary.ts';
 import { otherRecreationStep, recreationLine } from '../proposals/recreation-steps.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
@@ -293,7 +294,11 @@ async function show(
       const diff = diffs[all.indexOf(one)] ?? [];
       return changeReview(terminal, changeTitle(attributes), diff, recreationLine(steps, attributes));
     });
-    return parts.length > 1 ? [`\nCluster ${cluster}\n`, ...reviews] : reviews;
+    const summary = summaryText(
+      fresh.flatMap(({ highlights }) => highlights),
+      options.full === true,
+    );
+    return [parts.length > 1 ? `\nCluster ${cluster}\n` : '', summary, ...reviews];
   });
   await printPaged(terminal, options, 'stderr', shown.join(''));
   terminal.stderr(note + all.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join(''));

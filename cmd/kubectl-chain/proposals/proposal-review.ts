@@ -28,6 +28,7 @@ export function proposalReview(
   terminal: Terminal,
   proposal: ProposalJson,
   diffs: readonly (readonly string[])[],
+  summary = '',
 ): string {
   const { missing } = proposal;
   const now = terminal.nowMs();
@@ -90,7 +91,7 @@ export function proposalReview(
       ? [`\n${printable(proposal.title)}${proposal.changeCount > 1 ? ` and ${proposal.changeCount - 1} more` : ''}\n`]
       : [];
   // Before the diffs: no comment can push them off the screen.
-  return [head, commentsText(proposal.comments), ...changes, ...unnamed].join('');
+  return [head, commentsText(proposal.comments), summary, ...changes, ...unnamed].join('');
 }
 
 function rejectionFields({ rejections = [], rejectedUntil }: ProposalJson): readonly (readonly [string, string])[] {

@@ -39,6 +39,8 @@ export interface CheckedBase {
   readonly warning: string;
   /** A stored change has replaced the old object. */
   readonly isReplaced: boolean;
+  /** If the stated old object is not confirmed: the one that the chain knows, or null for none. */
+  readonly checkedOld?: JsonObject | null;
 }
 
 const CONFIRMED: CheckedBase = { lines: [], warning: '', isReplaced: false };
@@ -153,7 +155,12 @@ async function checkAgainstState(
   if (isApproved || shown.body.whole.new === null) return { ...CONFIRMED, warning };
   const before = lasting && (await approved(lasting));
   if (lasting === undefined || before === undefined)
-    return { ...CONFIRMED, warning, lines: wholeResult(shown, 'no earlier approval shows the rest of it') };
+    return {
+      ...CONFIRMED,
+      warning,
+      checkedOld: null,
+      lines: wholeResult(shown, 'no earlier approval shows the rest of it'),
+    };
   const reviewed = new Set(
     normalDifference(attributes, shown.body.whole.old ?? {}, shown.body.whole.new).map((one) => canonicalText(one)),
   );
@@ -161,7 +168,7 @@ async function checkAgainstState(
     (one) => !reviewed.has(canonicalText(one)),
   );
   const title = `also approved: how the result differs from the object that proposal ${lasting.proposal} approved`;
-  return { ...CONFIRMED, warning, lines: section(title, shown, before, more) };
+  return { ...CONFIRMED, warning, checkedOld: before, lines: section(title, shown, before, more) };
 }
 
 /** Before app version 7 the chain checks nothing of the old object, so it is compared with the log. */
@@ -177,7 +184,11 @@ function checkAgainstLog(
   const unconfirmed: CheckedBase =
     changed === null
       ? { ...CONFIRMED, warning: 'shows content that only its proposer states' }
-      : { ...CONFIRMED, lines: old === null ? [] : wholeResult(shown, 'the log does not confirm the old object') };
+      : {
+          ...CONFIRMED,
+          checkedOld: null,
+          lines: old === null ? [] : wholeResult(shown, 'the log does not confirm the old object'),
+        };
   if (recorded?.object === undefined) return unconfirmed;
   const { record, object, isStored } = recorded;
   const differences = old === null || object === null ? [] : normalDifference(attributes, object, old);
@@ -197,6 +208,7 @@ function checkAgainstLog(
     lines: [...section(title, shown, object, real), ...(isStored ? [] : unconfirmed.lines)],
     warning,
     isReplaced,
+    checkedOld: isStored ? object : null,
   };
 }
 

@@ -22,6 +22,7 @@ import { describeProposal } from '../proposals/proposal-json.ts';
 import { proposalReview } from '../proposals/proposal-review.ts';
 import { checkedTerms, loadProposal, proposalNumber, type LoadedProposal } from '../proposals/proposal.ts';
 import { baseWarnings, checkedBases, type CheckedBase } from '../proposals/stated-base.ts';
+import { highlightsOf, summaryText } from '../proposals/summary/summary.ts';
 import { allBodies } from '../records/bodies.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
@@ -217,8 +218,9 @@ async function reviewFor(
       bodies.map((body, i) => [...renderDiff(body), ...(bases[i]?.lines ?? [])]),
       isFull,
     );
+    const highlights = bodies.flatMap((body, i) => highlightsOf(body, bases[i]));
     return {
-      text: `${proposalReview(terminal, described, diffs)}\n`,
+      text: `${proposalReview(terminal, described, diffs, summaryText(highlights, isFull))}\n`,
       note: note + baseWarnings(loaded, bases) + contentWarningText(bodies),
       bases,
     };

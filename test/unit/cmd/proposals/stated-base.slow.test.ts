@@ -93,6 +93,7 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
     const id = propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9));
     const shown = await run('show', `proposal/${id}`);
     for (const text of [(await review(id)).err, shown.out + shown.err]) {
+      expect(text).toMatch(/^Summary:\n +image .*: v1 -> evil \(tag\)\n[^]*^@@/m);
       expect(text).toMatch(/@@ also approved[^]*\/image\n- v1\n\+ evil\n/);
       expect(text).toMatch(
         /warning: UPDATE deployments.apps prod-web\/web has another old object than record \d+ left/,
@@ -104,6 +105,7 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
     const { propose, review } = shop(appVersion);
     const { err } = await review(propose(web('evil'), web('evil', { team: 'shop' })));
     expect(err).toMatch(/@@ also approved: the whole resulting object[^]*image: evil/);
+    expect(err).toMatch(/^Summary:\n +image .*: evil /m);
   });
 
   test('shows all of a status that the change writes, because nobody checks the old one', async () => {

@@ -1,0 +1,86 @@
+import type { VerifiedBody } from '../../../../src/change/index.ts';
+import { textAt } from '../../../../src/change/json.ts';
+import { canonicalText } from '../../../../src/codec/index.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { printable } from '../../terminal/printable.ts';
+import type { CheckedBase } from '../stated-base.ts';
+import { TOPICS, type Fact, type Topic } from './fact.ts';
+import { objectFacts } from './object-facts.ts';
+
+const LINES_PER_TOPIC_MAX = 6;
+/** Two image references with digests fit. */
+const LINE_LENGTH_MAX = 400;
+const PINNED_IMAGE = /@sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/;
+const MOVABLE_NOTE =
+  'note: a tag can be moved to another image after the vote; a digest (IMAGE@sha256:...) pins what is approved\n';
+
+/** One line of the summary, and an entry of `summary` in the JSON of a change. */
+export interface Highlight {
+  readonly topic: Topic;
+  readonly object: string;
+  readonly text: string;
+  readonly movableTag?: true;
+}
+
+/** What a change gains or loses against its stated old object, and against the checked one, so that a false old object hides nothing. */
+export function highlightsOf({ whole }: Pick<VerifiedBody, 'whole'>, base?: CheckedBase): readonly Highlight[] {
+  const object = titleOf(whole.new ?? whole.old);
+  if (whole.new === null) return [{ topic: 'deletion', object, text: '' }];
+  if (whole.new['kind'] === 'Eviction') return [{ topic: 'deletion', object, text: 'deletes this Pod' }];
+  const after = objectFacts(whole.new);
+  const olds = base?.checkedOld === undefined ? [whole.old] : [whole.old, base.checkedOld];
+  const changed = olds.flatMap((old) => changedFacts(old === null ? [] : objectFacts(old), after));
+  const unique = Map.groupBy(changed, ({ fact }) => identityOf(fact));
+  return [...unique.values()]
+    .flatMap((same) => same.slice(0, 1))
+    .map(({ fact: { topic, value }, text }) => ({
+      topic,
+      object,
+      text,
+      ...(topic === 'image' && !PINNED_IMAGE.test(value) && { movableTag: true as const }),
+    }));
+}
+
+const identityOf = ({ subject, value, details = null }: Fact): string => canonicalText([subject, value, details]);
+
+function missingIn(others: readonly Fact[], facts: readonly Fact[]): readonly Fact[] {
+  const present = new Set(others.map(identityOf));
+  return facts.filter((fact) => !present.has(identityOf(fact)));
+}
+
+function changedFacts(before: readonly Fact[], after: readonly Fact[]): { fact: Fact; text: string }[] {
+  const [lost, gained] = [missingIn(after, before), missingIn(before, after)];
+  const oldImages = new Map(lost.flatMap(({ topic, subject, value }) => (topic === 'image' ? [[subject, value]] : [])));
+  const from = ({ subject }: Fact): string => (oldImages.has(subject) ? `${oldImages.get(subject)} -> ` : '');
+  return [
+    ...gained
+      .filter(({ isSafeguard }) => !isSafeguard)
+      .map((fact) => ({ fact, text: `${fact.subject}: ${from(fact)}${fact.value}` })),
+    ...lost
+      .filter(({ isSafeguard }) => isSafeguard)
+      .map((fact) => ({ fact, text: `${fact.subject}: no longer ${fact.value}` })),
+  ];
+}
+
+function titleOf(object: JsonObject | null): string {
+  const path = ['namespace', 'name'].map((field) => textAt(object, 'metadata', field)).filter(Boolean);
+  return `${textAt(object, 'kind')} ${path.join('/')}`;
+}
+
+/** The lines above the diffs; empty if there is no highlight. Each topic has its own limit, so many images cannot push a privilege out. */
+export function summaryText(highlights: readonly Highlight[], isFull: boolean): string {
+  if (highlights.length === 0) return '';
+  const lines = TOPICS.flatMap((topic) => {
+    const all = highlights.filter((one) => one.topic === topic).map(lineOf);
+    const shown = isFull ? all : all.slice(0, LINES_PER_TOPIC_MAX).map(clipped);
+    const more = all.length > shown.length ? [`and ${all.length - shown.length} more: see --full`] : [];
+    return [...shown, ...more].map((line) => `  ${topic.padEnd(11)}${printable(line)}\n`);
+  });
+  return `\nSummary:\n${lines.join('')}${highlights.some(({ movableTag }) => movableTag) ? MOVABLE_NOTE : ''}`;
+}
+
+const lineOf = ({ object, text, movableTag }: Highlight): string =>
+  `${object}${text && `, ${text}`}${movableTag ? ' (tag)' : ''}`;
+
+const clipped = (line: string): string =>
+  line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}... see --full` : line;

@@ -1,0 +1,116 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { highlightsOf, summaryText } from '../../../../cmd/kubectl-chain/proposals/summary/summary.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+
+const PINNED = `web@sha256:${'a'.repeat(64)}`;
+const object = (kind: string, fields: JsonObject): JsonObject => ({
+  kind,
+  metadata: { namespace: 'shop', name: 'web' },
+  ...fields,
+});
+const podSpec = (container: JsonObject, pod: JsonObject = {}): JsonObject => ({
+  containers: [{ name: 'web', image: PINNED, ...container }],
+  ...pod,
+});
+const web = (container: JsonObject = {}, pod: JsonObject = {}): JsonObject =>
+  object('Deployment', { spec: { template: { spec: podSpec(container, pod) } } });
+const secured = (securityContext: JsonObject): JsonObject => web({ securityContext });
+const mounting = (volume: JsonObject, mount: JsonObject = {}): JsonObject =>
+  web({ volumeMounts: [{ name: 'v', ...mount }] }, { volumes: [{ name: 'v', ...volume }] });
+const service = (spec: JsonObject): JsonObject => object('Service', { spec: { ports: [{ port: 443 }], ...spec } });
+const balancer = (app: string): JsonObject => service({ type: 'LoadBalancer', selector: { app } });
+const ingress = (path: string): JsonObject =>
+  object('Ingress', { spec: { rules: [{ host: 'shop.example', http: { paths: [{ path }] } }] } });
+const binding = (...names: string[]): JsonObject =>
+  object('RoleBinding', {
+    roleRef: { kind: 'ClusterRole', name: 'admin' },
+    subjects: names.map((name) => ({ kind: 'User', name })),
+  });
+const level = (name: string): JsonObject =>
+  object('Namespace', { metadata: { labels: { 'pod-security.kubernetes.io/enforce': name } } });
+
+const highlights = (old: JsonObject | null, changed: JsonObject | null) =>
+  highlightsOf({ whole: { v: 1, operation: 'UPDATE', options: '', old, new: changed } });
+
+const ROOT = { hostPath: { path: '/' } };
+test.each<[string, JsonObject | null, JsonObject]>([
+  ['image container web: web:1 -> web:2', web({ image: 'web:1' }), web({ image: 'web:2' })],
+  ['image container setup: tool', web(), web({}, { initContainers: [{ name: 'setup', image: 'tool' }] })],
+  ['image spec.image: db:3', null, object('Database', { spec: { image: 'db:3' } })],
+  [`image container web: ${PINNED}`, null, object('Pipeline', { spec: { steps: [{ pod: podSpec({}) }] } })],
+  ['privilege container web privileged: true', secured({ privileged: false }), secured({ privileged: true })],
+  ['privilege container web runAsUser: 0', web(), secured({ runAsUser: 0 })],
+  ['privilege container web capabilities.add: SYS_ADMIN', web(), secured({ capabilities: { add: ['SYS_ADMIN'] } })],
+  ['privilege container web runAsNonRoot: no longer true', secured({ runAsNonRoot: true }), web()],
+  ['privilege hostPID: true', web(), web({}, { hostPID: true })],
+  ['privilege serviceAccountName: deployer', web(), web({}, { serviceAccountName: 'deployer' })],
+  ['privilege container web mounts a writable hostPath: /', mounting(ROOT, { readOnly: true }), mounting(ROOT)],
+  ['privilege grants ClusterRole admin to: User bob', binding('alice'), binding('alice', 'bob')],
+  [
+    'privilege allows: get on secrets',
+    null,
+    object('Role', { rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }] }),
+  ],
+  ['privilege Pod Security level: no longer restricted', level('restricted'), level('baseline')],
+  ['secret container web mounts: db', web(), mounting({ secret: { secretName: 'db' } })],
+  ['secret container web mounts: tls', web(), mounting({ projected: { sources: [{ secret: { name: 'tls' } }] } })],
+  ['secret container web reads: db', web(), web({ envFrom: [{ secretRef: { name: 'db' } }] })],
+  [
+    'secret container web reads: db, key pw',
+    web(),
+    web({ env: [{ valueFrom: { secretKeyRef: { name: 'db', key: 'pw' } } }] }),
+  ],
+  ['exposure container web hostPort: 80', web(), web({ ports: [{ hostPort: 80 }] })],
+  ['exposure NodePort for ports: 443', service({ type: 'ClusterIP' }), service({ type: 'NodePort' })],
+  ['exposure LoadBalancer for ports: 443', balancer('web'), balancer('db')],
+  ['exposure sets routes for: shop.example', ingress('/shop'), ingress('/')],
+])('the summary names only this: %s', (line, old, changed) => {
+  expect(highlights(old, changed).map(({ topic, text }) => `${topic} ${text}`)).toEqual([line]);
+  expect(highlights(changed, changed)).toEqual([]);
+});
+
+test('hardening, a lost privilege and an internal Service make no summary', () => {
+  const hardened = secured({ runAsNonRoot: true, runAsUser: 1000, capabilities: { drop: ['ALL'] } });
+  const all = [...highlights(secured({ privileged: true }), hardened), ...highlights(null, service({}))];
+  expect(summaryText(all, false)).toBe('');
+});
+
+test.each(['web', 'web:2', 'registry.example:5000/web', 'web@sha256:abc'])('%s is noted as movable', (image) => {
+  expect(summaryText(highlights(web(), web({ image })), false)).toMatch(/ \(tag\)\nnote: a tag can be moved/);
+  expect(summaryText(highlights(web({ image }), web()), false)).not.toContain('tag');
+});
+
+test('many images hide neither a deletion nor a privilege, and --full shows all', () => {
+  const images = Array.from({ length: 50 }, (_, i) => highlights(null, web({ image: `web:${i}` })));
+  const all = [...images.flat(), ...highlights(web(), secured({ privileged: true })), ...highlights(service({}), null)];
+  expect(summaryText(all, false)).toMatch(
+    /^\nSummary:\n +deletion +Service shop\/web\n +privilege .*\n(.*\n){6}.*and 44 more: see --full\nnote/,
+  );
+  expect(summaryText(all, true)).toContain('web:49');
+});
+
+test("the requester's text can neither add a line, move the cursor nor fill the screen", () => {
+  const text = summaryText(highlights(null, web({ image: `a\n\u001b[2J${'b'.repeat(10_000)}` })), false);
+  expect(text.trim().split('\n')).toHaveLength(3);
+  expect(text).not.toContain('\u001b');
+  expect(text.length).toBeLessThan(700);
+});
+
+test('a custom resource with any values in familiar fields can be reviewed', () => {
+  const fields = ['spec', 'containers', 'image', 'env', 'securityContext', 'volumes', 'volumeMounts', 'rules', 'ports'];
+  const { value } = fc.letrec<{ value: Json }>((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 5 },
+      fc.constantFrom(null, true, 0, 'x'),
+      fc.array(tie('value'), { maxLength: 2 }),
+      fc.dictionary(fc.constantFrom(...fields), tie('value'), { maxKeys: 4 }),
+    ),
+  }));
+  fc.assert(
+    fc.property(fc.constantFrom('Role', 'RoleBinding', 'Service', 'Ingress', 'constructor'), value, (kind, any) => {
+      const custom = object(kind, { spec: any, rules: any, subjects: any });
+      expect(highlights(custom, custom)).toEqual([]);
+    }),
+  );
+});
