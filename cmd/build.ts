@@ -46,7 +46,7 @@ const usedBuiltinsOnly: Plugin = {
 const workers = {
   'review-worker': 'webhook/review/review-worker.ts',
   'verify-worker': 'src/crypto/verify-worker.ts',
-  'read-through': 'src/store/lmdb/read-through.ts',
+  'read-through': 'src/db/lmdb/read-through.ts',
 };
 const workerUrl = new RegExp(`new URL\\('\\./(${Object.keys(workers).join('|')})\\.ts', import\\.meta\\.url\\)`, 'g');
 

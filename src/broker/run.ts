@@ -11,7 +11,7 @@ import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openText } from '../files/text.ts';
 import { loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
-import { ProcessLock } from '../store/lmdb/process-lock.ts';
+import { ProcessLock } from '../db/lmdb/process-lock.ts';
 import { readBrokerConfig, type BrokerConfig } from './config.ts';
 import { makeFolder } from './data-folder.ts';
 import { Grants } from './grants.ts';

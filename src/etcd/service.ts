@@ -11,7 +11,7 @@ import type { ConsensusHost } from '../replica/host.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
 import { evidenceOf } from '../replica/signing/evidence.ts';
 import type { OwnTransactions } from '../replica/signing/own-transactions.ts';
-import { databaseFolder, looksCut, requireReadable } from '../store/index.ts';
+import { databaseFolder, looksCut, requireReadable } from '../db/index.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { createStoreRules } from './admission/rules.ts';

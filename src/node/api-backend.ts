@@ -30,7 +30,7 @@ import type {
   RecordPage,
   RecordQuery,
 } from '../ports/api-backend.ts';
-import { lackedHeights, type HistoryGap, type Store } from '../store/index.ts';
+import { lackedHeights, type HistoryGap, type Store } from '../db/index.ts';
 import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
 import type { Certificate, Member } from '../types/chain.ts';
 import type { Json } from '../types/json.ts';

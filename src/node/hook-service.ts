@@ -7,7 +7,7 @@ import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import type { AdmissionLedger } from '../ports/admission-ledger.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
-import { Spool } from '../store/index.ts';
+import { Spool } from '../db/index.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import type { OperatorWrites, Validator } from '../types/chain.ts';
 import { hookLedgers } from './hook-ledgers.ts';

@@ -12,7 +12,7 @@ import type { Validator } from '../types/chain.ts';
 import { FINDING_KINDS, type Finding } from '../modules/findings/types.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservationPayload, ObservedResult } from '../modules/admission/types.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import { ObservedApprovals } from '../observer/drift/observed-approvals.ts';
 import { policiesOf } from '../views/current-policies.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';

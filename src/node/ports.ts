@@ -3,7 +3,7 @@ import type { StorePorts } from '../etcd/service.ts';
 import type { startObserver } from '../observer/observer.ts';
 import type { HostOptions } from '../replica/host-options.ts';
 import { ConsensusHost } from '../replica/host.ts';
-import { nodeDisk, type Disk } from '../store/index.ts';
+import { nodeDisk, type Disk } from '../db/index.ts';
 
 /** What a node is built from. `chain-node` always uses `realPorts`; tests wrap them to build faulty nodes. */
 export interface NodePorts {

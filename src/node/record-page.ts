@@ -5,7 +5,7 @@ import { auditKey } from '../schema/audit-keys.ts';
 import { VALIDATORS_MAX } from '../schema/limits.ts';
 import type { LogLeaf, RecordFilter, RecordPage, RecordQuery } from '../ports/api-backend.ts';
 import type { ApplicationInfo } from '../ports/application.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { ClusterId } from '../types/brand.ts';
 
 const observationsOfRecordMax = VALIDATORS_MAX;

@@ -1,7 +1,7 @@
 import { OPERATORS_NOT_INSTALLED } from '../change/index.ts';
 import { APP_VERSION_NEWEST, type LoadedGenesis } from '../ledger/index.ts';
 import type { NodeStatus } from '../ports/api-backend.ts';
-import { lackedHeights, type HistoryGap } from '../store/index.ts';
+import { lackedHeights, type HistoryGap } from '../db/index.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { Validator } from '../types/chain.ts';

@@ -2,7 +2,7 @@ import { addressOf, type Receiver } from '../config/receiver.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { toHex, utf8Encode } from '../codec/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import { emergenciesOf, endOfEmergency } from './emergencies.ts';
 import { listsOf, noticeOf, type Message, type NoticeReader } from './notices.ts';

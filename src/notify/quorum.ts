@@ -1,4 +1,4 @@
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Message } from './notices.ts';
 

@@ -2,7 +2,7 @@ import type { ClusterOperators, Exclusion, ExclusionSettings } from '../change/i
 import type { ClusterSettings } from '../config/config.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { KubeHttp } from '../kube/kube-http.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { ClusterFindings } from './log/cluster-findings.ts';
 import type { GovernedWatches } from './watch/governed-watches.ts';

@@ -13,7 +13,7 @@ import type { WatchPosition } from './watch/resource-watch.ts';
 import { governsDeletion } from '../governance/match.ts';
 import type { Application } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { Hash, LeafIndex, OrgId } from '../types/brand.ts';
 import type { ChangeAttributes } from '../types/change.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';

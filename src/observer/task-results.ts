@@ -9,7 +9,7 @@ import { isRevealed, resultCommitmentOf, type Task, type TaskPart } from '../mod
 import { keyMakerOf } from '../machine/active-config.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument } from '../replica/state-document.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../types/change.ts';
 import type { JsonObject } from '../types/json.ts';

@@ -11,7 +11,7 @@ import {
   type LoadedGenesis,
 } from '../ledger/index.ts';
 import type { BlockWrites, TreeSource } from '../ports/state.ts';
-import { checkStore, lackedHeights, openStoreForReading, type Store } from '../store/index.ts';
+import { checkStore, lackedHeights, openStoreForReading, type Store } from '../db/index.ts';
 import type { Hash } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { readNodeConfig } from '../config/config.ts';

@@ -20,7 +20,7 @@ import {
   repairFolder,
   type Problem,
   type Store,
-} from '../store/index.ts';
+} from '../db/index.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { requireBody } from '../replica/blocks/block-body.ts';
 import { committedBlock } from '../replica/blocks/commit-pipeline.ts';

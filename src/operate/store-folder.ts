@@ -7,7 +7,7 @@ import type { FolderSummary } from '../etcd/replica/check-folder.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { boundedFence, fenceKey, unboundedFence, walCreatedKey } from '../replica/signing/signing-fence.ts';
 import { forkKey } from '../replica/signing/stored-fork.ts';
-import { copyStore, databaseFolder, LocalValues, requireReadable, Table } from '../store/index.ts';
+import { copyStore, databaseFolder, LocalValues, requireReadable, Table } from '../db/index.ts';
 
 const hasStore = (dataDir: string): boolean => existsSync(join(storeDirOf(dataDir), databaseFolder, 'data.mdb'));
 

@@ -1,4 +1,4 @@
-/** Write-ahead log of the consensus: append-only, with checksums; its segments are allocated early and used again. See `src/store/wal`. */
+/** Write-ahead log of the consensus: append-only, with checksums; its segments are allocated early and used again. See `src/db/wal`. */
 export interface WriteAheadLog {
   /**
    * Appends the records as one write and makes them durable (fdatasync). Resolves after that. Rejects with WAL_IO, and then refuses all further

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { ChainError } from '../errors/chain-error.ts';
 import type { Application } from '../ports/application.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { Height } from '../types/brand.ts';
 import { encodeFork, forkKey, decodeFork } from './signing/stored-fork.ts';
 import type { NodeMetrics } from './metrics.ts';

@@ -8,7 +8,7 @@ import type { LoadedGenesis } from '../ledger/index.ts';
 import { createMesh, type Mesh, type MeshOptions } from '../net/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
 import type { BatchVerifier, CryptoBackend } from '../ports/crypto.ts';
-import { nodeDisk, openStore, openWal, type NewStore, type Spool, type Store } from '../store/index.ts';
+import { nodeDisk, openStore, openWal, type NewStore, type Spool, type Store } from '../db/index.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';

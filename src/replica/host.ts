@@ -6,7 +6,7 @@ import type { Mesh } from '../net/index.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { PeerAddress } from '../ports/network.ts';
-import type { Spool, Store } from '../store/index.ts';
+import type { Spool, Store } from '../db/index.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import type { Certificate } from '../types/chain.ts';
 import { ClockCheck } from './clock-check.ts';

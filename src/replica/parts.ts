@@ -7,7 +7,7 @@ import type { Mesh } from '../net/index.ts';
 import type { Application } from '../ports/application.ts';
 import type { BatchVerifier, CryptoBackend } from '../ports/crypto.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { Spool, Store } from '../store/index.ts';
+import type { Spool, Store } from '../db/index.ts';
 import type { Height } from '../types/brand.ts';
 import type { Certificate } from '../types/chain.ts';
 import { signBytes, verifyCertificate } from '../vote-formats.ts';

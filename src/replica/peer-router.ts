@@ -1,7 +1,7 @@
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Application } from '../ports/application.ts';
 import type { Channel, PeerHandlers, PeerNetwork } from '../ports/network.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { ValidatorId } from '../types/brand.ts';
 import { isOwnFault, isPeersFault } from './blocks/blame.ts';
 import { serveRange } from './blocks/sync.ts';

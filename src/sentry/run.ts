@@ -18,7 +18,7 @@ import { loadGenesis } from '../ledger/index.ts';
 import { RunFolder } from '../replica/cometbft/files.ts';
 import { findProgram } from '../replica/cometbft/program.ts';
 import { Supervisor } from '../replica/cometbft/supervisor.ts';
-import { ProcessLock } from '../store/lmdb/process-lock.ts';
+import { ProcessLock } from '../db/lmdb/process-lock.ts';
 import { readSentryConfig, type SentryConfig } from './config.ts';
 import { readNetwork, sentryView, type CometNetwork } from './network.ts';
 

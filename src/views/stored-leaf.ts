@@ -1,6 +1,6 @@
 import { fromBase64, utf8Decode } from '../codec/index.ts';
 import { STATEMENT_PAYLOAD_TYPE } from '../ledger/statement.ts';
-import type { Store } from '../store/index.ts';
+import type { Store } from '../db/index.ts';
 import type { ChangeAttestation } from '../types/change.ts';
 import type { BlockLeaf, Leaf } from '../types/leaf.ts';
 import type { Payload } from '../types/transaction.ts';

@@ -9,7 +9,7 @@ import { certificateHashOf, decodeCertificate, encodeCertificate } from '../../s
 import { decodeBlock, loadGenesis, signTransaction, type LoadedGenesis } from '../../src/ledger/index.ts';
 import type { Application, ExecutedBlock } from '../../src/ports/application.ts';
 import type { Signer } from '../../src/ports/crypto.ts';
-import { openStore, type Store } from '../../src/store/index.ts';
+import { openStore, type Store } from '../../src/db/index.ts';
 import type { ClusterId, Hash, Height, Round, ValidatorId } from '../../src/types/brand.ts';
 import type { Certificate } from '../../src/types/chain.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';

@@ -2,8 +2,8 @@ import { appendFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
-import { openStore } from '../../src/store/index.ts';
-import { numberKey } from '../../src/store/lmdb/key.ts';
+import { openStore } from '../../src/db/index.ts';
+import { numberKey } from '../../src/db/lmdb/key.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { runPlugin } from '../../tools/playground/run-plugin.ts';
 import { Committee, type FaultNode } from './harness/committee.ts';

@@ -1,8 +1,8 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { decodeSlot, slotBytes, slotsName, type Slot } from '../../src/store/wal/slots.ts';
-import { segmentName } from '../../src/store/wal/segments.ts';
+import { decodeSlot, slotBytes, slotsName, type Slot } from '../../src/db/wal/slots.ts';
+import { segmentName } from '../../src/db/wal/segments.ts';
 import { expectDeltaSigns, expectOneLogWith } from './harness/checks.ts';
 import { Committee, type Change, type FaultNode } from './harness/committee.ts';
 import { Load } from './harness/load.ts';

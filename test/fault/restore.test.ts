@@ -13,8 +13,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { expectDeltaSigns, expectOneLogWith, expectSoundFolders } from './harness/checks.ts';
 import { Committee, type Change, type FaultNode } from './harness/committee.ts';
-import { openStore, openStoreForReading } from '../../src/store/index.ts';
-import { numberKey, stateBucketKey } from '../../src/store/lmdb/key.ts';
+import { openStore, openStoreForReading } from '../../src/db/index.ts';
+import { numberKey, stateBucketKey } from '../../src/db/lmdb/key.ts';
 import { Load } from './harness/load.ts';
 import { waitFor } from './harness/wait-for.ts';
 

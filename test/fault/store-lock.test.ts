@@ -5,9 +5,9 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openStore } from '../../src/store/index.ts';
-import type { Holder } from '../../src/store/lmdb/lock-holder.ts';
-import { chain, opened, temporaryFolder } from '../unit/store/fixture.ts';
+import { openStore } from '../../src/db/index.ts';
+import type { Holder } from '../../src/db/lmdb/lock-holder.ts';
+import { chain, opened, temporaryFolder } from '../unit/db/fixture.ts';
 
 const script = fileURLToPath(new URL('harness/hold-forever.ts', import.meta.url));
 // A user without root permissions gets them in a user namespace.

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { changeDigests } from '../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
-import type { DiskFile } from '../../src/store/wal/disk.ts';
+import type { DiskFile } from '../../src/db/wal/disk.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { LIMITS_DEFAULT } from '../../webhook/options.ts';
 import { SizedReader } from '../../webhook/review/sized-reader.ts';

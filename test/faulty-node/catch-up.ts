@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from '../../src/codec/index.ts';
 import { decodeRange, serveRange } from '../../src/replica/blocks/sync.ts';
 import { decodeBuckets } from '../../src/replica/snapshot/snapshot-server.ts';
-import type { Store } from '../../src/store/index.ts';
+import type { Store } from '../../src/db/index.ts';
 import { forever, withHandlers, withMesh, withWorld, type Fault } from './wrap.ts';
 
 const NO_BLOCKS = new ByteWriter().u16(0).finish();

@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { openStoreForReading } from '../../src/store/index.ts';
-import { numberKey } from '../../src/store/lmdb/key.ts';
+import { openStoreForReading } from '../../src/db/index.ts';
+import { numberKey } from '../../src/db/lmdb/key.ts';
 
 /**
  * Copies the data folder of a stopped node and changes one byte of one record in the copy, where the record is stored.

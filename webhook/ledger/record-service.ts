@@ -4,7 +4,7 @@ import { SPOOL_ENTRIES_MAX } from '../../src/schema/limits.ts';
 import type { SpoolStatus } from '../../src/ports/api-backend.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import type { RecordLedger, RecordOutcome } from '../../src/ports/record-ledger.ts';
-import type { Spool } from '../../src/store/index.ts';
+import type { Spool } from '../../src/db/index.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../src/types/brand.ts';
 import type { Payload } from '../../src/types/transaction.ts';
 import type { RecordedChange, SpoolEntry, SpooledRecordPayload } from '../../src/modules/admission/types.ts';

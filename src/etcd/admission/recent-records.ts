@@ -6,7 +6,7 @@ import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes, ObjectPlace } from '../../types/change.ts';
 import type { RecordUse } from '../ports.ts';

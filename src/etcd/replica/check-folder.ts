@@ -3,7 +3,7 @@ import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { blockIdOf, decodeBlock, decodeCertificate } from '../../ledger/index.ts';
 import { requireBody } from '../../replica/blocks/block-body.ts';
-import { databaseFolder, requireReadable, Table } from '../../store/index.ts';
+import { databaseFolder, requireReadable, Table } from '../../db/index.ts';
 import type { BlockHeader } from '../../types/chain.ts';
 import { verifyCertificate } from '../../vote-formats.ts';
 import { SIGNED_BATCH_BYTES_MAX } from '../state/batch.ts';

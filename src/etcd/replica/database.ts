@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, canonicalJson, utf8Decode } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { decodeCertificate, decodeHeader, headerBytes } from '../../ledger/index.ts';
-import { LocalValues, type CommittedBlock, type Table, type TableWrite } from '../../store/index.ts';
+import { LocalValues, type CommittedBlock, type Table, type TableWrite } from '../../db/index.ts';
 import type { BlockHeader, Certificate } from '../../types/chain.ts';
 import type { StoreWrites } from '../state/application.ts';
 import { readText, writeText } from '../state/batch.ts';

@@ -8,7 +8,7 @@ import { syncDirectory } from '../../files/sync-directory.ts';
 import { createMesh } from '../../net/index.ts';
 import type { Signer, VerifyEd25519 } from '../../ports/crypto.ts';
 import type { NodeMetrics } from '../../replica/metrics.ts';
-import { openWal, Table } from '../../store/index.ts';
+import { openWal, Table } from '../../db/index.ts';
 import type { Hash, ValidatorId } from '../../types/brand.ts';
 import type { ChainParams, Validator } from '../../types/chain.ts';
 import type { Equivocation } from '../../vote-formats.ts';

@@ -1,7 +1,7 @@
 import { canaryName, hookEntryName, openEntryName, type ZoneName } from '../../change/index.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { ConfigMap } from '../../kube/objects.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 
 /** The API server waits at most 10 s for a hook. */
 const TIMEOUT_MS = 15_000;

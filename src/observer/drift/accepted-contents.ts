@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import { contentHash, normalisedStored, type NormaliseDeps } from '../watch/normalised-object.ts';
 import type { ObjectVersion } from './tracked-object.ts';
 

@@ -1,5 +1,5 @@
 import type { ApiServerProcess } from '../../kube/api-server-process.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { FoundAt } from './tracked-object.ts';
 
 const STORED_AS = 'api-server-starts';

@@ -1,7 +1,7 @@
 import { at, isList, isObservedOnly, textAt } from '../../change/index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { objectNameOf, uidOf, type ObjectVersion } from './tracked-object.ts';
 

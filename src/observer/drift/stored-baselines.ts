@@ -2,7 +2,7 @@ import { canonicalJson, parseJson } from '../../codec/index.ts';
 import { uidOf, type WatchedObject } from './tracked-object.ts';
 import type { Baselines } from './observed-only.ts';
 import type { ApiResource } from '../../kube/discovery.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 
 /** The position of a watch, which is kept too, may be this much older: after a restart it shows the object again. */

@@ -8,7 +8,7 @@ import { objectKey } from '../../modules/admission/state-keys.ts';
 import type { RecordedChange } from '../../modules/admission/types.ts';
 import type { Payload } from '../../types/transaction.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import { stateDocument } from '../../replica/state-document.ts';

@@ -6,7 +6,7 @@ import { naturalKeyKey } from '../../machine/state-keys.ts';
 import { decodeLeaf, transactionHash } from '../../ledger/index.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { Hash } from '../../types/brand.ts';
 
 /** The clocks of the API server and of the chain may differ by this much. */

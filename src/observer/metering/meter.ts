@@ -7,7 +7,7 @@ import type { ReadDocuments } from '../../machine/documents.ts';
 import { meterKey, readingsKey } from '../../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt, tariffFrom } from '../../modules/metering/tariff.ts';
 import type { Meter, WindowReadings } from '../../modules/metering/types.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { DetectorHealth } from '../health.ts';
 import { consumerOfClaim, consumerOfPod, factsOfNode, type Consumer } from './consumers.ts';

@@ -1,7 +1,7 @@
 import { mutatorObject, textAt, type MutatorObject } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 
 /** Ended editions matter only for objects that are not judged yet, and for a repair that restores one. */

@@ -2,7 +2,7 @@ import { textAt, workloadPair, withoutNullTimestamps } from '../../change/index.
 import { listAt } from '../../change/json.ts';
 import { canonicalJson, toHex } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { MutatedObject } from '../drift/template-match.ts';
 
 const PREFIX = 'mutators/verdict/';

@@ -1,6 +1,6 @@
 import type { RecordedWrite } from './never-stored.ts';
 import { mutationLifeMs } from '../../replica/pool/mempool.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { ClusterId, LeafIndex } from '../../types/brand.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 

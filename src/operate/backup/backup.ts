@@ -7,7 +7,7 @@ import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { describeBackup, HOLDS_KEYS, writeBackupArchive, type BackupSummary } from '../../files/backup-archive.ts';
 import { renameDurably } from '../../files/durable-file.ts';
-import { copyStore } from '../../store/index.ts';
+import { copyStore } from '../../db/index.ts';
 import { version } from '../../version.ts';
 import { readGenesis } from '../genesis-command.ts';
 import { backUpStoreFolder } from '../store-folder.ts';

@@ -13,7 +13,7 @@ import {
   walCreatedKey,
 } from '../../replica/signing/signing-fence.ts';
 import { forkKey } from '../../replica/signing/stored-fork.ts';
-import { openStore, ProcessLock } from '../../store/index.ts';
+import { openStore, ProcessLock } from '../../db/index.ts';
 import { readGenesis } from '../genesis-command.ts';
 import { fenceStoreFolder } from '../store-folder.ts';
 import { adopt, setAside, stage } from './staging.ts';

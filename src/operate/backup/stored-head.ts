@@ -1,7 +1,7 @@
 import type { BackupSummary } from '../../files/backup-archive.ts';
 import { decodeBlock, type LoadedGenesis } from '../../ledger/index.ts';
 import { storedSets } from '../../replica/blocks/stored-sets.ts';
-import { openStoreForReading } from '../../store/index.ts';
+import { openStoreForReading } from '../../db/index.ts';
 
 export type StoredHead = Pick<BackupSummary, 'height' | 'timeMs' | 'validators'>;
 

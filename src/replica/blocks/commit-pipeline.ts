@@ -2,7 +2,7 @@ import { encodeBlock } from '../../ledger/block.ts';
 import { encodeCertificate } from '../../ledger/certificate.ts';
 import type { ExecutedBlock } from '../../ports/application.ts';
 import type { Certificate } from '../../types/chain.ts';
-import type { Store, CommittedBlock } from '../../store/index.ts';
+import type { Store, CommittedBlock } from '../../db/index.ts';
 
 /** Decided blocks that are not synced in the store yet. With more of them, consensus waits for the disk. */
 const pendingBlocksMax = 64;

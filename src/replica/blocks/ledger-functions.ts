@@ -11,7 +11,7 @@ import {
   rootOf,
   StateTree,
 } from '../../ledger/index.ts';
-import type { LedgerFunctions } from '../../store/index.ts';
+import type { LedgerFunctions } from '../../db/index.ts';
 import type { Hash } from '../../types/brand.ts';
 
 const { sha256 } = nativeBackend;

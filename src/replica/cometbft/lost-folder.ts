@@ -1,7 +1,7 @@
 import { utf8Decode, utf8Encode } from '../../codec/index.ts';
 import { quorumOf } from '../../math/quorum.ts';
 import type { ApplicationInfo } from '../../ports/application.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import { cometFolderKey } from '../signing/signing-fence.ts';
 import { createHome, hasSigningState } from './files.ts';
 

@@ -1,5 +1,5 @@
 import { utf8Decode, utf8Encode } from '../../codec/index.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import { fenceKey, decodeFence } from '../signing/signing-fence.ts';
 
 /** Node-local value: which list belongs to this store, and whether it is whole. */

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { isChainError } from '../../errors/chain-error.ts';
-import { Spool, type Disk } from '../../store/index.ts';
+import { Spool, type Disk } from '../../db/index.ts';
 import { firstEntry } from './uncommitted-receipts.ts';
 
 /** Throws STORE_IO. A damaged list is removed: its id was known, so `completeness.ts` notices that it is gone. */

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter } from '../../codec/index.ts';
-import type { Spool } from '../../store/index.ts';
+import type { Spool } from '../../db/index.ts';
 import type { Hash } from '../../types/brand.ts';
 
 /** A change with larger attestations gets no receipt: a block decides it. */

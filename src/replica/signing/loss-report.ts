@@ -5,7 +5,7 @@ import type { LossClaim } from '../../modules/gaps/types.ts';
 import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { parseDocument } from '../../machine/documents.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { PolledDuty } from './poller.ts';

@@ -6,7 +6,7 @@ import { signBytes } from '../../vote-formats.ts';
 import type { Application, ExecutedBlock } from '../../ports/application.ts';
 import type { CryptoBackend } from '../../ports/crypto.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
-import type { HistoryGap, Store } from '../../store/index.ts';
+import type { HistoryGap, Store } from '../../db/index.ts';
 import type { Height } from '../../types/brand.ts';
 import type { Block, Certificate, DecidedBlock } from '../../types/chain.ts';
 import { isPeersFault } from '../blocks/blame.ts';

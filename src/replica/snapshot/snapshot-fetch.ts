@@ -17,7 +17,7 @@ import {
 } from '../../ledger/index.ts';
 import type { CryptoBackend, Sha256 } from '../../ports/crypto.ts';
 import type { PeerNetwork } from '../../ports/network.ts';
-import type { CommittedBlock, Store } from '../../store/index.ts';
+import type { CommittedBlock, Store } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import { bucketsAskedMax, decodeBuckets, encodeBucketsRequest } from './snapshot-server.ts';
 import { decodeSets, encodeSetsRequest } from '../blocks/validator-sets.ts';

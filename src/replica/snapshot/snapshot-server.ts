@@ -9,7 +9,7 @@ import {
 } from '../../ledger/index.ts';
 import type { ApplicationInfo } from '../../ports/application.ts';
 import type { BlockWrites } from '../../ports/state.ts';
-import type { Store } from '../../store/index.ts';
+import type { Store } from '../../db/index.ts';
 
 /** Buckets that one request may name. */
 export const bucketsAskedMax = 1_024;

@@ -1,7 +1,7 @@
 import { decodeWalRecord, type LoggedRecord } from '../../codec/consensus-wal.ts';
 import { BLOCK_BYTES_CAP } from '../../schema/limits.ts';
 import type { SignedTriple, WriteAheadLog } from '../../ports/log-file.ts';
-import type { openWal, Store } from '../../store/index.ts';
+import type { openWal, Store } from '../../db/index.ts';
 import { walCreatedKey } from '../signing/signing-fence.ts';
 
 export interface ConsensusLog {

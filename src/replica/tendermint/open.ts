@@ -1,5 +1,5 @@
 import { restore } from '../../consensus/index.ts';
-import type { openWal, Store } from '../../store/index.ts';
+import type { openWal, Store } from '../../db/index.ts';
 import type { CreateOrdering } from '../ordering/ordering.ts';
 import { BlockExchange } from './block-exchange.ts';
 import { openConsensusLog } from './consensus-log.ts';

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { decodeTransaction, decodeLeaf } from '../../../src/ledger/index.ts';
-import { openStoreForReading } from '../../../src/store/index.ts';
-import { buckets } from '../../../src/store/lmdb/bucket-registry.ts';
+import { openStoreForReading } from '../../../src/db/index.ts';
+import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
 
 /** The forms in which bytes may contain a text: unchanged, in hexadecimal, and in base64 at each of its three alignments. */
 export function formsOf(text: string): readonly Buffer[] {

@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, globSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openStoreForReading } from '../../../src/store/index.ts';
+import { openStoreForReading } from '../../../src/db/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
 import {

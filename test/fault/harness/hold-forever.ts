@@ -1,6 +1,6 @@
 // Opens a store and keeps it until it is killed; prints "open" or the code of the error.
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { openStore } from '../../../src/store/index.ts';
+import { openStore } from '../../../src/db/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 
 const [dir = '', chain = ''] = process.argv.slice(2);

@@ -1,10 +1,10 @@
 import type { Fault } from '../fault.ts';
 
-const frame = 'test/unit/store/wal/frame.test.ts';
-const damage = 'test/unit/store/wal/damage.test.ts';
-const log = 'test/unit/store/wal/log.test.ts';
-const crash = 'test/unit/store/wal/crash.test.ts';
-const store = 'test/unit/store/store.test.ts';
+const frame = 'test/unit/db/wal/frame.test.ts';
+const damage = 'test/unit/db/wal/damage.test.ts';
+const log = 'test/unit/db/wal/log.test.ts';
+const crash = 'test/unit/db/wal/crash.test.ts';
+const store = 'test/unit/db/store.test.ts';
 const proofBounds = 'test/unit/ledger/proof-bounds.test.ts';
 const proof = 'test/unit/ledger/proof.test.ts';
 const certificate = 'test/unit/ledger/certificate.test.ts';
@@ -14,49 +14,49 @@ const checkpoint = 'test/unit/ledger/checkpoint.test.ts';
 export const logFaults: readonly Fault[] = [
   {
     fault: 'A torn tail is taken for a record.',
-    file: 'src/store/wal/frame.ts',
+    file: 'src/db/wal/frame.ts',
     find: "if (!checksum(expected.logId, frame).equals(stored)) return 'torn';",
     replace: '',
     test: frame,
   },
   {
     fault: 'Frames that an earlier process left unfinished are read as records.',
-    file: 'src/store/wal/frame.ts',
+    file: 'src/db/wal/frame.ts',
     find: "if (epoch < expected.epochMin || epoch > expected.epochMax) return 'none';",
     replace: '',
     test: damage,
   },
   {
     fault: 'The log is not synced before an append is acknowledged.',
-    file: 'src/store/wal/log.ts',
+    file: 'src/db/wal/log.ts',
     find: "await onDisk(path, 'sync', () => file.sync());",
     replace: '',
     test: crash,
   },
   {
     fault: 'An append is acknowledged before its slot is durable.',
-    file: 'src/store/wal/slots.ts',
+    file: 'src/db/wal/slots.ts',
     find: "await onDisk(this.#path, 'sync', () => this.#file.sync());",
     replace: '',
     test: crash,
   },
   {
     fault: 'After a failed sync the log takes further appends.',
-    file: 'src/store/wal/log.ts',
+    file: 'src/db/wal/log.ts',
     find: 'if (this.#failure !== undefined) return Promise.reject(this.#failure);',
     replace: '',
     test: log,
   },
   {
     fault: 'A missing log is created again, and the node signs again.',
-    file: 'src/store/wal/open.ts',
+    file: 'src/db/wal/open.ts',
     find: "if (mode === 'resume') return unwritten",
     replace: "if (dir === '') return unwritten",
     test: damage,
   },
   {
     fault: 'A height may be skipped.',
-    file: 'src/store/store.ts',
+    file: 'src/db/store.ts',
     find: 'if (height !== last + 1 && !(last === -1 && height === 1)) throw',
     replace: 'if (height < 0) throw',
     test: store,

@@ -1,5 +1,5 @@
 import { fenceKey, unboundedFence, walCreatedKey } from '../../../src/replica/signing/signing-fence.ts';
-import { localKey } from '../../../src/store/lmdb/key.ts';
+import { localKey } from '../../../src/db/lmdb/key.ts';
 import { Folder } from '../disk/platter.ts';
 import type { SimNode } from '../world/node.ts';
 import type { World } from '../world/world.ts';

@@ -7,7 +7,7 @@ import type { ConsensusMessage, Proposal, Vote } from '../../../src/types/consen
 import { decodeConsensusMessage } from '../../../src/codec/consensus-wire.ts';
 import { messageKind } from '../../../src/replica/tendermint/inbox.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { numberKey } from '../../../src/store/lmdb/key.ts';
+import { numberKey } from '../../../src/db/lmdb/key.ts';
 import { epochMs } from '../world/genesis.ts';
 import type { History } from '../world/history.ts';
 import type { Frame } from '../net/network.ts';

@@ -9,7 +9,7 @@ type Write = Extract<Effect, { readonly type: 'persist' }>;
  * simulates the bytes of both.
  */
 export class Disk {
-  /** In the order of writing. Records below `storedHeight` are dropped from the front, as in src/store/wal. */
+  /** In the order of writing. Records below `storedHeight` are dropped from the front, as in src/db/wal. */
   #writes: Write[] = [];
   #synced = 0;
   storedHeight = 0;

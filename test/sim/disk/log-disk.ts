@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Disk, DiskFile } from '../../../src/store/wal/disk.ts';
+import type { Disk, DiskFile } from '../../../src/db/wal/disk.ts';
 import { later, never, type Life } from '../world/life.ts';
 import { systemError, type DiskHealth } from './health.ts';
 import { Inode, type Folder } from './platter.ts';

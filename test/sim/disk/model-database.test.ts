@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { Table, type KeyRange, type Write } from '../../../src/store/lmdb/table.ts';
+import { Table, type KeyRange, type Write } from '../../../src/db/lmdb/table.ts';
 import type { Life } from '../world/life.ts';
 import { Prng } from '../world/prng.ts';
 import { DiskHealth } from './health.ts';

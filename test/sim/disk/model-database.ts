@@ -1,5 +1,5 @@
-import type { Database, DatabaseRange } from '../../../src/store/lmdb/database.ts';
-import { numberKey, u48Bytes } from '../../../src/store/lmdb/key.ts';
+import type { Database, DatabaseRange } from '../../../src/db/lmdb/database.ts';
+import { numberKey, u48Bytes } from '../../../src/db/lmdb/key.ts';
 import { later, never, type Life } from '../world/life.ts';
 import type { Prng } from '../world/prng.ts';
 import { systemError, type DiskHealth } from './health.ts';
@@ -83,7 +83,7 @@ function firstNotBelow(sorted: readonly string[], name: string): number {
 }
 
 /**
- * Replaces LMDB behind src/store. It gives the same answers (model-database.test.ts compares them), runs one transaction at a time, and is atomic in
+ * Replaces LMDB behind src/db. It gives the same answers (model-database.test.ts compares them), runs one transaction at a time, and is atomic in
  * a crash.
  */
 export class ModelDatabase implements Database {

@@ -3,7 +3,7 @@ import { storeLimitsSchema } from '../../../src/config/config.ts';
 import type { ReplicaOptions } from '../../../src/etcd/replica/options.ts';
 import { StoreReplica } from '../../../src/etcd/replica/replica.ts';
 import type { Channel } from '../../../src/ports/network.ts';
-import { openWal, Table } from '../../../src/store/index.ts';
+import { openWal, Table } from '../../../src/db/index.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import { DiskHealth } from '../disk/health.ts';
 import { LogDisk } from '../disk/log-disk.ts';

@@ -20,7 +20,7 @@ import {
 } from '../../../src/modules/findings/state-keys.ts';
 import { BypassDetector } from '../../../src/observer/bypass-detector.ts';
 import type { LedgerReader } from '../../../src/ports/ledger-reader.ts';
-import type { Store } from '../../../src/store/index.ts';
+import type { Store } from '../../../src/db/index.ts';
 import type { ClusterId, LeafIndex, OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { Finding, FoundReason } from '../../../src/modules/findings/types.ts';

@@ -6,7 +6,7 @@ import type { Mesh, MeshOptions } from '../../../src/net/index.ts';
 import { ConsensusHost } from '../../../src/replica/host.ts';
 import { realWorld, type HostOptions } from '../../../src/replica/host-options.ts';
 import type { PeerHandlers } from '../../../src/ports/network.ts';
-import { openStore } from '../../../src/store/index.ts';
+import { openStore } from '../../../src/db/index.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import { quietLogger, quietMetrics } from '../../sim/world/quiet.ts';
 import { alone, signerOf, validatorOf, type TestChain } from '../app/test-chain.ts';

@@ -25,7 +25,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   app: [...pure, 'governance', 'change', ...chain],
   crypto: pure,
   files: ['types', 'errors', 'codec', 'governance'],
-  store: [...pure, 'files'],
+  db: [...pure, 'files'],
   net: [...pure, 'crypto'],
   api: [...pure, ...chain],
   'vote-formats.ts': ['types', 'consensus', 'crypto', 'ledger'],
@@ -34,43 +34,43 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   kube: [...pure, 'change', 'files', 'version.ts'],
   config: [...pure, 'crypto', 'files', 'pki'],
   'replica/pool': [...pure, 'schema'],
-  'replica/blocks': [...plain, 'vote-formats.ts', 'store', 'replica/pool'],
+  'replica/blocks': [...plain, 'vote-formats.ts', 'db', 'replica/pool'],
   'replica/ordering': [...plain, 'vote-formats.ts', 'replica/pool', 'replica/blocks'],
-  'replica/signing': [...plain, 'vote-formats.ts', 'store', 'config', 'replica/pool', 'replica/ordering'],
-  'replica/receipts': [...plain, 'store', 'replica/pool', 'replica/signing'],
-  'replica/snapshot': [...plain, 'app', 'vote-formats.ts', 'store', 'client', 'replica/blocks'],
+  'replica/signing': [...plain, 'vote-formats.ts', 'db', 'config', 'replica/pool', 'replica/ordering'],
+  'replica/receipts': [...plain, 'db', 'replica/pool', 'replica/signing'],
+  'replica/snapshot': [...plain, 'app', 'vote-formats.ts', 'db', 'client', 'replica/blocks'],
   'replica/tendermint': [
-    ...[...plain, 'consensus', 'store'],
+    ...[...plain, 'consensus', 'db'],
     ...['replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing'],
   ],
   'replica/cometbft': [
-    ...[...plain, 'vote-formats.ts', 'files', 'store', 'config'],
+    ...[...plain, 'vote-formats.ts', 'files', 'db', 'config'],
     ...['replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing'],
   ],
   replica: [
     ...['replica/ordering', 'replica/tendermint', 'replica/cometbft'],
-    ...[...plain, 'app', 'change', 'vote-formats.ts', 'store', 'net', 'config'],
+    ...[...plain, 'app', 'change', 'vote-formats.ts', 'db', 'net', 'config'],
     ...['replica/pool', 'replica/blocks', 'replica/signing', 'replica/receipts', 'replica/snapshot'],
   ],
-  views: [...plain, 'change', 'governance', 'store', 'replica'],
-  notify: [...plain, 'change', 'governance', 'client', 'kube', 'store', 'config', 'replica'],
+  views: [...plain, 'change', 'governance', 'db', 'replica'],
+  notify: [...plain, 'change', 'governance', 'client', 'kube', 'db', 'config', 'replica'],
   webhook: [...pure, 'change', 'crypto', 'files', 'governance', 'net'],
   'webhook/failover': [...pure, 'client', 'config'],
-  'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'store', 'replica', 'replica/pool'],
+  'webhook/ledger': [...plain, 'webhook', 'change', 'governance', 'files', 'db', 'replica', 'replica/pool'],
   observer: [
-    ...[...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'store'],
+    ...[...plain, 'change', 'governance', 'client', 'kube', 'pki', 'config', 'db'],
     ...['replica', 'replica/pool', 'views'],
   ],
-  broker: [...plain, 'client', 'files', 'store', 'pki', 'config'],
-  sentry: [...plain, 'client', 'files', 'store', 'config', 'replica/cometbft'],
+  broker: [...plain, 'client', 'files', 'db', 'pki', 'config'],
+  sentry: [...plain, 'client', 'files', 'db', 'config', 'replica/cometbft'],
   'etcd/ports.ts': [...pure, 'config', 'replica', 'replica/signing'],
   'etcd/state': [...plain, 'app', 'etcd/ports.ts'],
   'etcd/replica': [
-    ...[...plain, 'vote-formats.ts', 'files', 'store', 'net', 'config', 'etcd/ports.ts', 'etcd/state'],
+    ...[...plain, 'vote-formats.ts', 'files', 'db', 'net', 'config', 'etcd/ports.ts', 'etcd/state'],
     ...['replica', 'replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing', 'replica/tendermint'],
   ],
   operate: [
-    ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'store', 'net', 'config'],
+    ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'db', 'net', 'config'],
     ...['replica/blocks', 'replica/signing', 'etcd/replica', 'version.ts'],
   ],
 };
@@ -115,7 +115,7 @@ const pluginFolders = [
 /** The one exception: this table names the `review-*.ts` of every subject. */
 const pluginViews = 'cmd/kubectl-chain/config/change-views.ts';
 /** Folders that the plugin never loads, because it holds keys and trusts no node. */
-const notForPlugin = ['app', 'store', 'net', 'replica', 'views', 'observer', 'operate', 'broker', 'sentry', 'node'];
+const notForPlugin = ['app', 'db', 'net', 'replica', 'views', 'observer', 'operate', 'broker', 'sentry', 'node'];
 /** Except for `founding` and `trial`, which create the keys of nodes and a genesis. */
 const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 

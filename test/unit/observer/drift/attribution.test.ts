@@ -15,7 +15,7 @@ import type { OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { serviceUpdate } from '../../change/reviews.ts';
-import { opened, temporaryFolder } from '../../store/fixture.ts';
+import { opened, temporaryFolder } from '../../db/fixture.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const context: AttestContext = {

@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
 import { excuseOf } from '../../../../src/observer/mutators/excuse.ts';
 import { MutatorHistory } from '../../../../src/observer/mutators/history.ts';
-import type { Store } from '../../../../src/store/index.ts';
+import type { Store } from '../../../../src/db/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { opened, temporaryFolder } from '../../store/fixture.ts';
+import { opened, temporaryFolder } from '../../db/fixture.ts';
 
 const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] };
 const creationTimestamp = '2026-01-01T00:00:00Z';

@@ -8,7 +8,7 @@ import type { Mesh } from '../../../../src/net/index.ts';
 import { committedBlock } from '../../../../src/replica/blocks/commit-pipeline.ts';
 import { serveRange } from '../../../../src/replica/blocks/sync.ts';
 import { heightKind } from '../../../../src/replica/ordering/height-announcer.ts';
-import { openStore } from '../../../../src/store/index.ts';
+import { openStore } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import { alone, hashOf, type TestChain } from '../../app/test-chain.ts';
 import { onCometBft } from '../../modules/engine/moves.ts';

@@ -16,7 +16,7 @@ import { ReceiptCounter } from '../../../../src/replica/receipts/receipt-counter
 import { decodeReceipt, encodeReceipt, receiptBytes } from '../../../../src/replica/receipts/receipt.ts';
 import { ReceiptIssuer } from '../../../../src/replica/receipts/receipt-issuer.ts';
 import { Receipts } from '../../../../src/replica/receipts/receipts.ts';
-import { nodeDisk, type Spool } from '../../../../src/store/index.ts';
+import { nodeDisk, type Spool } from '../../../../src/db/index.ts';
 import type { Epoch } from '../../../../src/modules/receipts/types.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';

@@ -14,7 +14,7 @@ import { openReceiptSpool } from '../../../../src/replica/receipts/open-spool.ts
 import { UncommittedReceipts, type ReceiptedChange } from '../../../../src/replica/receipts/uncommitted-receipts.ts';
 import { encodeReceipt, receiptBytes } from '../../../../src/replica/receipts/receipt.ts';
 import { Receipts } from '../../../../src/replica/receipts/receipts.ts';
-import { nodeDisk } from '../../../../src/store/index.ts';
+import { nodeDisk } from '../../../../src/db/index.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Epoch } from '../../../../src/modules/receipts/types.ts';
 import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';

@@ -13,7 +13,7 @@ import { SnapshotFetch } from '../../../../src/replica/snapshot/snapshot-fetch.t
 import { SnapshotServer } from '../../../../src/replica/snapshot/snapshot-server.ts';
 import { serveRange } from '../../../../src/replica/blocks/sync.ts';
 import { decodeSetsRequest, encodeSets } from '../../../../src/replica/blocks/validator-sets.ts';
-import { openStore, type Store } from '../../../../src/store/index.ts';
+import { openStore, type Store } from '../../../../src/db/index.ts';
 import type { Application } from '../../../../src/ports/application.ts';
 import type { LedgerReader } from '../../../../src/ports/ledger-reader.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';

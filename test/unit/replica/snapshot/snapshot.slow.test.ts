@@ -24,8 +24,8 @@ import { checkedBuckets } from '../../../../src/replica/snapshot/snapshot-fetch.
 import { decodeBuckets, encodeBucketsRequest } from '../../../../src/replica/snapshot/snapshot-server.ts';
 import { encodeSets } from '../../../../src/replica/blocks/validator-sets.ts';
 import { ByteWriter, fromHex, toHex } from '../../../../src/codec/index.ts';
-import { checkStore, openStoreForReading } from '../../../../src/store/index.ts';
-import { numberKey } from '../../../../src/store/lmdb/key.ts';
+import { checkStore, openStoreForReading } from '../../../../src/db/index.ts';
+import { numberKey } from '../../../../src/db/lmdb/key.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash, Height } from '../../../../src/types/brand.ts';
 import { changeOf, genesisOf, TestChain } from '../../app/test-chain.ts';

@@ -13,9 +13,9 @@ import { openConsensusLog } from '../../../../src/replica/tendermint/consensus-l
 import { messageKind } from '../../../../src/replica/tendermint/inbox.ts';
 import type { ExecutedBlock } from '../../../../src/ports/application.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
-import { frameHeaderBytes } from '../../../../src/store/wal/frame.ts';
-import { segmentName } from '../../../../src/store/wal/segments.ts';
-import { openStore, openWal, type CommittedBlock } from '../../../../src/store/index.ts';
+import { frameHeaderBytes } from '../../../../src/db/wal/frame.ts';
+import { segmentName } from '../../../../src/db/wal/segments.ts';
+import { openStore, openWal, type CommittedBlock } from '../../../../src/db/index.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
 import { alone, genesisOf, signerOf, TestChain } from '../../app/test-chain.ts';

@@ -8,7 +8,7 @@ import { BlockApplier } from '../../../../src/replica/ordering/block-applier.ts'
 import { Mempool } from '../../../../src/replica/pool/mempool.ts';
 import { BlockExchange } from '../../../../src/replica/tendermint/block-exchange.ts';
 import { Engine } from '../../../../src/replica/tendermint/engine.ts';
-import type { CommittedBlock } from '../../../../src/store/index.ts';
+import type { CommittedBlock } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
 import { quietLogger } from '../../../sim/world/quiet.ts';

@@ -8,7 +8,7 @@ import { decodeTransaction, signTransaction, transactionHash } from '../../../..
 import { RecordService, SPOOL_BOUNDS_DEFAULT, type SpoolBounds } from '../../../../webhook/ledger/record-service.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
 import type { RecordOutcome } from '../../../../src/ports/record-ledger.ts';
-import { Spool } from '../../../../src/store/index.ts';
+import { Spool } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { RecordedChange, SpooledRecordPayload } from '../../../../src/modules/admission/types.ts';
 import { alone, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../../app/test-chain.ts';

@@ -2,9 +2,9 @@ import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openStore, openStoreForReading } from '../../../src/store/index.ts';
-import { storeFailure } from '../../../src/store/lmdb/failure.ts';
-import { schemaWrite } from '../../../src/store/lmdb/migration.ts';
+import { openStore, openStoreForReading } from '../../../src/db/index.ts';
+import { storeFailure } from '../../../src/db/lmdb/failure.ts';
+import { schemaWrite } from '../../../src/db/lmdb/migration.ts';
 import { blockOf, chain, opened, temporaryFolder } from './fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 

@@ -1,6 +1,6 @@
 // Stores and erases bodies until it is killed, while it commits blocks; prints the text of each body and the height of each durable block.
 import { writeSync } from 'node:fs';
-import { openStore } from '../../../src/store/index.ts';
+import { openStore } from '../../../src/db/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { blockOf, hashOf } from './block-fixture.ts';
 

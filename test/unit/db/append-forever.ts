@@ -1,6 +1,6 @@
 // Appends records to a log until it is killed, several at a time; prints the number of each durable one.
 import { writeSync } from 'node:fs';
-import { openWal } from '../../../src/store/index.ts';
+import { openWal } from '../../../src/db/index.ts';
 
 const [dir = '', mode = 'create'] = process.argv.slice(2);
 const segmentBytes = 64 * 1024;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import fc from 'fast-check';
 import { leafBytes } from '../../../src/ledger/index.ts';
-import { decodeLeaf, encodeLeaf } from '../../../src/store/lmdb/leaf-record.ts';
+import { decodeLeaf, encodeLeaf } from '../../../src/db/lmdb/leaf-record.ts';
 import { mutationLine } from './real-chain.ts';
 
 function leafOf(number: number): Uint8Array {

@@ -2,13 +2,13 @@ import { beforeAll, afterAll, describe, expect, test } from 'vitest';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkStore, openStore, openStoreForReading, type Problem } from '../../../src/store/index.ts';
-import { hashKey, indexPrefix, nodeKey, numberKey, stateBucketKey, withLeaf } from '../../../src/store/lmdb/key.ts';
+import { checkStore, openStore, openStoreForReading, type Problem } from '../../../src/db/index.ts';
+import { hashKey, indexPrefix, nodeKey, numberKey, stateBucketKey, withLeaf } from '../../../src/db/lmdb/key.ts';
 import { chain, hashOf, temporaryFolder } from './fixture.ts';
 import { ledgerFunctions } from '../../../src/replica/blocks/ledger-functions.ts';
 import { RealChain } from './real-chain.ts';
-import type { Store } from '../../../src/store/index.ts';
-import type { Write } from '../../../src/store/lmdb/table.ts';
+import type { Store } from '../../../src/db/index.ts';
+import type { Write } from '../../../src/db/lmdb/table.ts';
 
 const heights = 6;
 /** Two transactions and the block leaf each. */

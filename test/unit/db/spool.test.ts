@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Spool } from '../../../src/store/index.ts';
+import { Spool } from '../../../src/db/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { SimulatedDisk } from './wal/simulated-disk.ts';
 

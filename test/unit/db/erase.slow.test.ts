@@ -2,8 +2,8 @@ import { hash, randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { copyStore, openStoreForReading, type Store } from '../../../src/store/index.ts';
-import { encodeBody } from '../../../src/store/lmdb/body-record.ts';
+import { copyStore, openStoreForReading, type Store } from '../../../src/db/index.ts';
+import { encodeBody } from '../../../src/db/lmdb/body-record.ts';
 import { blockOf, chain, hashOf, opened, temporaryFolder } from './fixture.ts';
 import { runAndKill } from './killed-child.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import fc from 'fast-check';
-import { frameLength, readFrame, writeFrame, type Expected } from '../../../../src/store/wal/frame.ts';
+import { frameLength, readFrame, writeFrame, type Expected } from '../../../../src/db/wal/frame.ts';
 
 const logId = new Uint8Array(16).fill(7);
 const identity = { logId, segment: 5, sequence: 42, epoch: 3 };

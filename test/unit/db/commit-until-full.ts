@@ -1,6 +1,6 @@
 // Commits blocks until the disk (here: the limit of a file's size) is full; prints the result as one line of JSON.
 import { setImmediate } from 'node:timers/promises';
-import { openStore } from '../../../src/store/index.ts';
+import { openStore } from '../../../src/db/index.ts';
 import { blockOf } from './block-fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 

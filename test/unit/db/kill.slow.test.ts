@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { openWal } from '../../../src/store/index.ts';
+import { openWal } from '../../../src/db/index.ts';
 import { blockOf, chain, opened, temporaryFolder } from './fixture.ts';
 import { killUnread, runAndKill } from './killed-child.ts';
 

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from '../../../../src/store/wal/disk.ts';
+import type { Disk, DiskFile } from '../../../../src/db/wal/disk.ts';
 
 const sectorBytes = 512;
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { migrate, schemaOf, schemaWrite, type Migration } from '../../../src/store/lmdb/migration.ts';
-import { nameKey } from '../../../src/store/lmdb/key.ts';
-import { buckets, reservedNumbers } from '../../../src/store/lmdb/bucket-registry.ts';
-import { Table } from '../../../src/store/lmdb/table.ts';
+import { migrate, schemaOf, schemaWrite, type Migration } from '../../../src/db/lmdb/migration.ts';
+import { nameKey } from '../../../src/db/lmdb/key.ts';
+import { buckets, reservedNumbers } from '../../../src/db/lmdb/bucket-registry.ts';
+import { Table } from '../../../src/db/lmdb/table.ts';
 import { temporaryFolder } from './fixture.ts';
 
 const word = nameKey('meta', 'word');

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { openStore, type Store } from '../../../src/store/index.ts';
+import { openStore, type Store } from '../../../src/db/index.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 
 export * from './block-fixture.ts';

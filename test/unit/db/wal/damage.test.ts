@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readLog } from '../../../../src/store/wal/replay.ts';
+import { readLog } from '../../../../src/db/wal/replay.ts';
 import { appendAll, dir, open, record, segmentPath, slotsPath, texts, withFlip, writtenLog } from './fixture.ts';
 import { SimulatedDisk } from './simulated-disk.ts';
 

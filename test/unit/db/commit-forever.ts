@@ -1,6 +1,6 @@
 // Commits blocks until it is killed, several at a time; prints the height of each durable one.
 import { writeSync } from 'node:fs';
-import { openStore } from '../../../src/store/index.ts';
+import { openStore } from '../../../src/db/index.ts';
 import { blockOf } from './block-fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 

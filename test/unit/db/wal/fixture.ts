@@ -1,5 +1,5 @@
-import { openWal } from '../../../../src/store/wal/open.ts';
-import { segmentName } from '../../../../src/store/wal/segments.ts';
+import { openWal } from '../../../../src/db/wal/open.ts';
+import { segmentName } from '../../../../src/db/wal/segments.ts';
 import { SimulatedDisk, type Plan } from './simulated-disk.ts';
 import type { WalReplay, WriteAheadLog } from '../../../../src/ports/log-file.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { openWal } from '../../../../src/store/wal/open.ts';
+import { openWal } from '../../../../src/db/wal/open.ts';
 import { chooserOf, SimulatedDisk, type Choose } from './simulated-disk.ts';
 import type { WalReplay } from '../../../../src/ports/log-file.ts';
 

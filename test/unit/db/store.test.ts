@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import fc from 'fast-check';
-import { openStoreForReading } from '../../../src/store/index.ts';
-import { hashKey } from '../../../src/store/lmdb/key.ts';
+import { openStoreForReading } from '../../../src/db/index.ts';
+import { hashKey } from '../../../src/db/lmdb/key.ts';
 import { blockOf, chain, hashOf, minuteOf, opened, temporaryFolder } from './fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 

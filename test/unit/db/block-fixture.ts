@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { CommittedBlock } from '../../../src/store/index.ts';
+import type { CommittedBlock } from '../../../src/db/index.ts';
 import type { Sha256 } from '../../../src/ports/crypto.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 

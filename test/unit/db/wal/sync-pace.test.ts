@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { SyncPace } from '../../../../src/store/wal/sync-pace.ts';
+import { SyncPace } from '../../../../src/db/wal/sync-pace.ts';
 
 /** A pace with a simulated clock, on which a sync takes the given time. */
 function paced(): {

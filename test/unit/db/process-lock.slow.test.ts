@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openStore } from '../../../src/store/index.ts';
-import { mayRun, type Holder } from '../../../src/store/lmdb/lock-holder.ts';
+import { openStore } from '../../../src/db/index.ts';
+import { mayRun, type Holder } from '../../../src/db/lmdb/lock-holder.ts';
 import { chain, opened, temporaryFolder } from './fixture.ts';
 
 const holderOf = (dir: string): Holder => JSON.parse(readFileSync(join(dir, 'lock'), 'utf8')) as Holder;

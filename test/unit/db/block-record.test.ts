@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import fc from 'fast-check';
-import { decodeBlock, encodeBlock } from '../../../src/store/lmdb/block-record.ts';
+import { decodeBlock, encodeBlock } from '../../../src/db/lmdb/block-record.ts';
 import { blockOf, certificateOf } from './fixture.ts';
 
 test('a block is stored without its transactions and its certificate, and assembled again', () => {

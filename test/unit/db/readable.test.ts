@@ -10,10 +10,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { copyStore, openStore, openStoreForReading } from '../../../src/store/index.ts';
-import type { Database } from '../../../src/store/lmdb/database.ts';
-import { looksCut, requireReadable } from '../../../src/store/lmdb/readable.ts';
-import { Table } from '../../../src/store/lmdb/table.ts';
+import { copyStore, openStore, openStoreForReading } from '../../../src/db/index.ts';
+import type { Database } from '../../../src/db/lmdb/database.ts';
+import { looksCut, requireReadable } from '../../../src/db/lmdb/readable.ts';
+import { Table } from '../../../src/db/lmdb/table.ts';
 import { chain, temporaryFolder } from './fixture.ts';
 
 const PAGE = 4_096;

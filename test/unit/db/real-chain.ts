@@ -13,7 +13,7 @@ import {
 } from '../../../src/ledger/index.ts';
 import { canonicalJson, encodeEnvelope, toHex, utf8Encode } from '../../../src/codec/index.ts';
 import { hashOf, sha256 } from './block-fixture.ts';
-import type { CommittedBlock, Store } from '../../../src/store/index.ts';
+import type { CommittedBlock, Store } from '../../../src/db/index.ts';
 import type { BlockHeader, Certificate } from '../../../src/types/chain.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../src/types/brand.ts';
 
