@@ -5,11 +5,12 @@ const pure = ['types', 'errors', 'math', 'codec', 'ports'];
 const chain = ['schema', 'ledger', 'machine', 'modules'];
 const plain = [...pure, 'crypto', ...chain];
 /**
- * For each folder, the folders that it may import. `src/` is omitted. A subfolder that has its own entry counts as a separate folder. `src/node` and
- * the tests may import everything.
+ * For each folder, the folders that it may import. `src/` is omitted. A subfolder that has its own entry counts as a separate folder. A folder
+ * without an entry may import no other.
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'version.ts': [],
+  'heap.ts': [],
   types: [],
   errors: ['types'],
   math: [],
@@ -69,11 +70,20 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...[...plain, 'vote-formats.ts', 'files', 'db', 'net', 'config', 'etcd/ports.ts', 'etcd/state'],
     ...['replica', 'replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing', 'replica/tendermint'],
   ],
+  // Never `observer`: a more lenient detector would weaken what the store enforces.
+  etcd: [
+    ...[...plain, 'change', 'governance', 'api', 'files', 'pki', 'kube', 'net', 'db', 'config', 'views'],
+    ...['replica', 'replica/signing', 'etcd/ports.ts', 'etcd/state', 'etcd/replica'],
+  ],
   operate: [
     ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'db', 'net', 'config'],
     ...['replica/blocks', 'replica/signing', 'etcd/replica', 'version.ts'],
   ],
+  // It holds keys and trusts no node, so it loads no part of one.
+  plugin: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'config', 'heap.ts', 'version.ts'],
 };
+/** The composition roots, and what is no part of the product. */
+const mayImportAll = ['node', 'cmd', 'manifests', 'test', 'tools'];
 const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'app'];
 /** Folders of the plugin: each may import those before it. The files directly in the plugin's folder come last. */
 const pluginFolders = [
@@ -114,9 +124,7 @@ const pluginFolders = [
 ];
 /** The one exception: this table names the `review-*.ts` of every subject. */
 const pluginViews = 'cmd/kubectl-chain/config/change-views.ts';
-/** Folders that the plugin never loads, because it holds keys and trusts no node. */
-const notForPlugin = ['app', 'db', 'net', 'replica', 'views', 'observer', 'operate', 'broker', 'sentry', 'node'];
-/** Except for `founding` and `trial`, which create the keys of nodes and a genesis. */
+/** `founding` and `trial` may import these, to create the keys of nodes and a genesis. */
 const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 
 const importPattern =
@@ -128,6 +136,7 @@ export function importsOf(text: string): string[] {
 
 /** Folder that a file belongs to: `src/codec/x.ts` is in `codec`, `webhook/steps/x.ts` in `webhook`. */
 function folderOf(path: string): string {
+  if (path.startsWith('cmd/kubectl-chain')) return 'plugin';
   // These files of a module are below the ledger, which decodes transactions with them.
   const role = /^src\/modules\/(?:[^/]+\/)?(types|errors|formats)\.ts$/.exec(path)?.[1];
   if (role !== undefined) return role === 'formats' ? 'schema' : role;
@@ -152,8 +161,8 @@ function isUpwards(path: string, file: string): boolean {
 
 export function wrongImports(path: string, text: string): string[] {
   const folder = folderOf(path);
-  const isPlugin = path.startsWith('cmd/kubectl-chain');
-  const allowed = mayImport[folder];
+  if (mayImportAll.includes(folder)) return [];
+  const allowed = mayImport[folder] ?? [];
   return importsOf(text).flatMap((target) => {
     if (target.startsWith('node:') || !target.startsWith('.')) {
       return pureFolders.includes(folder) && target.startsWith('node:')
@@ -164,11 +173,8 @@ export function wrongImports(path: string, text: string): string[] {
     const other = folderOf(file);
     if (/^cmd\/kubectl-chain\/(founding|trial)\//.test(path) && foundersFiles.includes(file)) return [];
     if (path === 'webhook/failover-main.ts' && file === 'cmd/chain-node.ts') return [];
-    if (isPlugin && isUpwards(path, file)) return [`${path} imports ${file}, which is above it`];
-    if (isPlugin) return notForPlugin.includes(other) ? [`${path} is the plugin and imports ${other}`] : [];
-    // Otherwise a more lenient detector would weaken what the store enforces.
-    if (path.startsWith('src/etcd/') && other === 'observer') return [`${path} imports ${other}`];
-    if (allowed === undefined || other === folder || allowed.includes(other)) return [];
+    if (folder === 'plugin' && isUpwards(path, file)) return [`${path} imports ${file}, which is above it`];
+    if (other === folder || allowed.includes(other)) return [];
     return [`${path} imports ${other}`];
   });
 }

@@ -113,6 +113,9 @@ describe('each rule finds a planted violation', () => {
 
   it('an import against the direction', () => {
     expect(wrongImports('src/consensus/x.ts', "import { openStore } from '../db/index.ts';")).toHaveLength(1);
+    expect(wrongImports('src/unlisted/x.ts', "import { x } from '../db/index.ts';")).toHaveLength(1);
+    expect(wrongImports('src/etcd/admission/x.ts', "import { x } from '../../observer/x.ts';")).toHaveLength(1);
+    expect(wrongImports('cmd/kubectl-chain/x.ts', "import { x } from '../../src/replica/pool/x.ts';")).toHaveLength(1);
     expect(wrongImports('src/codec/x.ts', "import { readFileSync } from 'node:fs';")).toHaveLength(1);
     expect(wrongImports('src/replica/pool/x.ts', "import { x } from '../host.ts';")).toHaveLength(1);
     expect(wrongImports('webhook/steps/x.ts', "import { x } from '../ledger/admission.ts';")).toHaveLength(1);
