@@ -22,7 +22,12 @@ const UNAVAILABLE = 'ServiceUnavailable';
 const TOO_MANY = 'TooManyRequests';
 
 /** Refused by policy or votes: 403, so that no client retries. An eviction that waits for an earlier one gets 429: `kubectl drain` retries it every 5 s. */
-export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome: Refused, passing?: string): Answer {
+export function refusedAnswer(
+  { attributes, digest }: ChangeAttestation,
+  outcome: Refused,
+  passing?: string,
+  hints: readonly string[] = [],
+): Answer {
   const { code, proposal, counts, otherApproved, previous = null, binding, leaseMs, height, leaf } = outcome;
   const shownDigest = boundDigest(digest, binding ?? 'diff');
   const annotations = annotationsOf({ proposal: proposal?.id ?? null, digest: shownDigest, height, leaf });
@@ -31,7 +36,7 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
     const message = linesOf(
       `${changeTitle(attributes)} ${why} (${code}).`,
       registry[code].remedy,
-      ...(outcome.brake ? [] : exemptionHint(attributes, null, leaf)),
+      ...(outcome.brake ? [] : [...exemptionHint(attributes, null, leaf), ...hints]),
     );
     return refusal(403, FORBIDDEN, message, [cause(code, changeTitle(attributes), '')], {
       outcome: 'refused',
@@ -62,6 +67,7 @@ export function refusedAnswer({ attributes, digest }: ChangeAttestation, outcome
     ...(commands.length === 0 ? [freeText(leaseMs) ?? registry[code].remedy] : []),
     ...(passing === undefined || proposal.state !== 'OPEN' ? [] : [passing]),
     ...exemptionHint(attributes, proposal, leaf),
+    ...(proposal.state === 'OPEN' ? hints : []),
   ];
   const causes = [
     cause(code, changeTitle(attributes), ''),

@@ -39,6 +39,7 @@ import { cometAt, setAtComet } from '../modules/engine/heights.ts';
 import { enginePeriods, nextEngine } from '../modules/engine/periods.ts';
 import { cometNodes } from '../modules/engine/report.ts';
 import { permissionOf, type Permission } from '../modules/admission/permission.ts';
+import { openAccesses } from '../modules/access/access.ts';
 
 /** The data of the application that reads need; `docs` and `timeMs` are those of the last committed block. */
 export interface Committed {
@@ -190,6 +191,7 @@ function emergencies(docs: DocumentReader, timeMs: number): ReturnType<LedgerRea
   return {
     brake: brakesOf(docs).filter(({ untilMs }) => timeMs < untilMs).length,
     breakglass: breakGlasses.filter(({ open }) => open !== null).length,
+    access: openAccesses(docs, timeMs).length,
     ratification: unratified.length - overdue,
     overdue,
   };
@@ -205,6 +207,7 @@ function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: 
   if (status.kind === 'valid-result')
     return status.isAdopted ? { kind: 'adopted' } : { kind: 'approved', proposal: status.proposal };
   if (status.kind === 'usable') return { kind: 'approved', proposal: status.proposal.id };
+  if (status.kind === 'access') return { kind: 'access', proposal: status.access.proposal };
   if (status.kind === 'braked') return { kind: 'braked', brake: status.brake };
   if (status.kind === 'emergency') return { kind: 'emergency', org: status.org };
   const matched = matchedPolicies(readPolicies(docs), attributes);

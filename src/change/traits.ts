@@ -17,7 +17,12 @@ const NAME_LABELS = ['kubernetes.io/metadata.name', 'name'];
 export function traitsOf(
   target: Target,
   sides: readonly (JsonObject | null)[],
-): Pick<ChangeAttributes, 'secretType' | 'trait' | 'owner'> {
+): Pick<ChangeAttributes, 'secretType' | 'trait' | 'owner' | 'scaleTo'> {
+  if (target.subresource === 'scale') {
+    // A Scale omits zero replicas.
+    const scaleTo = at(sides[1] ?? undefined, 'spec', 'replicas') ?? 0;
+    return typeof scaleTo === 'number' && Number.isSafeInteger(scaleTo) && scaleTo >= 0 ? { scaleTo } : {};
+  }
   // The object of another subresource, such as an Eviction, has whatever metadata its sender likes.
   const owner =
     ['', 'status'].includes(target.subresource) && target.resource !== 'bindings' ? customOwnerOf(sides) : undefined;
@@ -48,8 +53,9 @@ function traitsOfKind(
 
 /** Whether the objects show what the attributes state. Only the cluster can show that an evicted Pod is replaced. */
 export function hasStatedTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): boolean {
-  const { secretType, trait, owner } = traitsOf(attributes, sides);
+  const { secretType, trait, owner, scaleTo } = traitsOf(attributes, sides);
   return (
+    [undefined, scaleTo].includes(attributes.scaleTo) &&
     [undefined, owner].includes(attributes.owner) &&
     [undefined, secretType].includes(attributes.secretType) &&
     [undefined, isEviction(attributes) ? 'replaced-pod' : trait].includes(attributes.trait)

@@ -4,6 +4,7 @@ import { isChainError } from '../errors/chain-error.ts';
 import { openDescriptor, type NodeDescriptor } from '../ledger/descriptor.ts';
 import type { ConfigChange } from '../types/config-change.ts';
 import { versionActivatedBy } from './upgrade-marks.ts';
+import type { AccessGrant } from '../modules/access/types.ts';
 
 /** Undefined if it is not valid. */
 export function descriptorIn(line: string): NodeDescriptor | undefined {
@@ -52,6 +53,8 @@ export function configTitle(change: ConfigChange): string {
       return `${change.untilMs === 0 ? 'release the brake of' : 'extend the brake of'} ${change.org}`;
     case 'breakglass-ratify':
       return `accept what ${change.org} changed without votes (breakglass/${change.id}): records ${change.uses.join(', ')}`;
+    case 'access-grant':
+      return `access for ${change.org}/${change.member} in ${change.namespaces.join(', ')}`;
     case 'tickets-put':
       return `${change.count} tickets for ${change.org}/${change.member}: changes while the chain has no quorum`;
     case 'finding-ratify':
@@ -70,4 +73,13 @@ export function configTitle(change: ConfigChange): string {
     case 'config-policy-put':
       return change.type;
   }
+}
+
+/** "exec, scale (1 to 10 replicas) in shop on production" */
+export function accessText({ verbs, replicas, names, namespaces, cluster }: AccessGrant): string {
+  const allowed = verbs.map((verb) =>
+    verb === 'scale' ? `scale (${replicas?.min} to ${replicas?.max} replicas)` : verb,
+  );
+  const only = names === undefined ? '' : `, only for the names ${names.join(', ')}`;
+  return `${allowed.join(', ')} in ${namespaces.join(', ')} on ${cluster}${only}`;
 }

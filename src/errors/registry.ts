@@ -23,6 +23,7 @@ import { baselineErrors } from '../modules/baselines/errors.ts';
 import { gapErrors } from '../modules/gaps/errors.ts';
 import { clockErrors } from '../modules/clock/errors.ts';
 import { committeeErrors } from '../modules/committee/errors.ts';
+import { accessErrors } from '../modules/access/errors.ts';
 import { emergencyErrors } from '../modules/emergency/errors.ts';
 import { engineErrors } from '../modules/engine/errors.ts';
 import { findingsErrors } from '../modules/findings/errors.ts';
@@ -49,6 +50,7 @@ export const registry = {
   ...baselineErrors,
   ...committeeErrors,
   ...emergencyErrors,
+  ...accessErrors,
   ...engineErrors,
   ...findingsErrors,
   ...meteringErrors,

@@ -8,6 +8,7 @@ import type { Tariff } from '../modules/metering/types.ts';
 import type { PolicySpec } from '../governance/policy.ts';
 import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from './domain-hash.ts';
+import type { AccessGrant } from '../modules/access/types.ts';
 
 /**
  * The value for `replaces` of a configuration change (compare-and-swap): it identifies the version that was read before the vote. A policy is
@@ -24,6 +25,7 @@ export function versionHash(
     | ExpectedHook
     | Validator
     | Brake
+    | AccessGrant
     | Amendment
     | Tariff,
 ): Hash {

@@ -1,4 +1,5 @@
 /** The formats of all modules: what every reader of the log loads. */
+export * as access from './access/formats.ts';
 export * as admission from './admission/formats.ts';
 export * as amendments from './amendments/formats.ts';
 export * as baselines from './baselines/formats.ts';

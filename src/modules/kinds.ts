@@ -1,4 +1,5 @@
 /** The rules of all modules: what a node executes. */
+export * as access from './access/kinds.ts';
 export * as admission from './admission/kinds.ts';
 export * as amendments from './amendments/kinds.ts';
 export * as baselines from './baselines/kinds.ts';

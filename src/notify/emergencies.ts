@@ -4,9 +4,9 @@ import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Organisation } from '../types/chain.ts';
 import type { Brake, BreakGlass } from '../modules/emergency/types.ts';
-import type { Json } from '../types/json.ts';
-import type { Notice, NoticeReader } from './notices.ts';
+import { notice, type Notice, type NoticeReader } from './notices.ts';
 import { escapeForChat } from './escape.ts';
+import { accessNotices } from './access.ts';
 
 /** The last event about an act, when the state has nothing more of it. */
 const ENDS: { readonly [kind: string]: readonly [eventType: string, text: string] } = {
@@ -25,6 +25,7 @@ export function emergenciesOf(reader: NoticeReader, own: OrgId, nowMs: number): 
   return new Map([
     ...brakes.filter(({ untilMs }) => nowMs < untilMs).map(brakeNotice),
     ...orgs.flatMap((org) => [...breakGlassNotices(reader, org, own), ...keyNotices(reader, org)]),
+    ...accessNotices(reader),
   ]);
 }
 
@@ -79,13 +80,4 @@ function keyNotices(reader: NoticeReader, org: OrgId): readonly [string, Notice]
       ? [[`key/${org}/${key.slice(0, 16)}`, notice('frozen', text, 'members', { org, member: name })]]
       : [];
   });
-}
-
-function notice(eventType: string, text: string, command: string, data: { readonly [field: string]: Json }): Notice {
-  const run = `kubectl chain ${command}`;
-  return {
-    eventType,
-    isLast: false,
-    message: () => ({ text: `${text}. Run: ${run}`, data: { ...data, command: run } }),
-  };
 }

@@ -140,3 +140,18 @@ function aboutFinding(finding: Finding): Message {
     data: { id, cluster, type: kind, subject, state, command },
   };
 }
+
+/** A notice that ends with the command to run. */
+export function notice(
+  eventType: string,
+  text: string,
+  command: string,
+  data: { readonly [field: string]: Json },
+): Notice {
+  const run = `kubectl chain ${command}`;
+  return {
+    eventType,
+    isLast: false,
+    message: () => ({ text: `${text}. Run: ${run}`, data: { ...data, command: run } }),
+  };
+}

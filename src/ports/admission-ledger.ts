@@ -74,6 +74,8 @@ export type AdmissionOutcome =
 export type Evaluation =
   | { readonly kind: 'unmatched' }
   | { readonly kind: 'approved'; readonly proposal: number }
+  /** This proposal has granted the user access for an incident. */
+  | { readonly kind: 'access'; readonly proposal: number }
   /** It leads to a baseline. */
   | { readonly kind: 'adopted' }
   | { readonly kind: 'braked'; readonly brake: Brake }

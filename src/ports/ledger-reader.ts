@@ -77,8 +77,8 @@ export interface LedgerReader {
   isErased(body: Hash): boolean;
   /** The latest time until which an earlier request reserves the approval of this change (milliseconds); null if none does. */
   leaseOf(change: AttestedChange): number | null;
-  /** How many brakes and break-glasses are in effect, and how many uses of a break-glass wait for a decision, or have waited too long. */
-  emergencies(): Readonly<Record<'brake' | 'breakglass' | 'ratification' | 'overdue', number>>;
+  /** How many brakes, break-glasses and accesses are in effect, and how many uses of a break-glass wait for a decision, or have waited too long. */
+  emergencies(): Readonly<Record<'brake' | 'breakglass' | 'access' | 'ratification' | 'overdue', number>>;
   /** For each organisation, when the oldest vote began that still needs its ballot; null if none does. */
   askedSince(): ReadonlyMap<OrgId, number | null>;
   /** Proposals that can still change, oldest first. */

@@ -42,7 +42,7 @@ export function createMetrics() {
     transactions: counter('transactions_total', 'Transactions in committed blocks'),
     emergencies: gauge(
       'emergencies',
-      'Each `brake` and `breakglass` in effect, each `ratification` that waits for votes, and those that are `overdue`',
+      'Each `brake`, `breakglass` and `access` in effect, each `ratification` that waits for votes, and those that are `overdue`',
       ['kind'] as const,
     ),
     voteWait: gauge(

@@ -45,6 +45,7 @@ const ofChange = {
   pathsTruncated: z.boolean(),
   secretType: z.exactOptional(name),
   owner: z.exactOptional(name),
+  scaleTo: z.exactOptional(count),
   trait: z.exactOptional(z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects'])),
 };
 /** In app versions before 4 there are no conditions. */

@@ -79,6 +79,8 @@ export const SCOPE_ENTRIES_MAX = 16;
 export const SCOPE_LIST_MAX = 16;
 export const EMERGENCY_REASON_MAX = 500;
 export const EMERGENCY_MS_MAX = 3_600_000;
+/** One shift. A longer incident needs another vote. */
+export const ACCESS_MS_MAX = 8 * 3_600_000;
 export const BREAK_GLASS_USES_MAX = 20;
 /** Reviews of one change that are one use. `kubectl drain` asks every five seconds. */
 export const REVIEWS_PER_USE_MAX = 16;

@@ -43,6 +43,8 @@ export interface ChangeAttributes {
   readonly trait?: Trait;
   /** `Kind.group` of the custom resource that owns the object, both before and after the change. From app version 8 on. */
   readonly owner?: string;
+  /** The replicas that a write of the subresource `scale` asks for. From app version 8 on. */
+  readonly scaleTo?: number;
 }
 
 /** One hash for each binding mode. For CREATE and CONNECT `diff` and `strict` cover the same content. */

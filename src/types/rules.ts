@@ -62,6 +62,8 @@ export const SINCE_VERSION = {
   separateFindings: 8,
   /** A policy can have the store refuse what controllers did not make from a template. */
   enforcedTemplates: 8,
+  /** Access for an incident, and the attribute `scaleTo` that its bounds need. */
+  access: 8,
   /** In the store, an exempt ServiceAccount may use any API server, and a refused write spends no break-glass. */
   storeUsers: 8,
 } as const;

@@ -16,7 +16,7 @@ export type Decision = 'ADMITTED' | 'RECORDED' | 'REFUSED' | 'WAITING' | 'DONE' 
  */
 export interface TxResult {
   readonly decision: Decision;
-  /** Registry code with the reason; 'OK' for DONE, and for ADMITTED unless a policy that only warns would have refused it, or break-glass admitted it. */
+  /** Registry code with the reason; 'OK' for DONE, and for ADMITTED unless a policy that only warns would have refused it, or break-glass, an access or a baseline admitted it. */
   readonly code: string;
   /** The proposal, or null. */
   readonly proposal: number | null;

@@ -3,4 +3,5 @@
 import './operations/service-bindings.ts';
 // Expects that no finding ever existed.
 import './operations/rotation.ts';
+import './operations/access.ts';
 import './operations/emergency.ts';

@@ -11,6 +11,7 @@ import type { AttestedChange } from '../../src/change/index.ts';
 import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
 import type { Step } from './step.ts';
+import { accessHint } from '../access-hint.ts';
 
 /** Submits the change and waits. It is allowed only if a block admitted it, a quorum has signed receipts for it, or, without a quorum, a ticket covers it. */
 export const decide: Step = async ({ review: { change }, deadlineMs }, { ledger }) => {
@@ -28,7 +29,7 @@ export function answerOf(
     case 'admitted':
       return admittedAnswer(attestation, outcome, ledger.warnedBy(attestation.attributes));
     case 'refused':
-      return refusedAnswer(attestation, outcome, passing);
+      return refusedAnswer(attestation, outcome, passing, accessHint(attestation, ledger.appVersion()));
     case 'unknown':
       return unknownAnswer(attestation, outcome);
     case 'unavailable':

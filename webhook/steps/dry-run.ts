@@ -22,6 +22,14 @@ export const dryRun: Step = ({ review: { change } }, { ledger }) => {
           ...warned,
         ],
       };
+    case 'access':
+      return {
+        outcome: 'dry-run',
+        warnings: [
+          `kubectl-chain: ${changeTitle(attributes)} is allowed by the access of proposal/${evaluation.proposal}`,
+          ...warned,
+        ],
+      };
     case 'adopted':
       return {
         outcome: 'dry-run',

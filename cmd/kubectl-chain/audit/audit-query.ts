@@ -22,6 +22,7 @@ import type { ListOptions } from '../output/options.ts';
 import { isTable } from '../output/print.ts';
 import { proposalNumber } from '../proposals/proposal.ts';
 import {
+  ACCESS,
   ADOPTED,
   BREAK_GLASS,
   isBookkeeping,
@@ -121,7 +122,7 @@ export async function queryOf(session: Session, words: readonly string[], option
 /** The decision that the log has for one that `audit` shows. */
 function recordedDecision(shown: string | undefined): string | undefined {
   if (shown === NO_QUORUM) return 'RECORDED';
-  return shown === ADOPTED || shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
+  return shown === ACCESS || shown === ADOPTED || shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
 }
 
 const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): boolean =>

@@ -19,6 +19,7 @@ import { reviewConfigPolicy, reviewParams } from '../parameters/review-params.ts
 import { reviewUpgrade } from '../parameters/review-upgrade.ts';
 import { reviewPolicyWithHoles } from '../policies/review-coverage.ts';
 import { reviewStore } from '../store/review-store.ts';
+import { reviewAccess } from '../emergency/review-access.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (
@@ -55,6 +56,7 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'correction-put': reviewCorrection,
   'store-put': (_context, change) => reviewStore(change),
   'engine-set': reviewEngine,
+  'access-grant': reviewAccess,
   'brake-set': reviewBrake,
   'breakglass-ratify': reviewBreakGlass,
   'tickets-put': (_context, change) => reviewTickets(change),

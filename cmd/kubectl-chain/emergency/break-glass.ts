@@ -1,11 +1,7 @@
-import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem } from '../../../src/governance/emergency.ts';
-import { userBindingKey, userBindingsKey } from '../../../src/machine/state-keys.ts';
-import type { UserBinding } from '../../../src/types/chain.ts';
 import { freshNonce, identityOf, signAndSubmit } from '../chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../chain/session.ts';
-import { listedDocuments } from '../chain/state-documents.ts';
 import { scopesOf, scopeText } from '../cluster/scope.ts';
 import { humanDuration } from '../output/age.ts';
 import type { SigningOptions } from '../output/options.ts';
@@ -13,6 +9,7 @@ import { printOutcome } from '../output/outcome.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { boundUsers, incidentOption } from './incident.ts';
 
 const hourMs = 3_600_000;
 const usesMax = 20;
@@ -34,11 +31,7 @@ export async function openBreakGlass(
   const match = scopesOf(words, options.namespace);
   const problem = scopeProblem(match);
   if (problem !== undefined) throw new ChainError('CLI_USAGE', { problem: `break-glass: ${problem}` });
-  const incident = (options.incident ?? '').trim();
-  if (incident === '' || incident.length > 500 || /\p{Cc}/u.test(incident))
-    throw new ChainError('CLI_USAGE', {
-      problem: 'name the incident, in one line of at most 500 characters: --incident INC-7',
-    });
+  const incident = incidentOption('--incident', options.incident);
   const forMs = durationOption('--for', options.for, hourMs);
   if (forMs < 1 || forMs > hourMs) throw new ChainError('CLI_USAGE', { problem: `--for ${options.for}: at most 1h` });
   const uses = Number(options.uses ?? usesDefault);
@@ -48,14 +41,7 @@ export async function openBreakGlass(
     const identity = await identityOf(session, options);
     const { org, member } = identity;
     const cluster = await clusterNameOf(session);
-    const bindings = await listedDocuments<UserBinding>(session.reader, userBindingsKey(cluster), (user) =>
-      userBindingKey(nativeBackend.sha256, cluster, user),
-    );
-    const users = bindings.filter((one) => one.org === org && one.member === member.name).map(({ user }) => user);
-    if (users.length === 0)
-      throw new ChainError('CLI_USAGE', {
-        problem: `no Kubernetes user of cluster ${cluster} belongs to ${org}/${member.name}: kubectl chain propose binding`,
-      });
+    const users = await boundUsers(session, cluster, identity);
     const what = `up to ${uses} changes of ${scopeText(match)} on cluster ${cluster} without votes for ${humanDuration(forMs)}`;
     const who = `${org}/${member.name} (Kubernetes user ${users.map(printable).join(', ')})`;
     if (options.dryRun === true)

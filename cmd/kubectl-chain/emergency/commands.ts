@@ -35,6 +35,27 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     run: async (terminal, _words, options) => (await import('./brake.ts')).proposeBrake(terminal, options),
   },
   {
+    usage: 'propose access',
+    description: 'ask for access for an incident: exec, port-forward, delete Pods, restart and scale, for a time',
+    examples: [
+      ['Ask for all of it in one namespace, for an hour', 'propose access -n shop --for 1h --reason INC-7'],
+      [
+        'Ask only to restart and scale one workload',
+        'propose access -n shop --allow restart,scale --name web --replicas 0-20 --reason INC-7',
+      ],
+    ],
+    flags: (command) =>
+      reviewFlags(signingFlags(command))
+        .option('-n, --namespace <namespace>', 'required: in this namespace; repeat for several', collect)
+        .option('--reason <text>', 'required: the incident, such as INC-7, shown to everybody')
+        .option('--for <duration>', 'how long from the deciding vote, at most 8h (default 1h); withdraw ends it early')
+        .option('--allow <verbs>', 'some of exec,port-forward,delete-pod,restart,scale (default: all)', collect)
+        .option('--name <pattern>', "only Pods and workloads of this name, such as 'web*'; repeat for several", collect)
+        .option('--replicas <min-max>', 'the bounds of scale (default 1-10)')
+        .option('--kube-user <name>', 'your Kubernetes user, if several are bound to you'),
+    run: async (terminal, _words, options) => (await import('./access.ts')).proposeAccess(terminal, options),
+  },
+  {
     usage: 'breakglass',
     description: 'emergency: change something without votes, on the log',
     examples: [

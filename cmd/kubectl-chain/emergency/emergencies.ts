@@ -4,6 +4,9 @@ import { BRAKES_KEY, breakGlassKey, TICKETS_KEY } from '../../../src/modules/eme
 import type { Brake, BreakGlass, Tickets } from '../../../src/modules/emergency/types.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { scopeText } from '../cluster/scope.ts';
+import { accessText } from '../../../src/client/config-title.ts';
+import { ACCESSES_KEY, accessKey } from '../../../src/modules/access/state-keys.ts';
+import type { Access } from '../../../src/modules/access/types.ts';
 
 /** What organisations do without votes now, and what of it the committee has not decided. Times are RFC 3339. */
 export interface EmergenciesJson {
@@ -23,6 +26,18 @@ export interface EmergenciesJson {
     readonly incident: string;
     readonly until: string;
     readonly usesLeft: number;
+  }[];
+  /** Open accesses for an incident. */
+  readonly access: readonly {
+    readonly proposal: number;
+    readonly org: string;
+    readonly member: string;
+    readonly user: string;
+    readonly cluster: string;
+    readonly scope: string;
+    readonly reason: string;
+    readonly until: string;
+    readonly uses: number;
   }[];
   readonly ratifications: readonly {
     readonly org: string;
@@ -58,11 +73,13 @@ const time = (ms: number): string => new Date(ms).toISOString();
 /** `values`: with `BRAKES_KEY` and `KEY.orgs`. */
 export async function emergencies(reader: ChainReader, values: State, nowMs: number): Promise<EmergenciesJson> {
   const orgs = documentOf<readonly string[]>(values, KEY.orgs) ?? [];
-  const state = await reader.state([TICKETS_KEY, ...orgs.map(breakGlassKey)]);
+  const state = await reader.state([TICKETS_KEY, ACCESSES_KEY, ...orgs.map(breakGlassKey)]);
   const glasses = orgs.flatMap((org) => {
     const found = documentOf<BreakGlass>(state.values, breakGlassKey(org));
     return found === undefined ? [] : [{ org, ...found }];
   });
+  const accessKeys = (documentOf<readonly string[]>(state.values, ACCESSES_KEY) ?? []).map(accessKey);
+  const accesses = accessKeys.length === 0 ? state : await reader.state(accessKeys);
   return {
     brakes: (documentOf<readonly Brake[]>(values, BRAKES_KEY) ?? [])
       .filter(({ untilMs }) => nowMs < untilMs)
@@ -74,6 +91,13 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
       const { member, cluster, match, incident, untilMs, usesLeft } = open;
       return [{ org, member, cluster, scope: scopeText(match), incident, until: time(untilMs), usesLeft }];
     }),
+    access: accessKeys
+      .flatMap((key) => documentOf<Access>(accesses.values, key) ?? [])
+      .filter(({ end, untilMs }) => end === undefined && nowMs < untilMs)
+      .map(({ proposal, grant, reason, untilMs, useCount: uses }) => {
+        const { org, member, user, cluster } = grant;
+        return { proposal, org, member, user, cluster, scope: accessText(grant), reason, until: time(untilMs), uses };
+      }),
     ratifications: glasses.flatMap(({ org, unratified }) =>
       unratified.map(({ id, member, incident, uses, proposal, isOverdue = false }) => {
         return { org, member, breakGlass: id, incident, records: uses, proposal, overdue: isOverdue };
@@ -116,7 +140,7 @@ export function brokenTicketLines({ tickets }: Pick<EmergenciesJson, 'tickets'>)
 }
 
 /** What everybody must see first. */
-export function emergencyLines({ brakes, breakGlass }: EmergenciesJson): readonly string[] {
+export function emergencyLines({ brakes, breakGlass, access }: EmergenciesJson): readonly string[] {
   return [
     ...brakes.map(
       ({ org, member, clusters, scope, reason, until }) =>
@@ -125,6 +149,10 @@ export function emergencyLines({ brakes, breakGlass }: EmergenciesJson): readonl
     ...breakGlass.map(
       ({ org, member, cluster, scope, incident, until, usesLeft }) =>
         `BREAK-GLASS of ${org}/${member} until ${until}: ${usesLeft} more changes of ${scope} on ${cluster} need no votes: ${incident}; to end it: kubectl chain breakglass close`,
+    ),
+    ...access.map(
+      ({ proposal, org, member, scope, reason, until, uses }) =>
+        `ACCESS of ${org}/${member} until ${until}: ${scope} (uses: ${uses}): ${reason}; to end it: kubectl chain withdraw ${proposal}`,
     ),
   ];
 }

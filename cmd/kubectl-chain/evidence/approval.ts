@@ -9,6 +9,7 @@ import type { Session } from '../chain/session.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from '../proposals/approved-object.ts';
 import { adoptedText } from './verify-baseline.ts';
+import { verbOf } from '../../../src/change/workloads/access-verbs.ts';
 
 export interface Approval {
   /** The proposal that approved the object; null if it needed no votes. */
@@ -28,11 +29,15 @@ export async function approvalOf(
   object: JsonObject,
 ): Promise<Approval> {
   const { proposal, binding, code } = leaf.result;
+  // The voters of an access saw no content, and its use changes nothing that a result contains.
+  if (code === 'GOVERNANCE_ACCESS') {
+    const content = await contentUnderAccess(session, attributes, commitment);
+    const did = verbOf(attributes) === 'scale' ? 'scaled' : 'restarted';
+    return { ...content, text: `${did} under the access of proposal/${proposal}, ${content.text}` };
+  }
   const asApproved = (by: number): Approval => ({ proposal: by, text: `as approved by proposal/${by}` });
   if (proposal !== null && (binding !== 'result' || commitment.base === undefined)) return asApproved(proposal);
-  const { approved } = await evaluateOnState(session.reader, (docs) =>
-    validResultsOf(historyOf(docs, nativeBackend.sha256, attributes)),
-  );
+  const approved = await approvedResults(session, attributes);
   const baseline = approved.find(({ adopted }) => adopted !== undefined);
   if (baseline !== undefined && proposal === null) {
     const isAsAdopted = [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
@@ -67,3 +72,18 @@ export async function approvalOf(
       : `${asApproved(proposal).text}${replaced}, except for what others wrote without votes${where}`;
   return { proposal, text, ...(paths && { unapproved: paths }) };
 }
+
+async function contentUnderAccess(
+  session: Session,
+  attributes: ChangeAttestation['attributes'],
+  { result, exact, next }: ChangeAttestation['commitment'],
+): Promise<Approval> {
+  const approved = await approvedResults(session, attributes);
+  const same = approved.find((one) => [result, exact, next].some((form) => isFormOf(one, form)));
+  if (same === undefined) return { proposal: null, text: 'which approves nothing else of it' };
+  if (same.adopted !== undefined) return { proposal: null, adopted: true, text: `otherwise ${adoptedText(same)}` };
+  return { proposal: same.proposal, text: `otherwise as approved by proposal/${same.proposal}` };
+}
+
+const approvedResults = ({ reader }: Session, object: ChangeAttestation['attributes']) =>
+  evaluateOnState(reader, (docs) => validResultsOf(historyOf(docs, nativeBackend.sha256, object)).approved);

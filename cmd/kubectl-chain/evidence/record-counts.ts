@@ -4,7 +4,7 @@ import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import { counted, when } from '../config/change-review.ts';
 import { UndecidedWrites } from '../records/undecided-writes.ts';
 
-const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, unproven: 0, warned: 0, adopted: 0, undecided: 0, findingReports: 0 }; // prettier-ignore
+const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, access: 0, unproven: 0, warned: 0, adopted: 0, undecided: 0, findingReports: 0 }; // prettier-ignore
 
 /** The records of a period by what their signed ballots prove. Exports without an account have these numbers too. */
 export class RecordCounts {
@@ -30,7 +30,7 @@ export class RecordCounts {
       if (code === 'GOVERNANCE_BASELINE') counts.adopted += 1;
       if (approval === undefined) counts[code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? 'warned' : 'withoutVotes'] += 1;
       else if (approval.incident !== null) counts.emergencies += 1;
-      else if (approval.status !== 'UNPROVEN') counts.approved += 1;
+      else if (approval.status !== 'UNPROVEN') counts[approval.covers === 'access' ? 'access' : 'approved'] += 1;
     }
     if (payload.kind !== 'mutation' || payload.ticket === undefined) return;
     const use = `${ticketName(payload.ticket)} ${payload.attestation.digest.strict}`;
@@ -43,12 +43,23 @@ export class RecordCounts {
   }
 
   get text(): string {
-    const { changes, approved, emergencies, withoutVotes, warned, adopted, ticketsNotAdmitted, undecided, unproven } =
-      this.numbers;
+    const {
+      changes,
+      approved,
+      access,
+      emergencies,
+      withoutVotes,
+      warned,
+      adopted,
+      ticketsNotAdmitted,
+      undecided,
+      unproven,
+    } = this.numbers;
     const baselines = adopted === 0 ? '' : ` (${adopted} led to an adopted baseline)`;
+    const accessed = access === 0 ? '' : `, ${access} under an approved access`;
     const warnings = warned === 0 ? '' : `, ${warned} only warned about`;
     return [
-      `of ${counted(changes, 'admitted change')}, ${approved} approved, ${emergencies} in an emergency, ${withoutVotes} needed no votes${baselines}${warnings}`,
+      `of ${counted(changes, 'admitted change')}, ${approved} approved${accessed}, ${emergencies} in an emergency, ${withoutVotes} needed no votes${baselines}${warnings}`,
       ...when(
         ticketsNotAdmitted > 0,
         `${counted(ticketsNotAdmitted, 'more change')} made with a ticket, without a decision to admit`,

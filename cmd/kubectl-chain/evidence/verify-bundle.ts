@@ -272,6 +272,7 @@ const timeText = (ms: number): string => new Date(ms).toISOString();
 /** The decision, with its reason if there is one: a change without votes was admitted too. */
 function decisionText({ leaf }: ProvenRecord): string {
   const { decision, code } = leaf.result;
+  if (code === 'GOVERNANCE_ACCESS') return `${decision} under the access of proposal/${leaf.result.proposal}`;
   if (code === 'GOVERNANCE_BASELINE') return `${decision} without votes, because it leads to the adopted baseline`;
   return code === 'OK' ? decision : `${decision} (${code})`;
 }

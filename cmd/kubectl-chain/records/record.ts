@@ -237,8 +237,12 @@ export const NO_QUORUM = 'NO-QUORUM';
 /** Decision of a change that was admitted without votes because it leads to a baseline. */
 export const ADOPTED = 'ADOPTED';
 
+/** Decision of a request that an access for an incident admitted. */
+export const ACCESS = 'ACCESS';
+
 export function shownDecision({ decision, code, undecided }: RecordJson): string {
   if (decision === 'RECORDED' && undecided !== undefined) return NO_QUORUM;
+  if (code === 'GOVERNANCE_ACCESS') return ACCESS;
   if (code === 'GOVERNANCE_BASELINE') return ADOPTED;
   if (code === 'GOVERNANCE_BREAK_GLASS') return BREAK_GLASS;
   return code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? WARNED : decision;

@@ -103,6 +103,7 @@ const TRANSACTION_VIEWS: { readonly [K in Payload['kind']]: TransactionView<Extr
       name: String(proposal),
     })),
     comment: listed(['COMMENT'], ['proposals'], ({ proposal, text }) => ({ name: String(proposal), reason: text })),
+    'access-close': listed(['CLOSE-ACCESS'], ['proposals'], ({ proposal }) => ({ name: String(proposal) })),
     withdrawal: listed(['WITHDRAW'], ['proposals'], ({ proposal }) => ({ name: String(proposal) })),
     finding: listed(['FIND', 'REPAIRED'], FINDING_TYPES, ({ cluster, holds, finding, subject, detail }) => ({
       cluster,

@@ -64,6 +64,7 @@ export class Admissions {
       return withoutVotes({ basis: 'emergency', exception: 'ticket', reason: `ticket ${ticketName(ticket)}`, notes });
     }
     if (code === 'GOVERNANCE_BREAK_GLASS') return withoutVotes({ basis: 'emergency', exception: 'break-glass' });
+    if (code === 'GOVERNANCE_ACCESS') return withoutVotes(await this.#access(proposal as number));
     if (code === 'GOVERNANCE_BASELINE')
       return withoutVotes({
         basis: isNoOp(attestation) ? 'baseline' : 'rollback',
@@ -142,6 +143,15 @@ export class Admissions {
       basis: 'no-policy',
       notes: excluding.map(({ name }) => `policy ${name} leaves such changes free for everybody`),
     };
+  }
+
+  async #access(id: number): Promise<Partial<Row>> {
+    const proposal = await this.#decisions.proposal(id);
+    const granted =
+      proposal === undefined
+        ? { notes: ['the proposal of its access is not available'] }
+        : { approvers: approversOf(proposal), reason: proposal.reason };
+    return { basis: 'access', exception: 'access', ...granted };
   }
 
   async #approved(row: Row, record: LoggedRecord, attestation: ChangeAttestation): Promise<Change> {

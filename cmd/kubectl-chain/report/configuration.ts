@@ -42,6 +42,7 @@ import { reviewStore } from '../store/review-store.ts';
 import { approversOf, authorOf, selfApprovals } from './approvals.ts';
 import { newRow, timeOf, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
+import { grantText } from '../emergency/review-access.ts';
 
 /** When an executed proposal came into force: after its delay or, without one, with its last ballot. */
 export function inForceMs({ deadlineExecutionMs, openedMs, votes }: Proposal): number {
@@ -237,6 +238,8 @@ export class Configuration {
         return { weakenings: EFFECTS_OF_MOVE[change.engine].weakenings };
       case 'store-put':
         return { weakenings: reviewStore(change).weakenings ?? [] };
+      case 'access-grant':
+        return { notes: [grantText(change)] };
       case 'tickets-put':
         return { weakenings: reviewTickets(change).weakenings ?? [] };
       case 'member-delete':
@@ -247,12 +250,17 @@ export class Configuration {
   }
 }
 
+const OWN_EXCEPTIONS: { readonly [T in ConfigChange['type']]?: Row['exception'] } = {
+  'brake-set': 'brake',
+  'access-grant': 'access',
+};
+
 function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
   const { title = configTitle(change), weakenings = [], notes = [], diff = [] } = effect;
   const own = selfApprovals(proposal);
   const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
   return newRow('configuration', inForceMs(proposal), {
-    exception: change.type === 'brake-set' ? 'brake' : exception,
+    exception: OWN_EXCEPTIONS[change.type] ?? exception,
     operation: 'CONFIGURE',
     object: title,
     author: authorOf(proposal),

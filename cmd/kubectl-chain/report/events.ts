@@ -44,6 +44,12 @@ export function eventsIn(
         notes: [`for at most ${counted(uses, 'change')}, until ${timeText(timeMs + forMs)} at the latest`],
       });
     }
+    case 'access-close':
+      return event(isInPeriod(scope, timeMs), {
+        exception: 'access',
+        proposal: payload.proposal,
+        object: `the access of proposal/${payload.proposal} was closed`,
+      });
     case 'key-freeze':
       return event(isInPeriod(scope, timeMs), {
         exception: 'frozen-key',

@@ -119,7 +119,9 @@ export class ObjectHistory {
 }
 
 function stepOf({ index, leaf: { result }, transaction: { payload } }: LoggedRecord, object: string): Step | undefined {
-  const { decision, proposal, code } = result;
+  const { decision, code } = result;
+  // The use of an access is no release, so the next repetition is no rollback.
+  const proposal = code === 'GOVERNANCE_ACCESS' ? null : result.proposal;
   if (decision !== 'ADMITTED' && decision !== 'RECORDED') return undefined;
   const isCovered = proposal !== null || code === 'GOVERNANCE_BASELINE';
   const change = changesOf(payload).findLast(

@@ -61,6 +61,7 @@ const choices: Readonly<Record<string, readonly string[]>> = {
   ],
   '--for': ['approved', 'executed', 'rejected'],
   '--wait-for': ['healthy'],
+  '--allow': ['exec', 'port-forward', 'delete-pod', 'restart', 'scale'],
   '--role': ['member', 'proposer', 'operator', 'auditor', 'emergency'],
 };
 const shells = Object.keys(scripts);

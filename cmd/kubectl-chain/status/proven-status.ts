@@ -72,6 +72,7 @@ const emptyChain: Proven = {
   brakes: [],
   tickets: [],
   breakGlass: [],
+  access: [],
   ratifications: [],
   alarms: [],
   reasons: [],

@@ -10,6 +10,8 @@ import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposa
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { review } from './vote.ts';
+import { grantOf } from '../../../src/modules/access/coverage.ts';
+import { closeAccess } from '../emergency/close-access.ts';
 
 export interface ClaimOptions extends SigningOptions, PagerOptions {
   /** Shows every diff, however many there are. */
@@ -82,6 +84,8 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { proposal } = await loadProposal(session.reader, id);
+    if (proposal.state === 'EXECUTED' && grantOf(proposal) !== undefined)
+      return closeAccess(session, identity, id, options);
     // The chain would refuse a second withdrawal only as a repeated transaction, which does not explain the problem.
     // The owner of a key that is not lost can still end the vote that replaces it.
     const mayEnd = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.kind === 'configuration');

@@ -21,6 +21,7 @@ import type { Hash } from '../../types/brand.ts';
 import type { Organisation } from '../../types/chain.ts';
 import { wrong } from '../bundle.ts';
 import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts';
+import { grantCovers, grantOf, policyRequirements } from '../../modules/access/coverage.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -43,7 +44,7 @@ export interface ProvenApproval {
   readonly approvers: readonly string[];
   readonly ballots: readonly Omit<ProvenBallot, 'atMs' | 'frozen'>[];
   /** How a change is tied to what the voters signed. */
-  readonly covers: 'digest' | 'result' | 'difference' | 'validators' | null;
+  readonly covers: 'digest' | 'result' | 'difference' | 'access' | 'validators' | null;
   /** Only for a change without votes; empty if the file does not show it. */
   readonly incident: string | null;
   /** Only with NOT_RATIFIED: the committee rejected the change, or did not decide in time. */
@@ -76,9 +77,13 @@ export function approvalOf(record: Subject, file: ApprovalFile, genesis: LoadedG
   const terms = termsIn(file, record.leaf.result.proposal ?? 0, genesis);
   // Ballots could have been cast between an earlier state and the record.
   if (terms.leaf < record.index && isLive(terms.proposal)) throw wrong(file.name, 'its state is older than the record');
-  return record.transaction.payload.kind === 'mutation'
-    ? { ...counted(terms, record.index), covers: coverOf(record, terms) }
-    : decided(terms);
+  const { payload } = record.transaction;
+  if (payload.kind !== 'mutation') return decided(terms);
+  const [votes, grant] = [counted(terms, record.index), grantOf(terms.proposal)];
+  if (grant === undefined) return { ...votes, covers: coverOf(record, terms) };
+  return grantCovers(grant, payload.attestation)
+    ? { ...votes, covers: 'access' }
+    : { ...votes, status: 'UNPROVEN', approvers: [] };
 }
 
 /** The proposal as a quorum stored it, with every ballot that it lists: the state is what proves that none was left out. */
@@ -109,7 +114,7 @@ function termsIn(file: ApprovalFile, id: number, { genesis, hash }: LoadedGenesi
     spec: spec as PolicySpec,
     digest: policyDigest(sha256, name, spec as PolicySpec),
   }));
-  const required = proposal.kind === 'change' ? proposal.requirements : [];
+  const required = policyRequirements(proposal);
   const isNamed =
     policies.length === required.length && policies.every(({ digest }, i) => digest === required[i]?.policyDigest);
   if (!isNamed || canonicalText(requirementsOf(policies)) !== canonicalText(required))

@@ -34,6 +34,7 @@ import { documentOf, statePath } from '../state-values.ts';
 import { isEmergency, type SignedLog, type Subject } from './approval-file.ts';
 import { ratifiedBy, usesOf } from './approval.ts';
 import { findRatification, type ProposalReader } from './ratification.ts';
+import { policyRequirements } from '../../modules/access/coverage.ts';
 
 const { sha256 } = nativeBackend;
 const leavesPerRequest = 100;
@@ -102,11 +103,11 @@ export class ApprovalExporter {
       const { keyId, payload } = decodeTransaction(decoded.tx, sha256);
       if ('org' in payload) keys.add(await this.#find(this.#keys, keyId, orgKey(payload.org)));
     }
-    const required = proposal?.kind === 'change' ? proposal.requirements : [];
+    const required = proposal === null ? [] : policyRequirements(proposal);
     const policies = [];
     for (const one of required)
       policies.push(await this.#find(this.#policies, one.policyDigest, policyKey(one.policy)));
-    const hasResults = required.some(({ binding }) => binding === 'result');
+    const hasResults = proposal?.kind === 'change' && required.some(({ binding }) => binding === 'result');
     const details = hasResults ? await this.#reader.details(proposal?.details as Hash) : undefined;
     return canonicalJson({
       v: 1,

@@ -23,8 +23,14 @@ export interface RecentRecord {
   readonly attestation: ChangeAttestation;
   /** It attested the change, and has its body. */
   readonly node: ValidatorId;
-  readonly isBreakGlass: boolean;
+  /** Set if only its user could make the change. */
+  readonly privilege: 'break-glass' | 'access' | undefined;
 }
+
+const PRIVILEGES: Readonly<Record<string, RecentRecord['privilege']>> = {
+  GOVERNANCE_BREAK_GLASS: 'break-glass',
+  GOVERNANCE_ACCESS: 'access',
+};
 
 /** The ADMITTED records of an object that still count, newest first. RECORDED ones never do: one node can invent them. */
 export function* recentRecords(
@@ -51,7 +57,7 @@ function* recordsAt(...[state, leaves, place, nowMs]: Parameters<typeof recentRe
         use: { id: String(leaf), notAfterMs: timeMs + RECORD_VALID_MS },
         attestation: payload.attestation,
         node: payload.node,
-        isBreakGlass: record.result.code === 'GOVERNANCE_BREAK_GLASS',
+        privilege: PRIVILEGES[record.result.code],
       };
     leaf = previousLeaf(payload, record.prev, 'object', auditKey.object(place));
   }

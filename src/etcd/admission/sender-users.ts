@@ -11,14 +11,14 @@ import type { Governance, MainState } from './governance.ts';
 import type { RecentRecord } from './recent-records.ts';
 
 /**
- * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass or exemption counts only at
+ * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access or exemption counts only at
  * the API servers of the organisation to which the user is bound.
  *
  * The exemption of a ServiceAccount counts everywhere. Its Pods reach any API server through the `kubernetes` Service, and a binding would protect
  * nothing: every organisation has the key that signs tokens, and could present one to the bound organisation's API server.
  */
 export function foreignUserReason(
-  { attestation: { attributes }, isBreakGlass }: RecentRecord,
+  { attestation: { attributes }, privilege }: RecentRecord,
   sender: OrgId,
   main: MainState,
   { policies }: Governance,
@@ -30,7 +30,7 @@ export function foreignUserReason(
       holdsForAnybody([policy], attributes) &&
       (byToken === undefined || policyMatches(policy.spec, byToken)),
   );
-  if (!isBreakGlass && !needsBinding) return undefined;
+  if (privilege === undefined && !needsBinding) return undefined;
   const { cluster, user } = attributes;
   const org = stateDocument<UserBinding>(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
   if (org === sender) return undefined;
@@ -38,7 +38,7 @@ export function foreignUserReason(
     org === undefined
       ? 'bind the user with `kubectl chain propose binding`'
       : `repeat the request through an API server of ${org}`;
-  return `it was admitted by the ${isBreakGlass ? 'break-glass' : 'exemption'} of ${user}, who is not bound to ${sender}; ${remedy}`;
+  return `it was admitted by the ${privilege ?? 'exemption'} of ${user}, who is not bound to ${sender}; ${remedy}`;
 }
 
 /** The change with the groups that a token of its ServiceAccount gives, whichever the review claims. Undefined for any other user. */

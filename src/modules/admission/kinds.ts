@@ -70,8 +70,8 @@ export const configChanges = {};
 
 export const dueTransitions = {};
 
-const hasTraits = ({ secretType, trait, owner }: ChangeAttributes): boolean =>
-  (secretType ?? trait ?? owner) !== undefined;
+const hasTraits = ({ secretType, trait, owner, scaleTo }: ChangeAttributes): boolean =>
+  (secretType ?? trait ?? owner ?? scaleTo) !== undefined;
 
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;

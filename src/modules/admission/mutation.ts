@@ -37,6 +37,7 @@ import { linkRejections } from '../proposals/rejections.ts';
 import { addTargets, targetsOf } from '../proposals/targets.ts';
 import { noteOvertaking } from './overtaking.ts';
 import { noteRecreationStep } from './recreation.ts';
+import { useAccess } from '../access/access.ts';
 
 interface LeafDocument {
   readonly leaf: number;
@@ -126,6 +127,13 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       if (status.isAdopted) return txResult('ADMITTED', 'GOVERNANCE_BASELINE', { binding });
       return txResult('ADMITTED', admitted, { proposal, binding });
     }
+    case 'access':
+      recordAdmission(x, attributes, undefined);
+      // As for a change that needs no votes: the approved result stays valid, so a tool may restore it.
+      recordResult(x, attestation, leaf, undefined);
+      noteOvertaking(x, attributes, leaf, undefined);
+      useAccess(x, status.access, attestation, leaf);
+      return txResult('ADMITTED', 'GOVERNANCE_ACCESS', { proposal: status.access.proposal, binding: status.binding });
     case 'emergency':
       recordAdmission(x, attributes, undefined);
       recordResult(x, attestation, leaf, 'emergency');

@@ -7,10 +7,14 @@ import { breakGlassFor } from '../emergency/break-glass.ts';
 import { brakeOn } from '../emergency/brake.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import { approvalStatus, type ApprovalStatus } from './approval-status.ts';
+import { accessFor } from '../access/access.ts';
+import type { Access } from '../access/types.ts';
 
 /** The state of a change by its votes, unless an act for an emergency decides. */
 export type Permission =
   | ApprovalStatus
+  /** It has no approval of its own, but its user has access for an incident. */
+  | { readonly kind: 'access'; readonly binding: BindingMode; readonly access: Access }
   /** The votes of this proposal, or else a baseline, would admit it, but an organisation has stopped it. */
   | { readonly kind: 'braked'; readonly binding: BindingMode; readonly proposal: number | null; readonly brake: Brake }
   /** Votes or a brake would refuse it, but this organisation has opened break-glass for its user. */
@@ -27,17 +31,33 @@ export function permissionOf(
   const status = approvalStatus(docs, sha256, matched, change, timeMs);
   if (status.kind === 'unmatched') return status;
   const { binding } = status;
-  const permission = status.kind === 'usable' || status.kind === 'valid-result' ? unlessBraked(status) : status;
+  const permission = unlessBraked(withAccess(status));
   // A rollback under break-glass is a repair: nobody may go back to the other release afterwards.
-  if (permission.kind === 'usable' || (permission.kind === 'valid-result' && !permission.switches)) return permission;
+  if (
+    permission.kind === 'usable' ||
+    permission.kind === 'access' ||
+    (permission.kind === 'valid-result' && !permission.switches)
+  )
+    return permission;
   const org = breakGlassFor(docs, sha256, matched, change, timeMs);
   return org === undefined ? permission : { kind: 'emergency', binding, org };
 
-  /** Other changes are refused anyway, and collect votes meanwhile. */
-  function unlessBraked(admitted: Extract<ApprovalStatus, { kind: 'usable' | 'valid-result' }>): Permission {
-    const brake = brakeOn(docs, change.attributes, timeMs);
-    if (brake === undefined) return admitted;
-    const proposal = admitted.kind === 'usable' ? admitted.proposal.id : admitted.isAdopted ? null : admitted.proposal;
-    return { kind: 'braked', binding, proposal, brake };
+  function withAccess(voted: ApprovalStatus): Permission {
+    if (voted.kind === 'usable' || voted.kind === 'valid-result') return voted;
+    const access = accessFor(docs, matched, change, timeMs);
+    return access === undefined ? voted : { kind: 'access', binding, access };
   }
+
+  /** Other changes are refused anyway, and collect votes meanwhile. */
+  function unlessBraked(found: Permission): Permission {
+    if (found.kind !== 'usable' && found.kind !== 'valid-result' && found.kind !== 'access') return found;
+    const brake = brakeOn(docs, change.attributes, timeMs);
+    return brake === undefined ? found : { kind: 'braked', binding, proposal: admittingProposal(found), brake };
+  }
+}
+
+function admittingProposal(found: Extract<Permission, { kind: 'usable' | 'valid-result' | 'access' }>): number | null {
+  if (found.kind === 'usable') return found.proposal.id;
+  if (found.kind === 'access') return found.access.proposal;
+  return found.isAdopted ? null : found.proposal;
 }

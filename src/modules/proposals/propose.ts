@@ -23,6 +23,8 @@ import { addReviews, statedReviews } from './reviews.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { linkRejections } from './rejections.ts';
 import { addTargets } from './targets.ts';
+import { grantOf } from '../access/coverage.ts';
+import { accessTerms } from '../access/request.ts';
 
 /** A person proposes changes or a new configuration. Proposing is not voting. Returns the first proposal of a release. */
 export function executeProposal(x: Execution, payload: ProposalPayload, leaf: LeafIndex): Outcome {
@@ -106,7 +108,7 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     throw invalidConfig(alone.type, 'it must be the only change of its proposal');
   const digest = versionHash(x.chain.sha256, policy);
   const requirement = configurationRequirement(policy, digest, organisations(x.docs), removed);
-  return {
+  const draft: Draft = {
     ...personal(payload),
     kind: 'configuration',
     cluster: '',
@@ -119,6 +121,8 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     votingMs: policy.votingMs,
     executionMs: delayOf(x, payload.config),
   };
+  const grant = grantOf(payload);
+  return grant === undefined ? draft : accessTerms(x, { ...draft, claims: [claimOf(x, payload, 0)] }, grant);
 }
 
 function personal({

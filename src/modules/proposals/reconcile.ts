@@ -10,6 +10,8 @@ import { digestKey } from './state-keys.ts';
 import { closeProposal, digestsOfProposal, liveProposalIds, proposalById, type DigestDocument } from './proposals.ts';
 import { revoke } from './revoke.ts';
 import { scopedDigest } from '../../codec/caller.ts';
+import { lacksVotes } from '../access/access.ts';
+import { grantOf } from '../access/coverage.ts';
 
 /**
  * After a change of policies: ends the proposals that were opened under a changed or removed policy. The next refusal
@@ -20,6 +22,8 @@ export function reconcileProposals(x: Execution): void {
   const inForce = new Set(readPolicies(x.docs).flatMap(digestsOfPolicy));
   for (const id of liveProposalIds(x.docs)) {
     const proposal = proposalById(x, id);
+    const grant = proposal.state === 'OPEN' ? grantOf(proposal) : undefined;
+    if (grant !== undefined && lacksVotes(x, grant, proposal.requirements)) endOutdated(x, proposal);
     if (proposal.kind !== 'change') continue;
     if (proposal.requirements.every(({ policyDigest }) => inForce.has(policyDigest))) continue;
     endOutdated(x, proposal);

@@ -19,6 +19,7 @@ import { revoke } from './revoke.ts';
 import { updateSignatures } from './signatures.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 import { hasObjection, overruleRejections, recordRejection } from './rejections.ts';
+import { revokeAccesses } from '../access/access.ts';
 
 /** The current count, by the current k-of-m rule of each organisation. */
 export function verdictOn(x: Execution, proposal: Proposal): Verdict {
@@ -115,6 +116,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
 
 /** Counts the live proposals again, by the current rule of each organisation and without what these members have signed. */
 export function recount(x: Execution, gone: readonly Person[]): void {
+  revokeAccesses(x, gone);
   // All are updated first, because the proposals of a release are counted together.
   for (const id of updateSignatures(x, gone)) {
     const proposal = proposalById(x, id);

@@ -183,7 +183,8 @@ export class BaselineReporter {
       const scales = attributes.subresource === 'scale' || replicas?.asked !== replicas?.was;
       const rewrites = attributes.subresource === '' && (result === undefined || base !== result);
       if (attributes.uid !== object.uid || !(rewrites || (scales && object.replicas !== null))) continue;
-      const isVoted = typeof recordAt(this.#deps.store, record.leaf)?.result.proposal === 'number';
+      const { proposal, code } = recordAt(this.#deps.store, record.leaf)?.result ?? {};
+      const isVoted = typeof proposal === 'number' && code !== 'GOVERNANCE_ACCESS';
       if (!isVoted || object.forms.some((form) => form === result)) return true;
     }
     return false;

@@ -34,8 +34,9 @@ export async function* recordedWrites(
     }
     const stored = recordAt(store, leaf);
     if (stored === undefined) continue;
-    const { decision, proposal, binding } = stored.result;
-    if (decision !== 'ADMITTED' || (proposal !== null && binding !== 'result')) continue;
+    const { decision, code, proposal, binding } = stored.result;
+    const isReserved = proposal !== null && binding !== 'result' && code !== 'GOVERNANCE_ACCESS';
+    if (decision !== 'ADMITTED' || isReserved) continue;
     const payload = payloadOf(stored);
     if (payload.kind !== 'mutation' || payload.attestation.attributes.cluster !== cluster) continue;
     const { attributes, commitment } = payload.attestation;

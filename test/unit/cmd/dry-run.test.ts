@@ -31,6 +31,7 @@ const commands = [
   'keys freeze',
   'keys rotate --passphrase-file=HOME/passphrase',
   'notarise HOME/ca.crt',
+  'propose access -n=prod-web --reason=INC-7',
   'propose again 3',
   'propose amendment RECORD --annotate=odd',
   'propose authority --hook=hook-0=https://192.0.2.1/admit --webhook-ca=HOME/ca.crt',

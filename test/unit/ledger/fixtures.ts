@@ -407,6 +407,7 @@ export const payloads: readonly Payload[] = [
   },
   { ...base, kind: 'data-loss', node, height: 7, sinceMs: 5, untilMs: 9, reason: 'volume deleted' },
   { ...base, kind: 'breakglass-refund', node, owner: 'beta' as OrgId, record: 7 },
+  { ...base, kind: 'access-close', ...person, nonce: 'n', proposal: 7 },
   { ...base, kind: 'store-anchor', node, header, certificate: 'AQE=' },
   {
     ...base,

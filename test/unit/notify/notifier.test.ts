@@ -8,6 +8,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import { findingBy } from '../modules/findings/findings.ts';
 import { alone, changeOf, CLUSTER, genesisOf, signerOf, type TestChain } from '../app/test-chain.ts';
 import { ReceiverServer } from './receiver.ts';
+import { closeAccess, grantAccess, restart } from '../modules/access/grants.ts';
 
 const HOUR_MS = 3_600_000;
 const secret = 'T0pS3cret';
@@ -157,6 +158,20 @@ test('it is notified of rejections, of votes and approvals that lapse soon or ha
     'finding/prod/1/closed',
   ]);
   expect(JSON.stringify(server.received.map(({ body }) => body))).not.toContain(secret);
+});
+
+test('it hears of an access and of each use, also of one just before the end', async () => {
+  chain = alone({ appVersion: 8 }).ready();
+  const id = grantAccess(chain);
+  start();
+  await until(() => server.received.length === 1);
+  const uses = ['web', 'api'].map((name) => chain.review(restart({ name })).leaf);
+  closeAccess(chain, id);
+  await until(() => server.received.length === 4);
+  await quiet();
+  expect(server.heard.toSorted()).toEqual(
+    ['open', ...uses.map((leaf) => `${leaf}/used`), 'closed'].map((event) => `access/alpha/${id}/${event}`).toSorted(),
+  );
 });
 
 test('it hears when a brake begins and ends, what break-glass is used for and what became of it, and of frozen keys', async () => {

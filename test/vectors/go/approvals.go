@@ -188,8 +188,9 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 		}
 	}
 	state, isChange := text(p, "state"), text(p, "kind") == "change"
-	if isChange {
-		must(len(list(file, "policies")) == len(list(p, "requirements")), "a policy is missing")
+	if isChange || text(list(p, "config")[0], "type") == "access-grant" {
+		ofPolicies := slices.DeleteFunc(slices.Clone(list(p, "requirements")), func(one any) bool { return text(one, "policy") == "access:second-person" })
+		must(len(list(file, "policies")) == len(ofPolicies), "a policy is missing")
 		for i, policy := range list(file, "policies") {
 			asked, fields := list(p, "requirements")[i], "approvals requiredOrgs veto excludeAuthor signedAuthor"
 			must(hashOf("policy", policy) == text(asked, "policyDigest") && equal(pick(asked, fields), pick(at(policy, "spec", "require"), fields)), "another policy")

@@ -27,6 +27,10 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
     'Gate not fully installed',
     'The gate did not protect all that the policies cover, so changes could get in without approval.',
   ],
+  access: [
+    'Access for an incident',
+    'A vote allowed one person to enter, restart or scale applications for a limited time. The voters approved the access, not each use of it.',
+  ],
   'self-approved': [
     'Self-approved',
     'The author was one of the approvers of a change, or the only approver of a change of the rules.',

@@ -13,6 +13,7 @@ import { CLUSTER, hashOf, persisted, sha256, signerOf } from '../../../unit/app/
 import { glassOf, issue, use } from '../../../unit/modules/emergency/tickets.ts';
 import { DAY_MS, EDGE, HOUR_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
 import { partFor, proposalOf } from './changes.ts';
+import { closeAccess, GRANT, requestAccess, restart } from '../../../unit/modules/access/grants.ts';
 
 const OBSERVERS = ['beta', 'gamma'];
 const SCOPE = [{ resources: [{ group: 'apps', resource: 'deployments/*' }], namespaces: ['prod-web'] }];
@@ -226,6 +227,20 @@ function conversation(chain: Recorder): void {
   chain.decide({ type: 'member-delete', org: ci.org, name: ci.member, replaces: versionOf(member) });
 }
 
+function access(chain: Recorder): void {
+  const open = (): number => {
+    chain.must(requestAccess(chain), 'DONE OK');
+    const id = chain.newest;
+    chain.must(chain.carry(id), 'EXECUTED');
+    chain.request(restart({ name: chain.fresh('web') }), 'ADMITTED');
+    return id;
+  };
+  chain.must(closeAccess(chain, open()), 'DONE OK');
+  open();
+  chain.pass(GRANT.forMs);
+  chain.request(restart({ name: chain.fresh('web') }), 'REFUSED');
+}
+
 export const OVERSIGHT: readonly Scene[] = [
   { name: 'findings', since: 1, play: findings },
   { name: 'entries of hooks', since: 1, play: hookEntries },
@@ -239,6 +254,7 @@ export const OVERSIGHT: readonly Scene[] = [
   { name: 'periods of a scope', since: 8, play: gateScopes },
   { name: 'baseline', since: 8, play: baseline },
   { name: 'enforced templates', since: 8, play: enforcedTemplates },
+  { name: 'access for an incident', since: 8, play: access },
   { name: 'canaries', since: 8, play: canaries },
   { name: 'data loss', since: 8, play: dataLoss },
 ];

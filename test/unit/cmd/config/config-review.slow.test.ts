@@ -17,6 +17,7 @@ import { decide } from '../../modules/committee/set-changes.ts';
 import { hashOf, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';
 import { cleanUp, keyFile, newWorld, terminalOf, type World } from '../fake-terminal.ts';
 import * as samples from './config-samples.ts';
+import { requestAccess } from '../../modules/access/grants.ts';
 
 const { KINDS, sampleOf, beta, versionOf } = samples;
 cleanUp();
@@ -84,6 +85,7 @@ const SAID: Readonly<Record<ConfigChange['type'], readonly string[]>> = {
     'any time since the last block',
     '+ engine: cometbft',
   ],
+  'access-grant': ['for 1h from the deciding vote, the Kubernetes user ann@alpha needs no further votes to exec'],
   'tickets-put': ['until 2026-01-01T00:00:00.000Z, alpha/ann may make 2 changes of deployments.apps/web in prod-web'],
 };
 
@@ -118,6 +120,8 @@ function otherValues(value: unknown): unknown[] {
     'all',
     'none',
     'observe',
+    'exec',
+    'scale',
   ];
   return [signerOf('other').publicKey, `${value}0`, ...words].filter((other) => other !== value);
 }
@@ -133,8 +137,9 @@ const fieldsIn = (json: unknown): string[] =>
 describe.each(KINDS)('P1: a voter can read %s', (kind) => {
   test('in vote and show, before and after it is executed', async () => {
     const change = sampleOf(kind, made);
-    // The chain opens this one itself.
-    if (kind !== 'breakglass-ratify') propose(change);
+    // The chain opens a ratification itself.
+    if (change.type === 'access-grant') requestAccess(made.chain, change);
+    else if (kind !== 'breakglass-ratify') propose(change);
     const id = made.chain.app.liveProposals().at(-1)?.id ?? 0;
     for (const text of [await voted(id), await shown(id)]) {
       for (const words of SAID[kind]) expect(text).toContain(words);

@@ -28,6 +28,7 @@ import { report } from '../../modules/engine/moves.ts';
 import { pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
+import { GRANT } from '../../modules/access/grants.ts';
 
 export const [alpha, beta, gamma, delta] = ['alpha', 'beta', 'gamma', 'delta'] as [OrgId, OrgId, OrgId, OrgId];
 export const AUTHORITY = rootCertificates[0] ?? '';
@@ -221,6 +222,7 @@ const SAMPLES: Samples = {
     report(chain);
     return { engine: 'cometbft', period: 1 };
   },
+  'access-grant': () => ({ ...GRANT, names: ['web*'], replicas: { min: 1, max: 10 } }),
   'tickets-put': () => ({ ...ann, cluster: CLUSTER, match: [scope], untilMs: Date.UTC(2026, 0, 1), count: 2 }),
 };
 

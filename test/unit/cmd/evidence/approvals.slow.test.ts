@@ -18,6 +18,7 @@ import { FakeTransport } from '../../client/fake-node.ts';
 import { decide, rotation, settled } from '../../modules/committee/set-changes.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+import { grantAccess, restart } from '../../modules/access/grants.ts';
 
 cleanUp();
 const APPROVED = 'approved by beta/bob and gamma/ann, as policy production required';
@@ -104,6 +105,24 @@ function edit(path: string, change: (file: File) => unknown): void {
 }
 
 describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
+  test.each([{ approvals: 2 }, { approvals: 1, excludeAuthor: 'none' }])(
+    'for a use of an access under %j',
+    async (require) => {
+      const spec = { clusters: ['*'], match: [{ namespaces: ['prod-*'] }], require, binding: 'result' };
+      const { chain, exported, verified } = scene(8, { policies: [{ name: 'production', spec }] });
+      const id = grantAccess(chain);
+      const { leaf } = chain.review({ ...restart(), keyId: chain.app.clusterKeyId(CLUSTER)! });
+      const folder = await exported(leaf, '--approvals');
+      expect((await verified(folder)).approval).toMatchObject({
+        status: 'APPROVED',
+        covers: 'access',
+        reason: 'INC-7',
+      });
+      edit(join(folder, `approvals/proposal-${id}.json`), (file) => file.policies.pop());
+      expect((await verified(folder)).outcome).toBe('TAMPERED');
+    },
+  );
+
   test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     'P9 under rules %i, also after key and policy were replaced and the proposal retired',
     async (version) => {

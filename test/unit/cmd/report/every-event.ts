@@ -15,6 +15,7 @@ import { fix, issue, use } from '../../modules/emergency/tickets.ts';
 import { findingBy, found, ratify } from '../../modules/findings/findings.ts';
 import { reportBy, zonedGenesis, type Steps } from '../../modules/gaps/reports.ts';
 import { Audited, DAY_MS } from './quarter.ts';
+import { closeAccess, grantAccess, restart } from '../../modules/access/grants.ts';
 
 const MUTATORS = { group: 'admissionregistration.k8s.io', resource: 'mutatingwebhookconfigurations' };
 const inNamespace = (name: string): object => ({ ...SPEC, match: [{ namespaces: [name] }], binding: 'diff' });
@@ -174,6 +175,9 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
   });
 
   audited.later(60 * DAY_MS);
+  const access = grantAccess(chain);
+  admit(restart({ name: 'stuck' }));
+  closeAccess(chain, access);
   chain.configure('alpha', [issue({ untilMs: chain.nowMs + DAY_MS })]);
   const id = newest();
   for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, id);

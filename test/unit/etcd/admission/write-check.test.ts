@@ -5,6 +5,7 @@ import { CLUSTER } from '../../app/test-chain.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { spooled } from '../../modules/admission/spools.ts';
 import { GATE, objectOf, Signer, withMetadata, withSpec } from './signer.ts';
+import { GRANT, grantAccess } from '../../modules/access/grants.ts';
 
 const NO_RECORD = 'no admitted record';
 const DELETING = { deletionTimestamp: '2025-10-09T09:00:00Z', deletionGracePeriodSeconds: 0 };
@@ -152,6 +153,15 @@ describe('P1: a governed object', () => {
       expect(await signer.verdict(MAP, after)).toContain('not bound to gamma');
       expect(await signer.verdict(MAP, after, { sender: org })).toBe('recorded');
     }
+  });
+
+  test("counts an access only for the user's organisation", async () => {
+    const signer = (await Signer.start([SHOP], { appVersion: 8 })).has(WEB, web);
+    grantAccess(signer.chain, { ...GRANT, namespaces: ['shop'] });
+    const after = withSpec(web, { replicas: 3 });
+    expect(await signer.review('deployments', web, after, { user: GRANT.user })).toBe('ADMITTED');
+    expect(await signer.verdict(WEB, after)).toContain('by the access of ann@alpha, who is not bound to gamma');
+    expect(await signer.verdict(WEB, after, { sender: GRANT.org })).toBe('recorded');
   });
 
   test('is scaled by a record of exactly this number, or by its autoscaler', async () => {

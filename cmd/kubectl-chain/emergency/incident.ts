@@ -1,0 +1,35 @@
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { userBindingKey, userBindingsKey } from '../../../src/machine/state-keys.ts';
+import { EMERGENCY_REASON_MAX } from '../../../src/schema/limits.ts';
+import type { UserBinding } from '../../../src/types/chain.ts';
+import type { Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { listedDocuments } from '../chain/state-documents.ts';
+
+/** The reference of an incident. Throws CLI_USAGE. */
+export function incidentOption(flag: string, given = ''): string {
+  const incident = given.trim();
+  if (incident === '' || incident.length > EMERGENCY_REASON_MAX || /\p{Cc}/u.test(incident))
+    throw new ChainError('CLI_USAGE', {
+      problem: `name the incident, in one line of at most ${EMERGENCY_REASON_MAX} characters: ${flag} INC-7`,
+    });
+  return incident;
+}
+
+/** The Kubernetes users under which a member can use break-glass or an access. Throws CLI_USAGE if there is none. */
+export async function boundUsers(
+  { reader }: Session,
+  cluster: string,
+  { org, member }: Identity,
+): Promise<readonly string[]> {
+  const bindings = await listedDocuments<UserBinding>(reader, userBindingsKey(cluster), (user) =>
+    userBindingKey(nativeBackend.sha256, cluster, user),
+  );
+  const users = bindings.filter((one) => one.org === org && one.member === member.name).map(({ user }) => user);
+  if (users.length === 0)
+    throw new ChainError('CLI_USAGE', {
+      problem: `no Kubernetes user of cluster ${cluster} belongs to ${org}/${member.name}: kubectl chain propose binding --kube-user USER --member ${org}/${member.name}`,
+    });
+  return users;
+}

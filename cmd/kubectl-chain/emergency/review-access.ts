@@ -1,0 +1,51 @@
+import { accessText, configTitle } from '../../../src/client/config-title.ts';
+import { accessKey } from '../../../src/modules/access/state-keys.ts';
+import type { Access, AccessGrant } from '../../../src/modules/access/types.ts';
+import { counted, dateOf, when, yamlDiff, type PartialReview } from '../config/change-review.ts';
+import type { ReviewContext } from '../config/review-context.ts';
+import { exactDuration } from '../output/age.ts';
+
+export const grantText = (grant: AccessGrant): string =>
+  `for ${exactDuration(grant.forMs)} from the deciding vote, the Kubernetes user ${grant.user} needs no further votes to ${accessText(grant)}`;
+
+export async function reviewAccess(context: ReviewContext, grant: AccessGrant): Promise<PartialReview> {
+  const { type: _type, org, member, forMs, ...scope } = grant;
+  const { verbs, replicas } = scope;
+  return {
+    title: configTitle(grant),
+    weakenings: [
+      grantText(grant),
+      ...when(
+        verbs.includes('exec'),
+        "a shell has the Pod's credentials: its Secrets, and its ServiceAccount with any exemption; what is typed in it is not recorded",
+      ),
+      ...when(
+        verbs.includes('exec') || verbs.includes('port-forward'),
+        'admission cannot end a stream: a shell or port-forward that is open stays open after the access ends',
+      ),
+      ...when(replicas?.min === 0, 'scaling to 0 stops a workload'),
+    ],
+    notes: [
+      ...when(verbs.includes('delete-pod'), 'a deleted Pod that has no controller does not come back'),
+      ...when(replicas !== undefined, 'a StatefulSet with whenScaled: Delete loses volumes when it is scaled down'),
+      ...(await stateNotes(context)),
+    ],
+    diff: yamlDiff(undefined, { member: `${org}/${member}`, ...scope, for: exactDuration(forMs) }),
+  };
+}
+
+async function stateNotes(context: ReviewContext): Promise<readonly string[]> {
+  const { id = 'ID', state } = context.proposal ?? {};
+  const close = `to close it early: kubectl chain withdraw ${id}`;
+  if (state !== 'EXECUTED') return when(context.isPending, `each use is recorded, and a brake stops it; ${close}`);
+  const access = await context.document<Access>(accessKey(id));
+  const list = `kubectl chain audit --proposal ${id}`;
+  if (access === undefined) return [`the access has ended; its uses: ${list}`];
+  const { end, untilMs, useCount } = access;
+  return [
+    end === undefined
+      ? `the access is open until ${dateOf(untilMs)}; ${close}`
+      : `the access ended at ${dateOf(untilMs)} (${end})`,
+    `${counted(useCount, 'use')}: ${list}`,
+  ];
+}

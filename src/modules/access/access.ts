@@ -1,0 +1,108 @@
+import { changeTitle } from '../../codec/change-title.ts';
+import { ChainError } from '../../errors/chain-error.ts';
+import { isSamePerson, type Person } from '../../governance/author.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { coversPolicies } from '../../governance/requirement.ts';
+import { activePolicies, checkRole, userBindingOf } from '../../machine/active-config.ts';
+import type { ReadDocuments } from '../../machine/documents.ts';
+import { addDue, removeDue } from '../../machine/due.ts';
+import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
+import type { AttestedChange } from '../../types/change.ts';
+import { grantCovers, overriddenPolicies } from './coverage.ts';
+import { ACCESSES_KEY, accessKey } from './state-keys.ts';
+import type { Access, AccessClosePayload, AccessGrant } from './types.ts';
+import { repeatKeyOf } from '../emergency/repeated-reviews.ts';
+
+/** An ended access stays in the state this long, so that notifications can report its last uses and its end. */
+const KEPT_MS = 3_600_000;
+const RECENT_USES_MAX = 50;
+/** The API server reviews one write again after a conflict, until its request times out. */
+const REPEATED_WITHIN_MS = 60_000;
+
+export function openAccesses(docs: ReadDocuments, timeMs: number): readonly Access[] {
+  return listOf(docs, ACCESSES_KEY)
+    .flatMap((id) => docs.get<Access>(accessKey(id)) ?? [])
+    .filter(({ untilMs }) => timeMs < untilMs);
+}
+
+/** The access that covers this request, and had the votes of all policies that match it. */
+export function accessFor(
+  docs: ReadDocuments,
+  matched: readonly Policy[],
+  change: AttestedChange,
+  timeMs: number,
+): Access | undefined {
+  return openAccesses(docs, timeMs).find(
+    ({ grant, requirements }) => grantCovers(grant, change) && coversPolicies(requirements, matched),
+  );
+}
+
+export function isBoundToGrantee(x: Execution, { cluster, user, org, member }: AccessGrant): boolean {
+  const binding = userBindingOf(x.docs, x.chain, cluster, user);
+  return binding?.org === org && binding.member === member;
+}
+
+/** Whether a policy that the grant overrides is new, or has changed since these requirements. */
+export const lacksVotes = (x: Execution, grant: AccessGrant, requirements: Access['requirements']): boolean =>
+  !coversPolicies(requirements, overriddenPolicies(activePolicies(x), grant));
+
+export function openAccess(x: Execution, access: Access): void {
+  addToList(x, ACCESSES_KEY, String(access.proposal));
+  putUntil(x, access, access.untilMs);
+}
+
+export function useAccess(x: Execution, access: Access, change: AttestedChange, record: number): void {
+  const repeatKey = repeatKeyOf(change) ?? null;
+  const last = access.recentUses.at(-1);
+  if (repeatKey !== null && last?.repeatKey === repeatKey && x.timeMs < last.atMs + REPEATED_WITHIN_MS) return;
+  const use = { record, atMs: x.timeMs, title: changeTitle(change.attributes), repeatKey };
+  const recentUses = [...access.recentUses, use].slice(-RECENT_USES_MAX);
+  x.docs.put(accessKey(access.proposal), { ...access, useCount: access.useCount + 1, recentUses } satisfies Access);
+}
+
+/**
+ * Only organisations that had a say may close it. Any other could keep the grantee out for ever, which the limits of the brake are there to prevent. Throws
+ * GOVERNANCE_ROLE, GOVERNANCE_ACCESS_REFUSED.
+ */
+export function executeAccessClose(x: Execution, { org, member, proposal }: AccessClosePayload): Outcome {
+  const refuse = (reason: string): ChainError => new ChainError('GOVERNANCE_ACCESS_REFUSED', { reason });
+  const access = openAccesses(x.docs, x.timeMs).find((one) => one.proposal === proposal);
+  if (access === undefined) throw refuse(`proposal/${proposal} has no open access`);
+  const { grant, approvers, requirements } = access;
+  if (!isSamePerson(grant, { org, member })) checkRole(x.docs, org, member, 'member', 'operator');
+  const closers = new Set([grant.org, ...approvers.map((one) => one.org), ...requirements.flatMap(({ veto }) => veto)]);
+  if (!closers.has(org))
+    throw refuse(`only ${[...closers].join(', ')} can close it; to stop its use: kubectl chain brake`);
+  endAccess(x, access, 'closed');
+  return done(proposal);
+}
+
+/** Call this after a key freeze or a change of the configuration. `gone`: the members whose signatures no longer count. */
+export function revokeAccesses(x: Execution, gone: readonly Person[]): void {
+  for (const access of openAccesses(x.docs, x.timeMs)) {
+    const { grant, approvers, requirements } = access;
+    const lostSigner = [grant, ...approvers].some((signer) => gone.some((person) => isSamePerson(signer, person)));
+    if (lostSigner || lacksVotes(x, grant, requirements) || !isBoundToGrantee(x, grant))
+      endAccess(x, access, 'revoked');
+  }
+}
+
+/** Due twice: at the end of an access, and when it leaves the state. */
+export function expireAccess(x: Execution, proposal: string): void {
+  const access = x.docs.get<Access>(accessKey(proposal)) as Access;
+  if (access.end === undefined) return endAccess(x, access, 'expired');
+  x.docs.delete(accessKey(proposal));
+  removeFromList(x, ACCESSES_KEY, proposal);
+}
+
+function endAccess(x: Execution, access: Access, end: NonNullable<Access['end']>): void {
+  putUntil(x, { ...access, end, untilMs: Math.min(access.untilMs, x.timeMs) }, x.timeMs + KEPT_MS);
+}
+
+function putUntil(x: Execution, access: Access, dueMs: number): void {
+  const id = accessKey(access.proposal);
+  x.docs.put(id, access);
+  removeDue(x, new Set([id]));
+  addDue(x, { dueMs, id });
+}
