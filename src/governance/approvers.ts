@@ -1,8 +1,8 @@
 import type { Proposal, Requirement } from '../modules/proposals/types.ts';
 import type { ApproverGroup } from '../types/chain.ts';
 import { isApproverExcluded, type Person } from './author.ts';
-import { idOf, membersOfGroup, namesIn, personOf } from './roster.ts';
-import { fillSeats } from './seats.ts';
+import { idOf, membersOfGroup, namesIn, personOf } from './teams/roster.ts';
+import { fillSeats } from './teams/seats.ts';
 
 /** The status of one entry of `approvers`. It is met when `approvedBy` has `count` people. */
 export interface GroupTally extends ApproverGroup {

@@ -1,6 +1,6 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Threshold, Vote } from '../modules/proposals/types.ts';
-import { idOf, membersOfGroup } from './roster.ts';
+import { idOf, membersOfGroup } from './teams/roster.ts';
 
 type Authored = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'thresholds' | 'roster'>;
 export type Person = Pick<Vote, 'org' | 'member'>;

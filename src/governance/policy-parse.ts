@@ -5,6 +5,7 @@ import { SINCE_VERSION } from '../types/rules.ts';
 import { durationMs } from './duration.ts';
 import { matchesWholeNamespaces } from './match.ts';
 import type { ExemptionChange } from './exemptions.ts';
+import { badValue, distinct, fieldsOf, flag, list, needed, oneOf, text, LABEL, type Fields } from './policy-values.ts';
 import {
   CONFIGURATION_POLICY,
   type AuthorExclusion,
@@ -25,9 +26,7 @@ const PATTERN_LENGTH_MAX = 256;
 const CONDITION_LENGTH_MAX = 2_048;
 /** More stars, or `**` segments, make matching expensive and the pattern unreadable. */
 const STARS_MAX = 8;
-const LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
-type Fields = { readonly [key: string]: unknown };
 
 /**
  * The strict reading of a ChangePolicy's spec. Unknown fields, empty lists and values of another type are errors;
@@ -249,54 +248,17 @@ function duration(value: unknown, path: string): string {
   return written;
 }
 
-function fieldsOf(value: unknown, path: string, known: readonly string[]): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw badValue(path, 'an object');
-  for (const key of Object.keys(value)) {
-    if (!known.includes(key)) throw new ChainError('GOVERNANCE_POLICY_FIELD_UNKNOWN', { path: `${path}.${key}` });
-  }
-  return value as Fields;
-}
 
-function needed(fields: Fields, name: string, path: string): unknown {
-  const value = fields[name];
-  if (value === undefined) throw new ChainError('GOVERNANCE_POLICY_FIELD_MISSING', { path: `${path}.${name}` });
-  return value;
-}
 
-function list(value: unknown, path: string, least: number, most: number): readonly unknown[] {
-  if (!Array.isArray(value) || value.length < least || value.length > most)
-    throw badValue(path, `a list of ${least} to ${most} entries`);
-  return value as readonly unknown[];
-}
 
-function text(value: unknown, path: string): string {
-  if (typeof value !== 'string') throw badValue(path, 'a text');
-  return value;
-}
 
-function flag(value: unknown, path: string): boolean {
-  if (typeof value !== 'boolean') throw badValue(path, 'true or false');
-  return value;
-}
 
-function oneOf<T extends string>(value: unknown, path: string, choices: readonly T[]): T {
-  const found = choices.find((choice) => choice === value);
-  if (found === undefined) throw badValue(path, `one of ${choices.join(', ')}`);
-  return found;
-}
 
-function distinct<T>(items: readonly T[], path: string): readonly T[] {
-  if (new Set(items).size !== items.length) throw badValue(path, 'a list of different entries');
-  return items;
-}
 
 function stars(pattern: string): number {
   return pattern.split('*').length - 1;
 }
 
-function badValue(path: string, expected: string): ChainError<'GOVERNANCE_POLICY_VALUE'> {
-  return new ChainError('GOVERNANCE_POLICY_VALUE', { path, expected });
-}
 
 function badGlob(path: string, pattern: string): ChainError<'GOVERNANCE_POLICY_GLOB'> {
   return new ChainError('GOVERNANCE_POLICY_GLOB', { path, text: pattern });

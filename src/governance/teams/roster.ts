@@ -1,6 +1,6 @@
-import type { Requirement, RosterEntry, Vote } from '../modules/proposals/types.ts';
-import type { OrgId } from '../types/brand.ts';
-import type { ApproverGroup, Organisation, Team } from '../types/chain.ts';
+import type { Requirement, RosterEntry, Vote } from '../../modules/proposals/types.ts';
+import type { OrgId } from '../../types/brand.ts';
+import type { ApproverGroup, Organisation, Team } from '../../types/chain.ts';
 
 type Person = Pick<Vote, 'org' | 'member'>;
 
