@@ -6,13 +6,14 @@ import { checkFeasible, checkSecondVoter } from '../governance/feasibility.ts';
 import { POLICIES_MAX } from '../governance/policy.ts';
 import { checkPolicyName, parsePolicySpec } from '../governance/policy-parse.ts';
 import { policyDigest } from '../ledger/version-hash.ts';
-import type { Meta, PolicyDocument } from '../machine/active-config.ts';
+import { readPolicies, type Meta, type PolicyDocument } from '../machine/active-config.ts';
 import type { Documents } from '../machine/documents.ts';
 import type { Chain } from '../machine/execution.ts';
 import { writeFirstSet } from '../modules/committee/validator-sets.ts';
 import { userBindingKey, userBindingsKey, clusterKey, KEY, orgKey, policyKey } from '../machine/state-keys.ts';
 import { LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
 import { writeStoreRecord } from '../modules/store/definition.ts';
+import { checkNamedMembers, checkStaffed } from '../governance/teams/staffing.ts';
 
 /** Writes the state before the first block. Throws the error of a refused policy of the genesis. */
 export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesis): void {
@@ -46,7 +47,9 @@ export function writeGenesisState(docs: Documents, chain: Chain, genesis: Genesi
     if (genesis.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, genesis.appVersion);
     checkFeasible(name, spec, genesis.orgs, genesis.clusters);
     if (genesis.appVersion >= SINCE_VERSION.signedAuthors) checkSecondVoter(name, spec, genesis.orgs);
+    checkNamedMembers({ name, spec }, genesis.orgs);
     const digest = policyDigest(chain.sha256, name, spec);
     docs.put(policyKey(name), { name, spec, digest, sinceHeight: 0 } satisfies PolicyDocument);
   }
+  checkStaffed(readPolicies(docs), genesis.orgs, []);
 }

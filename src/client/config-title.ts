@@ -21,6 +21,8 @@ export function configTitle(change: ConfigChange): string {
   switch (change.type) {
     case 'policy-put':
     case 'policy-delete':
+    case 'team-put':
+    case 'team-delete':
       return `${change.type} ${change.name}`;
     case 'exemption-put':
       return `${change.type} ${change.policy}`;

@@ -144,13 +144,15 @@ export function isApprover(proposal: Authored, requirement: Requirement, person:
   return isNamed === true && !isApproverExcluded(proposal, requirement, person);
 }
 
+/** Whether an approval of this member counts for the requirement, in person or for its organisation. */
+export const countsAsApproval = (proposal: Authored, requirement: Requirement, person: Person): boolean =>
+  isApprover(proposal, requirement, person) || !isBallotExcluded(proposal, requirement, person);
+
 /** Whether a ballot of this member can matter. From app version 7 on, no authorship takes away the consent of a required organisation, or a veto. */
 export function mayVote(proposal: Authored & Pick<Proposal, 'requirements'>, person: Person): boolean {
   const isNamed = ({ requiredOrgs, veto }: Requirement): boolean =>
     proposal.thresholds !== undefined && [...requiredOrgs, ...veto].includes(person.org);
-  return proposal.requirements.some(
-    (one) => isNamed(one) || isApprover(proposal, one, person) || !isBallotExcluded(proposal, one, person),
-  );
+  return proposal.requirements.some((one) => isNamed(one) || countsAsApproval(proposal, one, person));
 }
 
 function isAuthor({ requester, claims }: Pick<Proposal, 'requester' | 'claims'>, person: Person): boolean {

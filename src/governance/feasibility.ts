@@ -73,7 +73,8 @@ export function checkFeasible(
  * that voter decides alone.
  */
 export function hasSecondVoter(spec: PolicySpec, orgs: readonly Organisation[]): boolean {
-  return spec.require.excludeAuthor !== 'person' || orgs.filter(canVote).flatMap(voters).length > 1;
+  const { approvals, excludeAuthor } = spec.require;
+  return approvals === 0 || excludeAuthor !== 'person' || orgs.filter(canVote).flatMap(voters).length > 1;
 }
 
 /** Throws GOVERNANCE_POLICY_NEVER_MET unless `hasSecondVoter`. */

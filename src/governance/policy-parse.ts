@@ -5,7 +5,19 @@ import { SINCE_VERSION } from '../types/rules.ts';
 import { durationMs } from './duration.ts';
 import { matchesWholeNamespaces } from './match.ts';
 import type { ExemptionChange } from './exemptions.ts';
-import { badValue, distinct, fieldsOf, flag, list, needed, oneOf, text, LABEL, type Fields } from './policy-values.ts';
+import {
+  badValue,
+  distinct,
+  fieldsOf,
+  flag,
+  list,
+  needed,
+  oneOf,
+  positive,
+  text,
+  LABEL,
+  type Fields,
+} from './policy-values.ts';
 import {
   CONFIGURATION_POLICY,
   type AuthorExclusion,
@@ -13,8 +25,10 @@ import {
   type ResourcePattern,
   type Selector,
 } from './policy.ts';
+import { parseApprovers } from './teams/parse-approvers.ts';
 
 const OPERATIONS: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
+const EXCLUSIONS: readonly AuthorExclusion[] = ['org', 'person', 'none'];
 const TRAITS: readonly Trait[] = ['replaced-pod', 'empty-namespace'];
 /** Bounds of one policy: matching costs selectors x patterns for every change of every block. */
 const SELECTORS_MAX = 32;
@@ -26,7 +40,6 @@ const PATTERN_LENGTH_MAX = 256;
 const CONDITION_LENGTH_MAX = 2_048;
 /** More stars, or `**` segments, make matching expensive and the pattern unreadable. */
 const STARS_MAX = 8;
-
 
 /**
  * The strict reading of a ChangePolicy's spec. Unknown fields, empty lists and values of another type are errors;
@@ -49,6 +62,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     'veto',
     'excludeAuthor',
     ...(appVersion < SINCE_VERSION.signedAuthors ? [] : ['signedAuthor']),
+    ...(appVersion < SINCE_VERSION.namedApprovers ? [] : ['approvers']),
   ]);
   const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', ['voting', 'execution']);
   const sinceNamespaces = (...fields: readonly string[]): readonly string[] =>
@@ -64,17 +78,7 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
       appVersion < SINCE_VERSION.exemptions ? SELECTORS_MAX : EXCLUDES_MAX,
     ),
     ...(spec['when'] !== undefined && { when: condition(spec['when']) }),
-    require: {
-      approvals: approvals(needed(require, 'approvals', 'spec.require')),
-      requiredOrgs: orgs(require['requiredOrgs'] ?? [], 'spec.require.requiredOrgs'),
-      veto: orgs(require['veto'] ?? [], 'spec.require.veto'),
-      excludeAuthor: oneOf<AuthorExclusion>(require['excludeAuthor'] ?? 'org', 'spec.require.excludeAuthor', [
-        'org',
-        'person',
-        'none',
-      ]),
-      ...(flag(require['signedAuthor'] ?? false, 'spec.require.signedAuthor') && { signedAuthor: true as const }),
-    },
+    require: requirement(require),
     binding: oneOf<BindingMode>(
       spec['binding'] ?? 'diff',
       'spec.binding',
@@ -236,10 +240,23 @@ function templates(spec: Fields, match: readonly Selector[]): Pick<PolicySpec, '
   return { templates: 'enforce', mutations };
 }
 
-function approvals(value: unknown): number {
-  if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1)
-    throw badValue('spec.require.approvals', 'a whole number from 1');
-  return value;
+/** A policy that names people has other defaults: it needs no organisations besides them, and excludes the person who signed as the author. */
+function requirement(fields: Fields): PolicySpec['require'] {
+  const path = 'spec.require';
+  const isNamed = fields['approvers'] !== undefined;
+  const needsOrgs = !isNamed || (fields['approvals'] ?? 0) !== 0;
+  const votes = {
+    approvals: needsOrgs ? positive(needed(fields, 'approvals', path), `${path}.approvals`) : 0,
+    ...(isNamed && { approvers: parseApprovers(fields['approvers'], `${path}.approvers`) }),
+    requiredOrgs: orgs(fields['requiredOrgs'] ?? [], `${path}.requiredOrgs`),
+    veto: orgs(fields['veto'] ?? [], `${path}.veto`),
+    excludeAuthor: oneOf(fields['excludeAuthor'] ?? (isNamed ? 'person' : 'org'), `${path}.excludeAuthor`, EXCLUSIONS),
+  };
+  const signedAuthor = flag(
+    fields['signedAuthor'] ?? (isNamed && votes.excludeAuthor !== 'none'),
+    `${path}.signedAuthor`,
+  );
+  return { ...votes, ...((signedAuthor || isNamed) && { signedAuthor }) };
 }
 
 function duration(value: unknown, path: string): string {
@@ -248,17 +265,9 @@ function duration(value: unknown, path: string): string {
   return written;
 }
 
-
-
-
-
-
-
-
 function stars(pattern: string): number {
   return pattern.split('*').length - 1;
 }
-
 
 function badGlob(path: string, pattern: string): ChainError<'GOVERNANCE_POLICY_GLOB'> {
   return new ChainError('GOVERNANCE_POLICY_GLOB', { path, text: pattern });

@@ -29,6 +29,12 @@ export function text(value: unknown, path: string): string {
   return value;
 }
 
+export function positive(value: unknown, path: string): number {
+  if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1)
+    throw badValue(path, 'a whole number from 1');
+  return value;
+}
+
 export function flag(value: unknown, path: string): boolean {
   if (typeof value !== 'boolean') throw badValue(path, 'true or false');
   return value;

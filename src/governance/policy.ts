@@ -1,3 +1,4 @@
+import type { ApproverGroup } from '../types/chain.ts';
 import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 
@@ -43,12 +44,15 @@ export interface PolicySpec {
   /** A condition in CEL on `object` and `oldObject`. The policy applies unless it is false. The nodes of the hooks judge it, never a block. From app version 4 on. */
   readonly when?: string;
   readonly require: {
+    /** Organisations. It can be 0 only with `approvers`. */
     readonly approvals: number;
+    /** From app version 8 on. */
+    readonly approvers?: readonly ApproverGroup[];
     readonly requiredOrgs: readonly OrgId[];
     readonly veto: readonly OrgId[];
     readonly excludeAuthor: AuthorExclusion;
-    /** Absent: a Kubernetes user name may name the author. From app version 7 on. */
-    readonly signedAuthor?: true;
+    /** Unless true, a Kubernetes user name may name the author. False is written out only with `approvers`. From app version 7 on. */
+    readonly signedAuthor?: boolean;
   };
   readonly binding: BindingMode;
   /** `warn`: a matching change is admitted, with a warning about the votes that it would need. Absent: the policy is enforced. From app version 2 on. */

@@ -18,6 +18,7 @@ function requirementOf(policy: Policy): Requirement {
     policy: policy.name,
     policyDigest: policy.digest,
     approvals: require.approvals,
+    ...(require.approvers && { approvers: require.approvers }),
     requiredOrgs: require.requiredOrgs,
     veto: require.veto,
     excludeAuthor: require.excludeAuthor,

@@ -91,6 +91,9 @@ export const DUE_ID_MAX = 512;
 /** Standard base64 of consensus sign-bytes, which are below 200 bytes. */
 export const EVIDENCE_BYTES_TEXT_MAX = 1_024;
 export const MEMBERS_MAX = 500;
+/** All teams are one state value. */
+export const TEAMS_MAX = 64;
+export const TEAM_MEMBERS_MAX = 128;
 export const CLUSTERS_MAX = 100;
 export const BINDINGS_MAX = 10_000;
 /** Only bounds the parsing of a genesis: the state machine accepts fewer (`POLICIES_MAX`). */

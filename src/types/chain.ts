@@ -53,6 +53,9 @@ export interface Organisation {
   readonly votesRequired: number;
 }
 
+/** `ORG/MEMBER` */
+export const MEMBER_ID = /^[-a-z0-9]{1,63}\/.{1,253}$/s;
+
 /** Voters of any organisations, whom policies can name together. From app version 8 on. */
 export interface Team {
   readonly name: string;

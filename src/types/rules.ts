@@ -66,4 +66,6 @@ export const SINCE_VERSION = {
   access: 8,
   /** In the store, an exempt ServiceAccount may use any API server, and a refused write spends no break-glass. */
   storeUsers: 8,
+  /** Teams, and policies that name who approves. */
+  namedApprovers: 8,
 } as const;

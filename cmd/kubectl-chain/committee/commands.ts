@@ -4,9 +4,12 @@ import { collect, fileFlags, outputFlags, proposalFlags, reviewFlags, signingFla
 export const committeeCommands: readonly CommandDefinition[] = [
   {
     usage: 'members',
-    description: 'list organisations and their members',
-    examples: [['List all members with their public keys', 'members -o wide']],
-    flags: outputFlags,
+    description: 'list organisations and their members, or the teams',
+    examples: [
+      ['List all members with their public keys', 'members -o wide'],
+      ['List the teams, and the policies that name them', 'members --teams'],
+    ],
+    flags: (command) => outputFlags(command.option('--teams', 'list the teams')),
     run: async (terminal, _words, options) => (await import('./list-committee.ts')).members(terminal, options),
   },
   {
@@ -44,6 +47,25 @@ export const committeeCommands: readonly CommandDefinition[] = [
           collect,
         ),
     run: async (terminal, _words, options) => (await import('./propose-member.ts')).proposeMember(terminal, options),
+  },
+  {
+    usage: 'propose team <name>',
+    description: 'propose to create, change or delete a team that policies can name as approvers',
+    examples: [
+      ['Propose a team, or more members for it', 'propose team database --add alpha/alice,beta/bob'],
+      ['Propose to replace a member', 'propose team database --remove beta/bob --add gamma/carol'],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option(
+          '--add <[org/]name>',
+          'add this member (default: of your own organisation); repeat for several',
+          collect,
+        )
+        .option('--remove <[org/]name>', 'remove this member from the team; repeat for several', collect)
+        .option('--delete', 'delete the team'),
+    run: async (terminal, [name = ''], options) =>
+      (await import('./teams/propose-team.ts')).proposeTeam(terminal, name, options),
   },
   {
     usage: 'propose validator',

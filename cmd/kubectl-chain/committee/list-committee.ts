@@ -8,6 +8,7 @@ import { documentOf } from '../chain/state-documents.ts';
 import type { ListOptions } from '../output/options.ts';
 import { printList, type View } from '../output/print.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { listTeams } from './teams/list-teams.ts';
 
 interface MemberJson {
   readonly org: string;
@@ -33,7 +34,8 @@ const memberView: View<MemberJson> = {
   ],
 };
 
-export async function members(terminal: Terminal, options: ListOptions): Promise<void> {
+export async function members(terminal: Terminal, options: ListOptions & { readonly teams?: boolean }): Promise<void> {
+  if (options.teams === true) return listTeams(terminal, options);
   await withReadSession(terminal, options, async (session) => {
     const found = (await organisations(session)).flatMap(({ name: org, votesRequired, members: people }) =>
       people.map(({ name, roles, key, frozen = false }) => ({

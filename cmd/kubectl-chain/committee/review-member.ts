@@ -9,6 +9,8 @@ import { appVersionInForce } from '../chain/app-version.ts';
 import { counted, missingIn, when, yamlDiff, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare, staleWarning, versionOf } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
+import { approverEffects } from './teams/review-team.ts';
+import { readStaff, staffingWarnings, type Staff } from './teams/staff.ts';
 
 export const POWERS: Readonly<Record<MemberRole, string>> = {
   member: 'proposes, votes, engages the brake, reads contents',
@@ -33,6 +35,13 @@ export async function reviewMember(
   // A vote on roles leaves the key as the member has replaced or frozen it since.
   const isAboutRoles = inForce !== undefined && proposed !== undefined && voted?.key === proposed.key;
   const after = isAboutRoles ? { ...inForce, roles: proposed.roles } : proposed;
+  const staff = context.isPending ? await readStaff(context.session) : { orgs: [], teams: [], policies: [] };
+  const orgs = staff.orgs.map((one) =>
+    one.name === org
+      ? { ...one, members: [...one.members.filter((other) => other.name !== name), ...(after ? [after] : [])] }
+      : one,
+  );
+  const warnings = missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs }));
   return compare<Member>(context, {
     subject: `member ${org}/${name}`,
     inForce,
@@ -42,7 +51,7 @@ export async function reviewMember(
     isFollowed: voted !== undefined,
     candidates: () => earlierVersions(context, org, name),
     shown: memberDocument,
-    effects: (before) => memberEffects(`${org}/${name}`, before, after),
+    effects: (before) => ({ ...memberEffects(`${org}/${name}`, before, after, staff), warnings }),
   });
 }
 
@@ -84,7 +93,9 @@ export function memberEffects(
   who: string,
   before: Member | undefined,
   after: Member | undefined,
+  staff: Omit<Staff, 'orgs'>,
 ): Pick<PartialReview, 'weakenings' | 'notes'> {
+  const seats = approverEffects(staff, who, before, after);
   const [had, has] = [before?.roles ?? [], after?.roles ?? []];
   const isNewKey = before !== undefined && after !== undefined && before.key !== after.key;
   const lost = missingIn(has, had);
@@ -96,9 +107,11 @@ export function memberEffects(
         `whoever has the new key acts as ${who}, with the roles [${has.join(', ')}]; the old key ${before?.frozen === true ? 'is' : 'is not'} frozen`,
       ),
       ...missingIn(had, has).map((name) => `${who} gains ${role(name)}`),
+      ...seats.weakenings,
     ],
     notes: [
       ...lost.map((name) => `${who} loses ${role(name)}`),
+      ...seats.notes,
       ...when(
         isNewKey && lost.length > 0,
         `a new key has only the roles of its descriptor; to keep the old ones: kubectl chain keys generate ${had.map((name) => `--role ${name}`).join(' ')}`,

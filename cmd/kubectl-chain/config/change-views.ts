@@ -20,6 +20,7 @@ import { reviewUpgrade } from '../parameters/review-upgrade.ts';
 import { reviewPolicyWithHoles } from '../policies/review-coverage.ts';
 import { reviewStore } from '../store/review-store.ts';
 import { reviewAccess } from '../emergency/review-access.ts';
+import { reviewTeam } from '../committee/teams/review-team.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (
@@ -40,6 +41,8 @@ const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<
   'member-put': reviewMember,
   'member-delete': reviewMember,
   'votes-required-put': reviewVotesRequired,
+  'team-put': reviewTeam,
+  'team-delete': reviewTeam,
   'params-put': reviewParams,
   'config-policy-put': reviewConfigPolicy,
   'validator-join': reviewJoin,

@@ -1,4 +1,5 @@
 import type { ProvenApproval } from '../../../src/client/approvals/approval.ts';
+import { groupName } from '../../../src/governance/approvers.ts';
 
 const list = new Intl.ListFormat('en-GB');
 
@@ -31,7 +32,8 @@ export function approvalText(approval: ProvenApproval): string {
     (org) => !approvers.some((name) => name.startsWith(`${org}/`)),
   );
   const consent = silent.length === 0 ? '' : `; ${list.format(silent)} consented as the author, without a ballot`;
-  const rest = `${consent}${remarks.join('')}${covers === null ? '' : COVERS[covers]}`;
+  const seats = (approval.groups ?? []).map((group) => `; for ${groupName(group)}: ${list.format(group.approvedBy)}`);
+  const rest = `${seats.join('')}${consent}${remarks.join('')}${covers === null ? '' : COVERS[covers]}`;
   switch (status) {
     case 'APPROVED':
       return `approved ${by}${rest}`;

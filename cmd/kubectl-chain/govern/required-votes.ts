@@ -1,6 +1,7 @@
 import type { PolicySpec } from '../../../src/governance/policy.ts';
 import type { Organisation } from '../../../src/types/chain.ts';
 import { counted, when } from '../config/change-review.ts';
+import { approversText } from '../../../src/governance/approvers.ts';
 
 /** The organisations that can vote. */
 export type Electorate = readonly Pick<Organisation, 'name' | 'votesRequired'>[];
@@ -17,10 +18,13 @@ export function requiredVotes([first, ...others]: Electorate): Partial<PolicySpe
 }
 
 export function votesText(require: PolicySpec['require'], [first, ...others]: Electorate): string {
-  const { approvals, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;
+  const { approvals, approvers, excludeAuthor, requiredOrgs, veto, signedAuthor } = require;
   const isSole = first !== undefined && others.length === 0;
+  const orgs = isSole
+    ? `${counted(first.votesRequired, 'member')} of ${first.name}`
+    : counted(approvals, 'organisation');
   return [
-    `the approval of ${isSole ? `${counted(first.votesRequired, 'member')} of ${first.name}` : counted(approvals, 'organisation')}`,
+    `the approval of ${[...when(approvals > 0, orgs), ...(approvers ? [approversText(approvers)] : [])].join(' and ')}`,
     ...when(excludeAuthor === 'person', 'not counting the author'),
     ...when(excludeAuthor === 'org' && !isSole, "not counting the author's"),
     ...when(signedAuthor === true, "with the author's signature"),

@@ -3,6 +3,7 @@ import type { PolicySpec } from '../../../src/governance/policy.ts';
 import type { PolicyDocument } from '../../../src/machine/active-config.ts';
 import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
+import type { ApproverGroup } from '../../../src/types/chain.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import { conditionWarnings } from '../chain/condition-warnings.ts';
 import { withReadSession } from '../chain/session.ts';
@@ -12,6 +13,8 @@ import { isTable, printList, printOne, withoutKind, type View } from '../output/
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { baselineStatus } from './baseline-notes.ts';
+import { seatsOf } from '../../../src/governance/approvers.ts';
+import { namesIn } from '../../../src/governance/teams/roster.ts';
 
 interface PolicyJson {
   readonly name: string;
@@ -20,13 +23,18 @@ interface PolicyJson {
   readonly spec: PolicySpec;
 }
 
+const groupCell = (group: ApproverGroup): string => `${namesIn(group).join('|')}:${group.count}`;
+
 const policyView: View<PolicyJson> = {
   kind: 'Policy',
   name: ({ name }) => `policy/${name}`,
   columns: [
     { header: 'NAME', cell: ({ name }) => name },
-    { header: 'APPROVALS', cell: ({ spec }) => String(spec.require.approvals) },
-    { header: 'REQUIRED', cell: ({ spec }) => spec.require.requiredOrgs.join(',') },
+    { header: 'APPROVALS', cell: ({ spec }) => String(spec.require.approvals || seatsOf(spec.require.approvers)) },
+    {
+      header: 'REQUIRED',
+      cell: ({ spec }) => [...spec.require.requiredOrgs, ...(spec.require.approvers ?? []).map(groupCell)].join(','),
+    },
     { header: 'BINDING', cell: ({ spec }) => spec.binding },
     { header: 'CLUSTERS', cell: ({ spec }) => spec.clusters.join(',') },
     {

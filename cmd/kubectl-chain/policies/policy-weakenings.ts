@@ -3,6 +3,7 @@ import { matchesAnyGlob, matchesGlob } from '../../../src/governance/pattern.ts'
 import type { PolicySpec, ResourcePattern, Selector } from '../../../src/governance/policy.ts';
 import { strictest } from '../../../src/governance/requirement.ts';
 import { counted, missingIn, when } from '../config/change-review.ts';
+import { approversText, impliesApprovers } from '../../../src/governance/approvers.ts';
 
 /** One check for each field, so that a new field cannot be forgotten. */
 type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly string[] };
@@ -11,6 +12,11 @@ type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly 
 const REQUIRE: Checks<PolicySpec['require']> = {
   approvals: (old, next) =>
     when(next.approvals < old.approvals, `${counted(old.approvals, 'approval')} -> ${next.approvals}`),
+  approvers: ({ approvers: old = [] }, { approvers: next = [] }) =>
+    when(
+      !impliesApprovers(next, old),
+      `other approvers suffice: ${approversText(old)} -> ${approversText(next) || 'nobody is named'}`,
+    ),
   excludeAuthor: (old, next) => [
     ...when(old.excludeAuthor !== 'none' && next.excludeAuthor === 'none', 'the author may vote'),
     ...when(old.excludeAuthor === 'org' && next.excludeAuthor === 'person', "the author's colleagues may vote"),
@@ -84,7 +90,12 @@ const SPEC: Checks<PolicySpec> = {
 export function policyWeakenings(old: PolicySpec, next: PolicySpec | undefined): readonly string[] {
   if (old.mode === 'warn') return [];
   if (next !== undefined) return Object.values(SPEC).flatMap((check) => check(old, next));
-  return [`what it matches no longer needs its ${counted(old.require.approvals, 'approval')}`];
+  const { approvals, approvers } = old.require;
+  const needs = [
+    ...when(approvals > 0, `its ${counted(approvals, 'approval')}`),
+    ...(approvers ? [approversText(approvers)] : []),
+  ];
+  return [`what it matches no longer needs ${needs.join(' and ')}`];
 }
 
 type Entry<Field extends keyof Selector> = NonNullable<Selector[Field]>[number];

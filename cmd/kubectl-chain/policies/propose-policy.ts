@@ -29,6 +29,8 @@ import { checkNames } from './served-resources.ts';
 import { documentsOf } from '../terminal/files.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { checkNamedMembers, checkStaffed } from '../../../src/governance/teams/staffing.ts';
+import { readTeams } from '../committee/teams/staff.ts';
 
 interface PolicyOptions extends FileOptions {
   readonly delete?: readonly string[];
@@ -118,6 +120,11 @@ function policyIn(document: FileDocument, appVersion: number): Put {
         '/spec/templates',
         'this chain cannot enforce templates: run `kubectl chain propose upgrade` first',
       );
+    if (parsed.require.approvers !== undefined && appVersion < SINCE_VERSION.namedApprovers)
+      throw refused(
+        '/spec/require/approvers',
+        'this chain cannot name approvers: run `kubectl chain propose upgrade` first',
+      );
     if (parsed.require.signedAuthor === true && appVersion < SINCE_VERSION.signedAuthors)
       throw refused(
         '/spec/require/signedAuthor',
@@ -170,6 +177,7 @@ async function checkPolicies(session: Session, puts: readonly Put[], appVersion:
   if (puts.length === 0) return;
   const clusters = await listedDocuments<ClusterRecord>(session.reader, KEY.clusters, clusterKey);
   const orgs = await organisations(session);
+  const teams = await readTeams(session);
   const { problemsOf, unchecked } = await checkNames(
     session,
     puts.map(({ spec }) => spec),
@@ -181,6 +189,8 @@ async function checkPolicies(session: Session, puts: readonly Put[], appVersion:
       const parts = unreachablePartsOf(name, spec, clusters, misnamed);
       checkFeasible(name, spec, orgs, clusters);
       if (appVersion >= SINCE_VERSION.signedAuthors) checkSecondVoter(name, spec, orgs);
+      checkNamedMembers({ name, spec }, orgs);
+      checkStaffed([{ name, spec }], orgs, teams);
       return parts;
     });
     const absent = problemsOf(spec).filter(({ path }) => !dead.some((part) => part.path === path));
@@ -201,10 +211,10 @@ function singleOrgWeakness(
 ): string | undefined {
   const [sole, other] = orgs.filter(canVote);
   if (sole === undefined || other !== undefined || voters(sole).length < 2) return undefined;
-  if (require.excludeAuthor === 'none' || sole.votesRequired > 1) return undefined;
+  if ((require.excludeAuthor === 'none' && require.approvers === undefined) || sole.votesRequired > 1) return undefined;
   if (appVersion < SINCE_VERSION.signedAuthors)
     return 'with one organisation, authors can approve their own changes until you run `kubectl chain propose upgrade`';
-  return require.excludeAuthor === 'org'
+  return require.excludeAuthor === 'org' && require.approvers === undefined
     ? 'with one organisation, authors can approve their own changes; to prevent it, write excludeAuthor: person'
     : 'one member alone can still change or delete it; to prevent it, run `kubectl chain propose member --votes-required 2`';
 }

@@ -16,6 +16,7 @@ import { withStandIns } from '../config/stand-in-review.ts';
 import { baselineNotes } from './baseline-notes.ts';
 import { policyWeakenings, uncovered } from './policy-weakenings.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
+import { withApprovers } from '../committee/teams/review-team.ts';
 
 /** Undefined for a spec that this version cannot read. */
 export async function reviewPolicy(
@@ -57,7 +58,8 @@ export async function reviewPolicy(
     },
   });
   const exempted = usersIn(uncovered(after?.exclude ?? [], inForce?.exclude ?? []));
-  return withStandIns(context, review, exempted, after?.clusters ?? []);
+  const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
+  return withStandIns(context, staffed, exempted, after?.clusters ?? []);
 }
 
 /** `isSole`: the committee has one organisation. */
@@ -68,7 +70,11 @@ export function policyChangeWeakenings(
   isSole: boolean,
 ): readonly string[] {
   // The only organisation is never excluded.
-  const isFreed = isSole && before.require.excludeAuthor === 'person' && after?.require.excludeAuthor === 'org';
+  const isFreed =
+    isSole &&
+    before.require.excludeAuthor === 'person' &&
+    after?.require.excludeAuthor === 'org' &&
+    after.require.approvals > 0;
   return [
     ...policyWeakenings(before, after),
     ...when(isFreed, 'the author may vote'),

@@ -1,6 +1,10 @@
-import { isBallotExcluded, isSamePerson, mayVote } from '../../../src/governance/author.ts';
+import { countsAsApproval, isSamePerson, mayVote } from '../../../src/governance/author.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import { timeOf, type Approver } from './row.ts';
+import { rosterAtApproval } from '../../../src/governance/teams/roster.ts';
+
+/** Somebody who has left a team since is still an approver of what was admitted before. */
+const asApproved = (proposal: Proposal): Proposal => ({ ...proposal, roster: rosterAtApproval(proposal.roster) });
 
 export function authorOf({ requester: { user, org, member }, claims }: Proposal): string {
   const requester = member === null ? user : `${org}/${member}`;
@@ -9,7 +13,7 @@ export function authorOf({ requester: { user, org, member }, claims }: Proposal)
 
 export function approversOf(proposal: Proposal, votes = proposal.votes): readonly Approver[] {
   return votes
-    .filter((vote) => vote.choice === 'approve' && mayVote(proposal, vote))
+    .filter((vote) => vote.choice === 'approve' && mayVote(asApproved(proposal), vote))
     .toSorted((a, b) => a.leaf - b.leaf)
     .map(({ org, member, atMs, leaf, reason, frozen }) => ({
       member: `${org}/${member}`,
@@ -24,7 +28,8 @@ export function approversOf(proposal: Proposal, votes = proposal.votes): readonl
 export function selfApprovals(proposal: Proposal, votes = proposal.votes): readonly string[] {
   const { kind, requester, claims, requirements } = proposal;
   const counted = votes.filter(
-    (vote) => vote.choice === 'approve' && requirements.some((one) => !isBallotExcluded(proposal, one, vote)),
+    (vote) =>
+      vote.choice === 'approve' && requirements.some((one) => countsAsApproval(asApproved(proposal), one, vote)),
   );
   const own = counted.filter((vote) => [requester, ...claims].some((author) => isSamePerson(author, vote)));
   if (kind === 'configuration' && own.length < counted.length) return [];

@@ -20,6 +20,7 @@ import type {
   ConfigPolicy,
   Genesis,
   Member,
+  Team,
   UserBinding,
   Validator,
 } from '../../../src/types/chain.ts';
@@ -43,6 +44,7 @@ import { approversOf, authorOf, selfApprovals } from './approvals.ts';
 import { newRow, timeOf, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../emergency/review-access.ts';
+import { teamAfter, teamEffects } from '../committee/teams/review-team.ts';
 
 /** When an executed proposal came into force: after its delay or, without one, with its last ballot. */
 export function inForceMs({ deadlineExecutionMs, openedMs, votes }: Proposal): number {
@@ -68,6 +70,7 @@ export class Configuration {
   readonly clusters = new Versions<ClusterRecord>();
   /** By organisation: how many of its members make its vote. */
   readonly votesRequired = new Versions<number>();
+  readonly teams = new Versions<Team>();
   /** Hashes of erased contents. */
   readonly erased = new Set<string>();
   readonly amendments = new Map<number, Amendment>();
@@ -137,7 +140,14 @@ export class Configuration {
         ? []
         : [voted, { ...voted, key: member.key }].flatMap((one) => [one, { ...one, frozen: true as const }]);
     const before = versions.find((one) => versionOf(one) === replaces) ?? versions[0];
-    return { ...memberEffects(who, before, member), diff: yamlDiff(undefined, member) };
+    const staff = { teams: this.teams.allAt(timeMs), policies: this.policies.allAt(timeMs) };
+    if (!member.roles.includes('member')) this.#leaveTeams(timeMs, (id) => id === who);
+    return { ...memberEffects(who, before, member, staff), diff: yamlDiff(undefined, member) };
+  }
+
+  #leaveTeams(timeMs: number, isGone: (id: string) => boolean): void {
+    for (const { name, members } of this.teams.allAt(timeMs))
+      this.teams.put(name, timeMs, { name, members: members.filter((id) => !isGone(id)) });
   }
 
   /** The weakenings come from the code of the voters' reviews. There is no default: a new kind does not compile without its case. */
@@ -197,6 +207,16 @@ export class Configuration {
       }
       case 'member-put':
         return this.#putMember(change, timeMs);
+      case 'member-delete':
+        this.#leaveTeams(timeMs, (id) => id === `${change.org}/${change.name}`);
+        return {};
+      case 'team-put':
+      case 'team-delete': {
+        const after = teamAfter(change);
+        const before = this.teams.put(change.name, timeMs, after);
+        const title = `${after === undefined ? 'remove' : before === undefined ? 'add' : 'change'} team ${change.name}`;
+        return { title, ...teamEffects(change, before, this.policies.allAt(timeMs)), diff: yamlDiff(before, after) };
+      }
       case 'validator-join':
       case 'validator-replace': {
         const descriptor = descriptorIn(change.descriptor);
@@ -210,6 +230,7 @@ export class Configuration {
         return { weakenings: replacementWeakenings(before, descriptor.validator) };
       }
       case 'validator-remove': {
+        this.#leaveTeams(timeMs, (id) => id.startsWith(`${change.org}/`));
         const before = this.#validatorsAt(timeMs - 1);
         const shrinks = before.some(({ org }) => org === change.org);
         return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
@@ -242,7 +263,6 @@ export class Configuration {
         return { notes: [grantText(change)] };
       case 'tickets-put':
         return { weakenings: reviewTickets(change).weakenings ?? [] };
-      case 'member-delete':
       case 'breakglass-ratify':
       case 'correction-put':
         return {};

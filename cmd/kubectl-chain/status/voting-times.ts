@@ -1,9 +1,10 @@
-import { isOrgExcluded } from '../../../src/governance/author.ts';
+import { isApprover, isOrgExcluded } from '../../../src/governance/author.ts';
 import { quorumOf } from '../../../src/math/quorum.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { humanDuration } from '../output/age.ts';
 import type { View } from '../output/print.ts';
+import { personOf } from '../../../src/governance/teams/roster.ts';
 
 /** How an organisation answers when it is asked for a vote, by the newest proposals. */
 export interface VotingJson {
@@ -56,7 +57,12 @@ export function votingTimes(
 /** Undefined if the proposal did not ask this organisation. */
 function requestTo(org: OrgId, proposal: Proposal, nowMs: number): Request | undefined {
   const { deadlineVotingMs, votingMs, electors, requirements, state, endCode } = proposal;
-  const isExcluded = requirements.every((requirement) => isOrgExcluded(proposal, requirement, org));
+  const named = (proposal.roster ?? [])
+    .flatMap(({ members }) => members.map(personOf))
+    .filter((one) => one.org === org);
+  const isExcluded = requirements.every(
+    (one) => isOrgExcluded(proposal, one, org) && !named.some((person) => isApprover(proposal, one, person)),
+  );
   if (deadlineVotingMs === null || !electors.includes(org) || isExcluded) return undefined;
   const sinceMs = deadlineVotingMs - votingMs;
   const timesOf = (votes: Proposal['votes']): readonly number[] => votes.map(({ atMs }) => Math.max(sinceMs, atMs));

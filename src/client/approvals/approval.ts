@@ -2,7 +2,7 @@ import { boundDigest, resultDigest } from '../../codec/change-digest.ts';
 import { ticketName } from '../../modules/emergency/tickets.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
-import { isBallotExcluded } from '../../governance/author.ts';
+import { isApprover, isBallotExcluded } from '../../governance/author.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
 import { requirementsOf } from '../../governance/requirement.ts';
 import { countRequirement, tally, type VotesRequired } from '../../governance/tally.ts';
@@ -18,10 +18,12 @@ import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-k
 import { termsHashOf } from '../../modules/proposals/terms.ts';
 import type { Proposal, ProposalDetails, Requirement, Vote } from '../../modules/proposals/types.ts';
 import type { Hash } from '../../types/brand.ts';
-import type { Organisation } from '../../types/chain.ts';
+import type { ApproverGroup, Organisation } from '../../types/chain.ts';
 import { wrong } from '../bundle.ts';
 import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts';
 import { grantCovers, grantOf, policyRequirements } from '../../modules/access/coverage.ts';
+import { countApprovers } from '../../governance/approvers.ts';
+import { rosterAtApproval } from '../../governance/teams/roster.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -42,6 +44,8 @@ export interface ProvenApproval {
   readonly requirements: readonly Requirement[];
   /** `ORG/MEMBER` of the ballots that met the requirements. */
   readonly approvers: readonly string[];
+  /** Only if a policy names approvers: who counted for each of its entries. */
+  readonly groups?: readonly (ApproverGroup & { readonly policy: string; readonly approvedBy: readonly string[] })[];
   readonly ballots: readonly Omit<ProvenBallot, 'atMs' | 'frozen'>[];
   /** How a change is tied to what the voters signed. */
   readonly covers: 'digest' | 'result' | 'difference' | 'access' | 'validators' | null;
@@ -148,7 +152,12 @@ function counted(terms: Terms, index: number): ProvenApproval {
   const { proposal, votesRequired, asOfMs } = terms;
   const ballots = ballotsBefore(terms, index).toSorted((a, b) => a.leaf - b.leaf);
   const standing = { ...proposal, votes: ballots.filter(({ status }) => status === 'valid') };
-  const then = { ...proposal, votes: ballots, claims: proposal.claims.map(({ frozen: _frozen, ...claim }) => claim) };
+  const then = {
+    ...proposal,
+    votes: ballots,
+    roster: rosterAtApproval(proposal.roster),
+    claims: proposal.claims.map(({ frozen: _frozen, ...claim }) => claim),
+  };
   const met = [standing, then].find((one) => tally(one, votesRequired).kind === 'approved');
   const counts = (vote: Vote): boolean =>
     met !== undefined &&
@@ -156,6 +165,7 @@ function counted(terms: Terms, index: number): ProvenApproval {
     met.requirements.some(
       (one) =>
         one.requiredOrgs.includes(vote.org) ||
+        isApprover(met, one, vote) ||
         (!isBallotExcluded(met, one, vote) && countRequirement(met, one, votesRequired).approvedBy.includes(vote.org)),
     );
   return {
@@ -166,12 +176,24 @@ function counted(terms: Terms, index: number): ProvenApproval {
     reason: proposal.reason,
     requirements: proposal.requirements,
     approvers: met?.votes.filter(counts).map(nameOf) ?? [],
+    ...(met && proposal.roster && { groups: groupsOf(met) }),
     ballots: ballots.map(({ atMs: _atMs, ...ballot }) => ballot),
     covers: null,
     incident: null,
     asOfMs,
   };
 }
+
+const groupsOf = (proposal: Proposal): NonNullable<ProvenApproval['groups']> =>
+  proposal.requirements.flatMap((requirement) =>
+    countApprovers(proposal, requirement).groups.map(({ teams, members, count, approvedBy }) => ({
+      policy: requirement.policy,
+      teams,
+      members,
+      count,
+      approvedBy: approvedBy.map(nameOf),
+    })),
+  );
 
 /** A proposal about the configuration, with all its ballots so far. */
 function decided(terms: Terms): ProvenApproval {

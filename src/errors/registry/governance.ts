@@ -32,6 +32,11 @@ export const governanceErrors = {
     (p) => `${p.path} of the policy is not a valid condition: ${p.problem}`,
     'Write it in CEL, with the variables object and oldObject, such as: object.spec.price == oldObject.spec.price. docs/policies.md lists the functions.',
   ),
+  GOVERNANCE_APPROVERS_NEVER_MET: entry<{ policy: string; reason: string }>(
+    400,
+    (p) => `nobody could meet the policy ${p.policy}: ${p.reason}`,
+    'First add people with kubectl chain propose team NAME --add ORG/MEMBER, or change the approvers of the policy. To stop a key at once: kubectl chain keys freeze.',
+  ),
   GOVERNANCE_POLICY_NEVER_MET: entry<{ policy: string; reason: string }>(
     400,
     (p) => `nobody could ever meet the policy ${p.policy}: ${p.reason}`,

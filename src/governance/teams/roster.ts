@@ -52,3 +52,6 @@ export const rosterAtApproval = (roster: readonly RosterEntry[] = []): readonly 
 
 export const membersOfGroup = (roster: readonly RosterEntry[] = [], group: ApproverGroup): readonly string[] =>
   roster.flatMap(({ name, members }) => (namesIn(group).includes(name) ? members : []));
+
+export const isOnRoster = (roster: readonly RosterEntry[] | undefined, person: Person): boolean =>
+  roster?.some(({ members }) => members.includes(idOf(person))) === true;

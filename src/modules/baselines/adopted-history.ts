@@ -40,7 +40,10 @@ export function adoptedHistory(x: Execution, adoption: Adoption, object: Placed)
   };
 }
 
-const requirementOf = ({ name, spec }: Policy): ApprovedRequirement => ({ policy: name, ...spec.require });
+function requirementOf({ name, spec }: Policy): ApprovedRequirement {
+  const { signedAuthor, ...votes } = spec.require;
+  return { policy: name, ...votes, ...(signedAuthor && { signedAuthor }) };
+}
 
 function baseline(
   { policy, proposal }: Adoption,

@@ -20,9 +20,10 @@ import {
   label,
   orgId,
 } from '../../schema/scalars.ts';
-import { NOTE_MAX, USER_MAX, DESCRIPTOR_MAX } from '../../schema/limits.ts';
+import { NOTE_MAX, USER_MAX, DESCRIPTOR_MAX, TEAM_MEMBERS_MAX } from '../../schema/limits.ts';
 import { noIndexes, type TransactionFormats, type ConfigSchemas } from '../../schema/format.ts';
 import { chainSchemas, memberSchema, paramsSchema, configPolicySchema } from '../../schema/chain.ts';
+import { MEMBER_ID } from '../../types/chain.ts';
 
 const keyRotation: z.ZodType<KeyRotationPayload> = z.strictObject({
   ...ofNode('key-rotation'),
@@ -70,6 +71,11 @@ const handover: z.ZodType<HandoverPayload> = z.strictObject({
 const policySpec = z.unknown().refine((spec) => spec !== undefined, 'required');
 
 const user = z.string().min(1).max(USER_MAX);
+
+const teamMembers = z
+  .array(z.string().regex(MEMBER_ID))
+  .max(TEAM_MEMBERS_MAX)
+  .refine((ids) => ids.every((id, i) => (ids[i - 1] ?? '') < id), 'must be sorted, each member once');
 
 /** A DSSE envelope; `openDescriptor` reads it. */
 const descriptorLine = z.string().min(1).max(DESCRIPTOR_MAX);
@@ -121,6 +127,13 @@ export const configChanges = {
     from: positive,
     votesRequired: positive,
   }),
+  'team-put': z.strictObject({
+    type: z.literal('team-put'),
+    name: label,
+    members: teamMembers,
+    replaces: hash.nullable(),
+  }),
+  'team-delete': z.strictObject({ type: z.literal('team-delete'), name: label, replaces: hash }),
   'params-put': z.strictObject({ type: z.literal('params-put'), params: paramsSchema, replaces: hash }),
   'config-policy-put': z.strictObject({
     type: z.literal('config-policy-put'),

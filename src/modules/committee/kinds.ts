@@ -22,6 +22,7 @@ import { addsVoter, putMember, deleteMember, putVotesRequired } from './members.
 import { isProposer } from '../../governance/electors.ts';
 import { turnsReceiptsOn, putParams, putConfigPolicy } from './params.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
+import { deleteTeam, putTeam } from './teams.ts';
 
 /** Programs that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
 const OLDER_NOTE_MAX = 8_192;
@@ -186,6 +187,22 @@ export const configChanges = {
     requiredOrgs: (x, { org }) => consentOfPayer(x.docs, org),
     isAlone: false,
     apply: putVotesRequired,
+  },
+  'team-put': {
+    since: SINCE_VERSION.namedApprovers,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: 'none',
+    isAlone: false,
+    apply: putTeam,
+  },
+  'team-delete': {
+    since: SINCE_VERSION.namedApprovers,
+    comesIntoForce: 'after-delay',
+    voters: 'all',
+    requiredOrgs: 'none',
+    isAlone: false,
+    apply: deleteTeam,
   },
   'params-put': {
     since: (change) => (turnsReceiptsOn(change) ? SINCE_VERSION.optionalReceipts : 1),

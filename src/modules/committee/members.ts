@@ -10,6 +10,7 @@ import { canVoteNow, voters } from '../../governance/electors.ts';
 import { orgKey } from '../../machine/state-keys.ts';
 import type { OrgId } from '../../types/brand.ts';
 import { organisation } from '../../machine/active-config.ts';
+import { checkNamesUnused, pruneTeams } from './teams.ts';
 
 export function putMember(x: Execution, change: MemberPut): void {
   const { org, member: proposed, replaces } = change;
@@ -17,6 +18,7 @@ export function putMember(x: Execution, change: MemberPut): void {
   const before = owner.members.find((other) => other.name === proposed.name);
   const voted = before === undefined ? undefined : votedVersion(x, org, before, proposed, replaces);
   checkReplaces('member-put', `${org}/${proposed.name}`, versionAt(x, voted), replaces);
+  if (before === undefined) checkNamesUnused(x, 'member-put', [`${org}/${proposed.name}`]);
   // A vote that names a key which was frozen already is a mistaken attempt to thaw it.
   const keepsKey = before !== undefined && voted?.frozen !== true && isAboutRoles(x, before, change);
   const member: Member = keepsKey ? { ...before, roles: proposed.roles } : proposed;
@@ -60,6 +62,7 @@ function putOrganisation(x: Execution, org: Organisation): void {
     throw invalidConfig('member', `${org.name} needs ${org.votesRequired} voting members`);
   }
   x.docs.put(orgKey(org.name), org);
+  pruneTeams(x);
 }
 
 function ownerOf(x: Execution, type: string, org: OrgId): Organisation {

@@ -3,7 +3,7 @@ import type { Execution } from '../../machine/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { checkPolicyName, parsePolicySpec } from '../../governance/policy-parse.ts';
 import { checkReplaces } from '../../machine/config-refusal.ts';
-import type { PolicyDocument } from '../../machine/active-config.ts';
+import { organisations, type PolicyDocument } from '../../machine/active-config.ts';
 import { policyKey, KEY } from '../../machine/state-keys.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
@@ -11,6 +11,7 @@ import { POLICIES_MAX } from '../../governance/policy.ts';
 import { noteAdoption } from '../baselines/adoption.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
+import { checkNamedMembers } from '../../governance/teams/staffing.ts';
 
 export function putPolicy(
   x: Execution,
@@ -21,6 +22,7 @@ export function putPolicy(
   checkReplaces('policy-put', name, x.docs.get<PolicyDocument>(policyKey(name))?.digest, replaces);
   const spec = parsePolicySpec(rawSpec, x.appVersion);
   if (x.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, x.appVersion);
+  checkNamedMembers({ name, spec }, organisations(x.docs));
   addToList(x, KEY.policies, name);
   if (listOf(x.docs, KEY.policies).length > POLICIES_MAX)
     throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });

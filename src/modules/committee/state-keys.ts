@@ -2,6 +2,8 @@
 export const EQUIVOCATIONS_KEY = 'evidence';
 /** Number of the newest validator set. */
 export const NEWEST_SET_KEY = 'set';
+/** All teams, sorted by name. Absent on a chain that never had one. */
+export const TEAMS_KEY = 'teams';
 export const JOINERS_KEY = 'list/joiners';
 
 export const setKey = (n: number): string => `set/${n}`;

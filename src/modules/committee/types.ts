@@ -1,6 +1,6 @@
 import type { ClusterId, Hash, PublicKeyHex, ValidatorId, OrgId } from '../../types/brand.ts';
 import type { MemberPayload, NodePayload } from '../../types/payload-base.ts';
-import type { ClusterRecord, UserBinding, Member, ChainParams, ConfigPolicy } from '../../types/chain.ts';
+import type { ClusterRecord, UserBinding, Member, ChainParams, ConfigPolicy, Team } from '../../types/chain.ts';
 
 export type NodeKeyPurpose = 'tx' | 'checkpoint' | 'tls';
 
@@ -115,6 +115,9 @@ declare module '../../types/config-change.ts' {
       readonly from: number;
       readonly votesRequired: number;
     };
+    /** From app version 8 on, like the next. */
+    'team-put': Team & { readonly type: 'team-put'; readonly replaces: Hash | null };
+    'team-delete': { readonly type: 'team-delete'; readonly name: string; readonly replaces: Hash };
     'params-put': { readonly type: 'params-put'; readonly params: ChainParams; readonly replaces: Hash };
     'config-policy-put': {
       readonly type: 'config-policy-put';

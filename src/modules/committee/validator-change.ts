@@ -26,6 +26,7 @@ import { closeProposal, liveProposalIds, proposalById } from '../proposals/propo
 import { forgetFormerKeys } from './member-keys.ts';
 import { forgetRotations, votedValidator } from './node-rotations.ts';
 import { appHashAt, changeSet, newestSet } from './validator-sets.ts';
+import { checkNamesUnused, pruneTeams } from './teams.ts';
 
 type Change<T extends ConfigChange['type']> = Extract<ConfigChange, { type: T }>;
 
@@ -44,6 +45,11 @@ export function admitJoiner(x: Execution, { type, descriptor }: Change<'validato
     throw invalidConfig(type, `${org} needs ${votesRequired} voting members`);
   checkKeys(x, type, [...keysOf(validator), ...members.map(({ key }) => key)], new Set());
   checkRoomForJoiner(x, type);
+  checkNamesUnused(
+    x,
+    type,
+    members.map(({ name }) => `${org}/${name}`),
+  );
   const admitted: Joiner = { validator, organisation: organisationOf, sinceHeight: x.height };
   x.docs.put(joinerKey(org), admitted);
   addToList(x, JOINERS_KEY, org);
@@ -116,6 +122,7 @@ export function removeValidator(x: Execution, { type, org, replaces }: Change<'v
   x.docs.delete(orgKey(org));
   if (x.docs.get(breakGlassKey(org)) !== undefined) x.docs.delete(breakGlassKey(org));
   removeFromList(x, KEY.orgs, org);
+  pruneTeams(x);
   supersedeOpen(x);
 }
 

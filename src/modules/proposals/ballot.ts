@@ -9,6 +9,7 @@ import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { demotes } from '../committee/member-keys.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { revokeIfLost, settle } from './settle.ts';
+import { isOnRoster, rosterAtApproval } from '../../governance/teams/roster.ts';
 
 /**
  * Stored ballots of one organisation. With reasons of full length, the ballots of 23 organisations still fit into one
@@ -38,11 +39,12 @@ export function executeBallot(x: Execution, payload: BallotPayload, leaf: LeafIn
  * The votes without the oldest one of the organisation if a new one would exceed the limit: only the newest ballots
  * count. They are in the order in which they were cast.
  */
-function makeRoom(x: Execution, { electors }: Proposal, votes: readonly Vote[], org: OrgId): readonly Vote[] {
+function makeRoom(x: Execution, { electors, roster }: Proposal, votes: readonly Vote[], org: OrgId): readonly Vote[] {
   const share = Math.min(BALLOTS_PER_ORG_MAX, Math.floor(BALLOTS_MAX / electors.length));
   const keptMax = Math.max(share, organisation(x.docs, org)?.votesRequired ?? 1);
-  const oldest =
-    votes.filter((vote) => vote.org === org).length >= keptMax ? votes.find((vote) => vote.org === org) : undefined;
+  // A named approver counts in person, so no colleague may displace that ballot.
+  const own = votes.filter((vote) => vote.org === org && !isOnRoster(rosterAtApproval(roster), vote));
+  const oldest = own.length >= keptMax ? own[0] : undefined;
   return votes.filter((vote) => vote !== oldest);
 }
 
@@ -60,7 +62,13 @@ function checkBallot(x: Execution, proposal: Proposal, payload: BallotPayload): 
   if (termsHash !== proposal.termsHash) throw new ChainError('GOVERNANCE_BALLOT_TERMS', { proposal: id });
   if (!proposal.electors.includes(org)) throw new ChainError('GOVERNANCE_BALLOT_STRANGER', { proposal: id, org });
   if (!mayVote(proposal, { org, member })) {
-    throw new ChainError('GOVERNANCE_BALLOT_EXCLUDED', { proposal: id, org, member });
+    const isOutsider =
+      proposal.requirements.every(({ approvals }) => approvals === 0) && !isOnRoster(proposal.roster, payload);
+    throw new ChainError(isOutsider ? 'GOVERNANCE_BALLOT_NOT_NAMED' : 'GOVERNANCE_BALLOT_EXCLUDED', {
+      proposal: id,
+      org,
+      member,
+    });
   }
   // The newest ballot is the vote of its organisation, so the member could overrule its colleagues.
   if (choice !== 'approve' && demotes(x, proposal.config, org, member))

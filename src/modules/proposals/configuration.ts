@@ -14,6 +14,8 @@ import { checkStoreHooks } from '../store/definition.ts';
 import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 import { isChainError } from '../../errors/chain-error.ts';
+import { checkStaffed } from '../../governance/teams/staffing.ts';
+import { teamsOf } from '../committee/teams.ts';
 
 /**
  * A change of the validator set waits until the previous one is handed over, which takes some blocks. It is tried again
@@ -80,6 +82,7 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
     checkFeasible(name, spec, orgs, clusters);
     if (x.appVersion >= SINCE_VERSION.signedAuthors && !tolerated.includes(digest)) checkSecondVoter(name, spec, orgs);
   }
+  checkStaffed(readPolicies(x.docs), orgs, teamsOf(x.docs));
   const validators = orgs.length + listOf(x.docs, JOINERS_KEY).length;
   checkMeteredClusters(x.docs, validators);
   checkStoreHooks(x.docs, validators);

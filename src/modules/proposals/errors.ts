@@ -84,10 +84,20 @@ export const proposalsErrors = {
     (p) => `${p.member} of ${p.org} is an author of proposal ${p.proposal} and may not vote on it`,
     'Ask somebody else to vote.',
   ),
+  GOVERNANCE_BALLOT_NOT_NAMED: entry<{ proposal: number; org: string; member: string }>(
+    403,
+    (p) => `${p.member} of ${p.org} is none of the approvers of proposal ${p.proposal}`,
+    'kubectl chain show proposal/ID says who is awaited. Every member can comment.',
+  ),
+  GOVERNANCE_AUTHOR_IS_APPROVER: entry<{ policy: string; needs: string; author: string }>(
+    409,
+    (p) => `policy ${p.policy} needs ${p.needs}, and too few of them are left if ${p.author} is the author`,
+    'Let somebody else propose it, or add an approver: kubectl chain propose team NAME --add ORG/MEMBER.',
+  ),
   GOVERNANCE_BALLOT_OWN: entry<{ proposal: number; org: string; member: string }>(
     403,
     (p) =>
-      `proposal ${p.proposal} removes ${p.member} of ${p.org} or takes a role away, so this member can only approve it`,
+      `proposal ${p.proposal} removes ${p.member} of ${p.org} or takes a role or team away, so this member can only approve it`,
     'Ask a colleague or another organisation to reject it.',
   ),
   GOVERNANCE_BALLOT_LATE: entry<{ proposal: number; deadlineMs: number }>(

@@ -30,6 +30,7 @@ import {
 } from './state-keys.ts';
 import { KEY } from '../../machine/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
+import { withCurrentRoster } from './roster.ts';
 
 /** If nobody could fetch the bodies in ten minutes, they will probably never arrive. The requester is then told so. */
 export const BODIES_WAIT_MS = 600_000;
@@ -171,7 +172,7 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
   });
   x.docs.put(LIVE_PROPOSALS_KEY, [...liveProposalIds(x.docs), id]);
   for (const key of openLists(x, opened)) x.docs.put(key, [...openList(x, key), id]);
-  return beginVotingIfHeld(x, opened, true);
+  return beginVotingIfHeld(x, withCurrentRoster(x.docs, opened), true);
 }
 
 function holdDigest(x: Execution, cluster: string, digest: Hash, place: DigestDocument): void {
@@ -222,7 +223,7 @@ export function extendProposal(
   );
   removeDue(x, new Set([dueId(id, 'bodies'), dueId(id, 'voting')]));
   const termsHash = termsHashOf(x.chain.sha256, x.chain.hash, extended, digests);
-  return beginVotingIfHeld(x, { ...extended, termsHash }, true);
+  return beginVotingIfHeld(x, withCurrentRoster(x.docs, { ...extended, termsHash }), true);
 }
 
 /** Stores the proposal, and updates the lists of open and of live proposals. */

@@ -25,6 +25,7 @@ import { linkRejections } from './rejections.ts';
 import { addTargets } from './targets.ts';
 import { grantOf } from '../access/coverage.ts';
 import { accessTerms } from '../access/request.ts';
+import { checkApproversLeft, understaffedRequirement } from './roster.ts';
 
 /** A person proposes changes or a new configuration. Proposing is not voting. Returns the first proposal of a release. */
 export function executeProposal(x: Execution, payload: ProposalPayload, leaf: LeafIndex): Outcome {
@@ -44,6 +45,7 @@ function open(x: Execution, payload: ProposalPayload, leaf: LeafIndex, release: 
     leaf,
     hasReviews ? { ...draft, reviews: hashOfReviews(x.chain.sha256, reviews) } : draft,
   );
+  checkApproversLeft(opened);
   addReviews(x, opened.id, reviews);
   addTargets(x, opened.id, payload.targets ?? []);
   linkRejections(x, opened.id);
@@ -154,7 +156,9 @@ function supersedeOrRefuse(
   const held = holderOf(x, payload, digest);
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
-  if (isReplaceableBy(other, payload, held.failed)) {
+  // Otherwise a request in the name of a team's only member would hold the change until the deadline.
+  const isHopeless = other.state === 'OPEN' && understaffedRequirement(other) !== undefined;
+  if (isHopeless || isReplaceableBy(other, payload, held.failed)) {
     // A member's proposal keeps its other changes, or each of them could be used to end all of it.
     if (other.origin === 'refusal' || other.changeCount === 1)
       closeProposal(x, other, 'SUPERSEDED', 'GOVERNANCE_PROPOSED_BY_PERSON');

@@ -5,9 +5,10 @@ import { thresholdsOf } from '../../governance/electors.ts';
 import { organisations } from '../../machine/active-config.ts';
 import type { Execution } from '../../machine/execution.ts';
 import { liveProposalIds, proposalById, saveProposal } from './proposals.ts';
+import { withCurrentRoster } from './roster.ts';
 
 /**
- * Brings up to date, in the live proposals, how many signatures each organisation needs, and voids those of these
+ * Brings up to date, in the live proposals, how many signatures each organisation needs and who is in its teams, and voids the signatures of these
  * members. Returns the ids of the proposals that must be counted again. From app version 7 on.
  */
 export function updateSignatures(x: Execution, gone: readonly Person[]): readonly number[] {
@@ -18,11 +19,15 @@ export function updateSignatures(x: Execution, gone: readonly Person[]): readonl
     // It was approved under an earlier version.
     if (left === proposal && proposal.thresholds === undefined && proposal.state !== 'OPEN') return false;
     const thresholds = thresholdsOf(orgs, proposal.electors);
-    if (left === proposal && canonicalText(thresholds) === canonicalText(proposal.thresholds ?? null)) return false;
-    saveProposal(x, proposal, { ...left, thresholds });
+    const updated = withCurrentRoster(x.docs, { ...left, thresholds });
+    if (left === proposal && electorateText(updated) === electorateText(proposal)) return false;
+    saveProposal(x, proposal, updated);
     return true;
   });
 }
+
+const electorateText = ({ thresholds, roster }: Proposal): string =>
+  canonicalText([thresholds ?? null, roster ?? null]);
 
 /** The same object if none of them has signed anything. */
 function withoutSignatures(proposal: Proposal, gone: readonly Person[]): Proposal {

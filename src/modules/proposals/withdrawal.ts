@@ -8,6 +8,7 @@ import { checkRole } from '../../machine/active-config.ts';
 import { done, type Execution, type Outcome } from '../../machine/execution.ts';
 import { keepsKey } from '../committee/member-keys.ts';
 import { closeProposal, proposalById, readProposal } from './proposals.ts';
+import { removesFromTeam } from '../committee/teams.ts';
 
 /**
  * The proposer withdraws an open proposal. One that a refusal opened cannot be withdrawn, but a claim on it can. A member
@@ -29,7 +30,11 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
   if (proposal.state !== 'OPEN') throw refuse(`it is ${proposal.state}`);
   if (x.appVersion >= SINCE_VERSION.signedAuthors && isSupported(proposal)) {
     if (proposal.repeated === true) throw refuse('you have proposed this change before, and others have approved it');
-    if (proposal.config.some((change) => isAbout(change, org, member)))
+    if (
+      proposal.config.some(
+        (change) => isAbout(change, org, member) || removesFromTeam(x.docs, change, `${org}/${member}`),
+      )
+    )
       throw refuse('it is about you or your organisation, and others have approved it');
   }
   closeProposal(x, proposal, 'WITHDRAWN', 'GOVERNANCE_WITHDRAWN');

@@ -192,7 +192,8 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 		ofPolicies := slices.DeleteFunc(slices.Clone(list(p, "requirements")), func(one any) bool { return text(one, "policy") == "access:second-person" })
 		must(len(list(file, "policies")) == len(ofPolicies), "a policy is missing")
 		for i, policy := range list(file, "policies") {
-			asked, fields := list(p, "requirements")[i], "approvals requiredOrgs veto excludeAuthor signedAuthor"
+			asked, fields := list(p, "requirements")[i], "approvals approvers requiredOrgs veto excludeAuthor"
+			must(has(asked, "signedAuthor") == (at(policy, "spec", "require", "signedAuthor") == true), "another policy")
 			must(hashOf("policy", policy) == text(asked, "policyDigest") && equal(pick(asked, fields), pick(at(policy, "spec", "require"), fields)), "another policy")
 		}
 	}
@@ -234,9 +235,9 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 	}
 	valid := slices.DeleteFunc(slices.Clone(then), func(one ballot) bool { return !one.isValid })
 	signers := slices.DeleteFunc(slices.Clone(list(p, "claims")), func(one any) bool { return has(one, "frozen") })
-	found := approval{"APPROVED", count(p, valid, signers, k)}
+	found := approval{"APPROVED", count(p, valid, signers, k, "members")}
 	if found.Approvers == nil {
-		found = approval{"APPROVED_THEN", count(p, then, list(p, "claims"), k)}
+		found = approval{"APPROVED_THEN", count(p, then, list(p, "claims"), k, "members", "former")}
 	}
 	if found.Approvers == nil {
 		return approval{"UNPROVEN", []string{}}
@@ -266,7 +267,7 @@ func choice(ballots []any, k int64) string {
 }
 
 // 5: the approvers, or nil.
-func count(p any, ballots []ballot, signers []any, k func(any) int64) []string {
+func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFields ...string) []string {
 	authors, electors := append([]any{at(p, "requester")}, list(p, "claims")...), list(p, "electors")
 	among := func(people []any, one any) bool {
 		return slices.ContainsFunc(people, func(other any) bool { return person(other) == person(one) })
@@ -292,9 +293,9 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64) []string {
 		if len(electors) == 1 && (exclusion != "person" || voters <= 1) {
 			exclusion = "none"
 		}
-		isSole := len(electors) == 1 && exclusion == "person"
+		isSole := len(electors) == 1 && exclusion == "person" && number(r, "approvals") > 0
 		for _, org := range electors {
-			if slices.Contains(list(r, "excludedOrgs"), org) || exclusion == "org" && isAuthors(org) {
+			if number(r, "approvals") == 0 || slices.Contains(list(r, "excludedOrgs"), org) || exclusion == "org" && isAuthors(org) {
 				continue
 			}
 			needed := k(org)
@@ -329,6 +330,26 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64) []string {
 		isVetoed := slices.ContainsFunc(list(r, "veto"), func(org any) bool {
 			return choice(named(org), k(org)) == "reject" && slices.ContainsFunc(named(org), objects)
 		})
+		if has(r, "approvers") {
+			exclusion = text(r, "excludeAuthor")
+		}
+		seats := [][]string{}
+		for _, group := range list(r, "approvers") {
+			people, candidates := peopleOf(p, group, rosterFields), []string{}
+			for _, one := range ballots {
+				vote := one.payload
+				isExcluded := exclusion != "none" && among(authors, vote) || exclusion == "org" && len(electors) > 1 && isAuthors(at(vote, "org"))
+				if text(vote, "choice") == "approve" && !isExcluded && slices.Contains(people, any(person(vote))) {
+					candidates, counted = append(candidates, person(vote)), append(counted, vote)
+				}
+			}
+			for range number(group, "count") {
+				seats = append(seats, candidates)
+			}
+		}
+		if !canFill(seats, nil) {
+			return nil
+		}
 		needsSigner := has(r, "signedAuthor") || exclusion != "none" && at(p, "requester", "org") == nil || isSole && voters <= k(electors[0]) && at(p, "requester", "member") != nil
 		if approvals < number(r, "approvals") || isVetoed || needsSigner && len(signers) == 0 {
 			return nil
@@ -341,4 +362,22 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64) []string {
 		}
 	}
 	return approvers
+}
+
+func peopleOf(p, group any, rosterFields []string) (people []any) {
+	for _, entry := range list(p, "roster") {
+		if slices.Contains(slices.Concat(list(group, "teams"), list(group, "members")), at(entry, "name")) {
+			for _, field := range rosterFields {
+				people = append(people, list(entry, field)...)
+			}
+		}
+	}
+	return people
+}
+
+// canFill tries every way to give each seat to a different one of its candidates.
+func canFill(seats [][]string, taken []string) bool {
+	return len(seats) == 0 || slices.ContainsFunc(seats[0], func(one string) bool {
+		return !slices.Contains(taken, one) && canFill(seats[1:], append(taken, one))
+	})
 }

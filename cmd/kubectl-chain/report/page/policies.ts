@@ -1,3 +1,5 @@
+import { approversText } from '../../../../src/governance/approvers.ts';
+import type { Team } from '../../../../src/types/chain.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import type { Trait } from '../../../../src/types/change.ts';
@@ -35,6 +37,7 @@ export function policySection({ summary, scope, decisions: { configuration } }: 
   const voters = validators.map(
     ({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
   );
+  const teams = configuration.teams.allAt(scope.untilMs);
   const rows = summary.policies.map(({ name, since, proposal, spec }) => [
     `<b>${html(name)}</b><small>since ${shortTime(since)}, ${proposal === null ? 'from the start' : `by proposal/${proposal}`}</small>`,
     htmlLines([
@@ -42,7 +45,7 @@ export function policySection({ summary, scope, decisions: { configuration } }: 
       ...when(!spec.clusters.includes('*'), `Only in cluster ${spec.clusters.join(', ')}.`),
       ...when(spec.when !== undefined, `Only under this condition: ${spec.when}`),
     ]),
-    `${spec.mode === 'warn' ? '<div class="caution">Not enforced: it only warns.</div>' : ''}${htmlLines(demandsOf(spec, voters))}`,
+    `${spec.mode === 'warn' ? '<div class="caution">Not enforced: it only warns.</div>' : ''}${htmlLines([...approversOf(spec, teams, voters.length === 1), ...demandsOf(spec, voters)])}`,
     htmlLines(spec.exclude.map(selectorSentence)) || 'None.',
   ]);
   const content =
@@ -54,12 +57,25 @@ ${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
   return `<section id="policies"><h2>Policies in force</h2>\n${content}</section>`;
 }
 
+function approversOf({ require }: PolicySpec, teams: readonly Team[], isSole: boolean): readonly string[] {
+  const { approvers, excludeAuthor } = require;
+  if (approvers === undefined) return [];
+  const named = teams.filter(({ name }) => approvers.some((group) => group.teams.includes(name)));
+  return [
+    `Approval by ${approversText(approvers)}. ${AUTHOR_RULES[isSole && excludeAuthor === 'org' ? 'person' : excludeAuthor]}`,
+    ...named.map(({ name, members }) => `Team ${name}: ${members.join(', ') || 'nobody'}.`),
+  ];
+}
+
 function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]): readonly string[] {
   const { approvals, requiredOrgs, veto, excludeAuthor, signedAuthor } = require;
   return [
-    voters.length > 1
-      ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
-      : `Approval by ${voters[0]}. ${excludeAuthor === 'person' ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
+    ...when(
+      approvals > 0,
+      voters.length > 1
+        ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
+        : `Approval by ${voters[0]}. ${excludeAuthor === 'person' ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
+    ),
     ...when(requiredOrgs.length > 0, `Must agree: ${requiredOrgs.join(', ')}.`),
     ...when(veto.length > 0, `May veto: ${veto.join(', ')}.`),
     ...when(signedAuthor === true, 'The author must sign.'),

@@ -8,7 +8,7 @@ import { emptiedKey, resultKey } from '../state-keys.ts';
 /** The requirements of a policy. An edit of its other fields ends no approval. */
 export type ApprovedRequirement = Pick<
   Requirement,
-  'policy' | 'approvals' | 'requiredOrgs' | 'veto' | 'excludeAuthor' | 'signedAuthor'
+  'policy' | 'approvals' | 'approvers' | 'requiredOrgs' | 'veto' | 'excludeAuthor' | 'signedAuthor'
 >;
 
 /** An object that was approved and then requested. Until a vote changes the object, requesting it again needs no votes. */

@@ -254,9 +254,10 @@ function approvedBy(
   const { replicas, passing } = change.commitment;
   const { asked = null, was = null } = replicas ?? {};
   const own = requirements.map(
-    ({ policy, approvals, requiredOrgs, veto, excludeAuthor, signedAuthor }): ApprovedRequirement => ({
+    ({ policy, approvals, approvers, requiredOrgs, veto, excludeAuthor, signedAuthor }): ApprovedRequirement => ({
       policy,
       approvals,
+      ...(approvers && { approvers }),
       requiredOrgs,
       veto,
       excludeAuthor,

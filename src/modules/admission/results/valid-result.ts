@@ -6,6 +6,7 @@ import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import { isFormOf, type ApprovedResult, type ApprovedRequirement } from './history.ts';
 import type { ObjectState } from './reviewed-base.ts';
 import { absentAt } from './witnessed.ts';
+import { impliesApprovers } from '../../../governance/approvers.ts';
 
 /** How often a Job or a Pod may be created again by one approval. */
 const RUNS_MAX = 10;
@@ -62,6 +63,7 @@ export function isMet({ name, spec: { require } }: Policy, requirements: readonl
   return (
     asked !== undefined &&
     asked.approvals >= require.approvals &&
+    impliesApprovers(asked.approvers, require.approvers) &&
     require.requiredOrgs.every((org) => asked.requiredOrgs.includes(org)) &&
     require.veto.every((org) => asked.veto.includes(org)) &&
     (asked.signedAuthor === true || require.signedAuthor !== true) &&

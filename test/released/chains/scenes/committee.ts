@@ -11,8 +11,9 @@ import {
   withRoles,
 } from '../../../unit/modules/committee/member-keys.ts';
 import { descriptorOf, handover, of, rotation } from '../../../unit/modules/committee/set-changes.ts';
+import { ONE_OF_EACH, team, teamRemoval } from '../../../unit/modules/committee/teams.ts';
 import { CLUSTER, hashOf, signerOf, validatorOf } from '../../../unit/app/test-chain.ts';
-import { HOUR_MS, MINUTE_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
+import { HOUR_MS, MINUTE_MS, node, person, policyFor, versionOf, type Recorder, type Scene } from '../recorder.ts';
 
 /** A new voting member of beta. */
 function addMember(chain: Recorder): string {
@@ -146,6 +147,27 @@ function equivocation(chain: Recorder): void {
   chain.offer({ ...evidence, first: second, second: first }, { ...evidence, second: first });
 }
 
+function teams(chain: Recorder): void {
+  const [name, member] = [chain.fresh('policy'), addMember(chain)];
+  chain.decide(
+    team(chain, 'database', 'beta/ann', `beta/${member}`),
+    team(chain, 'security', 'beta/ann', 'gamma/ann'),
+    { type: 'policy-put', name, spec: policyFor('orders', { require: ONE_OF_EACH }), replaces: null },
+  );
+  const change = chain.change({ namespace: 'orders' });
+  const { proposal } = chain.request(change, 'REFUSED');
+  chain.held(proposal).claim('alpha', proposal);
+  chain.must(chain.vote('beta', proposal, { member }));
+  chain.decide(removal(chain, 'beta', member));
+  chain.must(chain.configure('alpha', [team(chain, 'security', 'beta/ann')]), 'REFUSED GOVERNANCE_APPROVERS_NEVER_MET');
+  for (const org of ['delta', 'beta']) chain.vote(org, proposal);
+  chain.request(change, 'REFUSED');
+  chain.vote('gamma', proposal);
+  chain.request(change, 'ADMITTED');
+  const replaces = chain.policies().find((policy) => policy.name === name)!.digest;
+  chain.decide({ type: 'policy-delete', name, replaces }, teamRemoval(chain, 'database'), teamRemoval(chain, 'security'));
+}
+
 export const COMMITTEE: readonly Scene[] = [
   { name: 'members and user bindings', since: 1, play: members },
   { name: 'parameters and clusters', since: 1, play: settings },
@@ -154,4 +176,5 @@ export const COMMITTEE: readonly Scene[] = [
   { name: 'frozen keys', since: 4, play: frozenKeys },
   { name: 'votes of an organisation', since: 7, play: thresholds },
   { name: 'the scope of a gate', since: 8, play: gateScope },
+  { name: 'teams and named approvers', since: 8, play: teams },
 ];

@@ -93,7 +93,7 @@ const spec: Required<PolicySpec> & { readonly require: Required<PolicySpec['requ
   match: [selector, { namespaces: ['prod-db'] }],
   exclude: [{ ...selector, names: ['cache'] }],
   when: 'object.spec.replicas > 1',
-  require: { approvals: 1, requiredOrgs: [beta], veto: [gamma], excludeAuthor: 'none', signedAuthor: true },
+  require: { approvals: 1, approvers: [{ teams: [], members: ['beta/bob'], count: 1 }], requiredOrgs: [beta], veto: [gamma], excludeAuthor: 'none', signedAuthor: true },
   binding: 'result',
   mode: 'warn',
   baseline: 'adopt',
@@ -111,6 +111,12 @@ const bindingOf = (chain: TestChain): UserBinding => stored(chain, userBindingKe
 type Samples = {
   readonly [T in ConfigChange['type']]: (made: Committee) => Omit<Extract<ConfigChange, { type: T }>, 'type'>;
 };
+
+function votedTeam(chain: TestChain): ReturnType<typeof versionOf> {
+  const team = { name: 'database', members: ['beta/ann', 'beta/bob'] };
+  voteOn(chain, [{ type: 'team-put', ...team, replaces: null }]);
+  return versionOf(team);
+}
 
 /** A change of each kind with every optional field, after what must have happened before it. The chain accepts each. */
 const SAMPLES: Samples = {
@@ -143,6 +149,8 @@ const SAMPLES: Samples = {
   }),
   'member-delete': ({ chain }) => ({ org: beta, name: 'bob', replaces: versionOf(memberOf(chain, 'bob')) }),
   'votes-required-put': () => ({ org: beta, from: 1, votesRequired: 2 }),
+  'team-put': ({ chain }) => ({ name: 'database', members: ['beta/ann', 'gamma/bob'], replaces: votedTeam(chain) }),
+  'team-delete': ({ chain }) => ({ name: 'database', replaces: votedTeam(chain) }),
   'params-put': ({ chain }) => {
     const before = stored<ChainParams>(chain, KEY.params);
     return { params: { ...before, precisionMs: 60_000, receipts: true }, replaces: versionOf(before) };

@@ -16,6 +16,7 @@ import {
 } from '../../app/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { decide, rotation, settled } from '../../modules/committee/set-changes.ts';
+import { ONE_OF_EACH, requiring, team } from '../../modules/committee/teams.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { grantAccess, restart } from '../../modules/access/grants.ts';
@@ -32,7 +33,7 @@ interface Found {
 interface File {
   leaves: { index: number; leaf: string }[];
   keys: string[];
-  policies: { spec: { require: { approvals: number } } }[];
+  policies: { spec: { require: { approvals: number; approvers?: unknown[] } } }[];
   states: unknown[];
 }
 
@@ -151,6 +152,32 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
       expect((await proven(leaf)).reason).toContain(APPROVED);
     },
   );
+
+  test.each([true, false])('named approvers are proven with the teams of their time (signedAuthor %s)', async (signedAuthor) => {
+    const { chain, opened, request, proven, stored, exported, verified, world } = scene(8);
+    decide(chain, [
+      team(chain, 'database', 'alpha/ann', 'beta/ann', 'beta/bob'),
+      team(chain, 'security', 'beta/ann', 'gamma/bob'),
+      requiring(chain, { ...ONE_OF_EACH, signedAuthor }),
+    ]);
+    const id = opened('v1', 'v2');
+    if (signedAuthor) chain.claim('alpha', id);
+    for (const member of ['ann', 'bob']) chain.vote('beta', id, { member });
+    const { leaf } = request('v1', 'v2');
+    const seats = 'for team database: beta/bob; for team security: beta/ann';
+    const outcome = (status: string) => ({ outcome: 'MATCH', reason: expect.stringContaining(seats) as string, approval: { status, approvers: ['beta/ann', 'beta/bob'] } });
+    expect(await proven(leaf)).toMatchObject(outcome('APPROVED'));
+    decide(chain, [team(chain, 'database', 'beta/ann', 'delta/bob')]);
+    expect(await proven(leaf)).toMatchObject(outcome('APPROVED_THEN'));
+    stored(leaf);
+    expect((await verified(await exported('--since=1h'))).outcome).toBe('MATCH');
+    const { out } = await world.run('report', '--since=1h', '-o=json', '--key', keyFile(world, 'ann of alpha'));
+    expect(out).toMatch(/"member": ?"beta\/bob"/);
+    expect(out).toContain('delta/bob joins team database, and so approves for policy production');
+    const folder = await exported(leaf, '--approvals');
+    edit(join(folder, `approvals/proposal-${id}.json`), ({ policies }) => policies[0]!.spec.require.approvers?.pop());
+    expect((await verified(folder)).outcome).toBe('TAMPERED');
+  });
 
   test('an approval is proven under the exemptions of its time, also if it is used after later ones', async () => {
     const { chain, opened, request, proven } = scene(8);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
-import { freeze, memberOf, rotate } from '../../modules/committee/member-keys.ts';
+import { freeze, memberOf, newKey, rotate } from '../../modules/committee/member-keys.ts';
 import { sha256, type ChainOptions } from '../../app/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { attested, newChain, refused, updateRequest } from '../chain-fixtures.ts';
@@ -109,4 +109,40 @@ test('the review of a vote on roles shows no other key after a rotation and a fr
   const text = await shown();
   expect(text).toContain('delta/bob loses the role member');
   expect(text).not.toMatch(/warning|new key|^[-+] (key|frozen)/m);
+});
+
+test('teams are proposed, named by a policy and listed, and reviews say what that means', async () => {
+  const { as, chain, propose, world } = committee({}, { appVersion: 8 });
+  const said = async (words: string) => (await as('ann of alpha', 'propose', ...words.split(' '), '--yes')).err;
+  const carry = (id: number): void => ['alpha', 'beta', 'gamma'].forEach((org) => chain.vote(org, id));
+  const policy = (count: number) =>
+    propose('policy', JSON.stringify({ apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'ChangePolicy', name: 'orders', spec: specOf({ approvals: 0, approvers: [{ teams: ['database'], count }] }) }));
+  expect((await policy(2)).err).toContain('no such team');
+  expect(await said('team database --add bob,beta/bob')).toContain('alpha/bob joins team database');
+  carry(1);
+  const { err } = await policy(2);
+  expect(err).toContain('team database has alpha/bob, beta/bob');
+  expect(err).toContain('too few approvers for a change by alpha/bob or beta/bob');
+  carry(2);
+  expect((await world.run('policies')).out).toMatch(/orders +2 +database:2/);
+  expect((await policy(1)).err).toContain('other approvers suffice: 2 of team database -> 1 of team database');
+  const answers = {
+    'team database --add gamma/bob': /Weakenings:\n.*gamma\/bob joins team database, and so approves for policy orders/,
+    'team database --add bob': 'CLI_NOTHING',
+    'team database --add eve': 'alpha/eve is no member who votes',
+    'team database --remove ann': 'alpha/ann is not in team database',
+    'team database --remove bob --dry-run': 'GOVERNANCE_APPROVERS_NEVER_MET',
+    'team database --delete': 'GOVERNANCE_APPROVERS_NEVER_MET',
+    'team other --delete': 'CLI_NOT_FOUND',
+    'team Database --add bob': 'lower-case',
+    'team database': 'give --add',
+    'member --delete beta/bob': /no longer approves for team database[^]*GOVERNANCE_APPROVERS_NEVER_MET/,
+  };
+  for (const [words, answer] of Object.entries(answers)) expect(await said(words), words).toMatch(answer);
+  freeze(chain, 'beta', 'bob');
+  expect((await world.run('members', '--teams')).out).toMatch(/database +alpha\/bob,beta\/bob \(frozen\) +orders/);
+  chain.configure('beta', [newKey(chain, 'beta', 'bob', 'next')]);
+  const { out } = await as('ann of alpha', 'show', `proposal/${chain.app.liveProposals().at(-1)!.id}`);
+  expect(out).toContain('whoever has this key approves for team database');
+  expect((await committee({}).as('ann of alpha', 'propose', 'team', 'a', '--add=bob')).err).toContain('propose upgrade');
 });

@@ -1,0 +1,71 @@
+import { ChainError } from '../../errors/chain-error.ts';
+import type { Organisation, Team } from '../../types/chain.ts';
+import { approversText, countApprovers } from '../approvers.ts';
+import type { Person } from '../author.ts';
+import { electorsOf, isProposer, voters } from '../electors.ts';
+import type { Policy } from '../policy.ts';
+import { rosterOf, voterIds } from './roster.ts';
+
+type NamedSpec = Pick<Policy, 'name' | 'spec'>;
+
+/** A proposal keeps the ballots of all its named approvers, and must fit into one state value. */
+const APPROVERS_MAX = 256;
+
+/** For a new version of a policy. A member who is removed later may stay named, so that no removal waits for an edit of the policy. */
+export function checkNamedMembers({ name, spec }: NamedSpec, orgs: readonly Organisation[]): void {
+  const known = voterIds(orgs);
+  const stranger = spec.require.approvers?.flatMap(({ members }) => members).find((id) => !known.includes(id));
+  if (stranger !== undefined) throw unmet(name, `${stranger} is no member who votes`);
+}
+
+/** Refuses a configuration in which no author could get the approvers of some policy. Throws GOVERNANCE_APPROVERS_NEVER_MET. */
+export function checkStaffed(
+  policies: readonly NamedSpec[],
+  orgs: readonly Organisation[],
+  teams: readonly Team[],
+): void {
+  const people = new Set<string>();
+  for (const { name, spec } of policies) {
+    const { approvers } = spec.require;
+    if (approvers === undefined) continue;
+    const unknown = approvers.flatMap((group) => group.teams).find((team) => !teams.some((one) => one.name === team));
+    if (unknown !== undefined) throw unmet(name, `it names team ${unknown}, and there would be no such team`);
+    for (const id of rosterOf([spec.require], orgs, teams).flatMap(({ members }) => members)) people.add(id);
+    if (people.size > APPROVERS_MAX)
+      throw unmet(name, `all policies together may name at most ${APPROVERS_MAX} people`);
+    const isApprovable = approvableTest(spec.require, orgs, teams);
+    const needs = `it needs ${approversText(approvers)}`;
+    if (!isApprovable()) throw unmet(name, `${needs}, and there would be too few different people`);
+    if (!possibleAuthors(orgs).some(isApprovable))
+      throw unmet(name, `${needs}, and too few people would be left besides the author, whoever that is`);
+  }
+}
+
+export const possibleAuthors = (orgs: readonly Organisation[]): readonly Person[] =>
+  orgs.flatMap(({ name: org, members }) =>
+    members.flatMap((one) => (one.roles.includes('member') || isProposer(one) ? [{ org, member: one.name }] : [])),
+  );
+
+/** Whether a change of an author could be approved if everybody agreed. Without an author, nobody is excluded. */
+export function approvableTest(
+  require: Policy['spec']['require'],
+  orgs: readonly Organisation[],
+  teams: readonly Team[],
+): (author?: Person) => boolean {
+  const electors = electorsOf(orgs);
+  const proposal = { electors, roster: rosterOf([require], orgs, teams), claims: [], votes: [] };
+  const needsEveryOrg =
+    require.excludeAuthor === 'person' && electors.length > 1 && require.approvals === electors.length;
+  const isIndispensable = ({ org, member }: Person): boolean =>
+    orgs.some(
+      (one) => one.name === org && voters(one).filter(({ name }) => name !== member).length < one.votesRequired,
+    );
+  return (author) => {
+    if (author !== undefined && needsEveryOrg && isIndispensable(author)) return false;
+    const requester = { user: '', org: null, member: null, ...author };
+    return !countApprovers({ ...proposal, requester }, require).impossible;
+  };
+}
+
+const unmet = (policy: string, reason: string): ChainError =>
+  new ChainError('GOVERNANCE_APPROVERS_NEVER_MET', { policy, reason });

@@ -1,0 +1,63 @@
+import { voterIds } from '../../governance/teams/roster.ts';
+import { organisations, readPolicies } from '../../machine/active-config.ts';
+import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
+import type { ReadDocuments } from '../../machine/documents.ts';
+import type { Execution } from '../../machine/execution.ts';
+import { TEAMS_MAX } from '../../schema/limits.ts';
+import type { Team } from '../../types/chain.ts';
+import type { ConfigChange, ConfigChanges } from '../../types/config-change.ts';
+import { TEAMS_KEY } from './state-keys.ts';
+
+export const teamsOf = (docs: ReadDocuments): readonly Team[] => docs.get<readonly Team[]>(TEAMS_KEY) ?? [];
+
+const teamOf = (docs: ReadDocuments, name: string): Team | undefined =>
+  teamsOf(docs).find((team) => team.name === name);
+
+export function putTeam(x: Execution, { type, name, members, replaces }: ConfigChanges['team-put']): void {
+  checkReplaces(type, name, versionAt(x, teamOf(x.docs, name)), replaces);
+  const known = voterIds(organisations(x.docs));
+  const stranger = members.find((id) => !known.includes(id));
+  if (stranger !== undefined) throw invalidConfig(type, `${stranger} is no member who votes`);
+  const others = teamsOf(x.docs).filter((team) => team.name !== name);
+  if (others.length >= TEAMS_MAX) throw invalidConfig(type, `there are already ${TEAMS_MAX} teams`);
+  x.docs.put(
+    TEAMS_KEY,
+    [...others, { name, members }].sort((a, b) => (a.name < b.name ? -1 : 1)),
+  );
+}
+
+export function deleteTeam(x: Execution, { type, name, replaces }: ConfigChanges['team-delete']): void {
+  checkReplaces(type, name, versionAt(x, teamOf(x.docs, name)), replaces);
+  x.docs.put(
+    TEAMS_KEY,
+    teamsOf(x.docs).filter((team) => team.name !== name),
+  );
+}
+
+/** Call this after each change that may remove a voter, so that a later member of the same name inherits no team. */
+export function pruneTeams(x: Execution): void {
+  const teams = teamsOf(x.docs);
+  if (teams.length === 0) return;
+  const known = new Set(voterIds(organisations(x.docs)));
+  x.docs.put(
+    TEAMS_KEY,
+    teams.map(({ name, members }) => ({ name, members: members.filter((id) => known.has(id)) })),
+  );
+}
+
+/** A policy may still name a member who was removed. A newcomer must not become an approver by taking that name. */
+export function checkNamesUnused(x: Execution, type: string, ids: readonly string[]): void {
+  for (const { name, spec } of readPolicies(x.docs)) {
+    const taken = spec.require.approvers?.flatMap(({ members }) => members).find((id) => ids.includes(id));
+    if (taken !== undefined)
+      throw invalidConfig(
+        type,
+        `policy ${name} still names an earlier ${taken}: edit the policy first, or choose another name`,
+      );
+  }
+}
+
+export const removesFromTeam = (docs: ReadDocuments, change: ConfigChange, id: string): boolean =>
+  change.type === 'team-put' &&
+  !change.members.includes(id) &&
+  teamOf(docs, change.name)?.members.includes(id) === true;
