@@ -250,7 +250,11 @@ function requirement(fields: Fields): PolicySpec['require'] {
     ...(isNamed && { approvers: parseApprovers(fields['approvers'], `${path}.approvers`) }),
     requiredOrgs: orgs(fields['requiredOrgs'] ?? [], `${path}.requiredOrgs`),
     veto: orgs(fields['veto'] ?? [], `${path}.veto`),
-    excludeAuthor: oneOf(fields['excludeAuthor'] ?? (isNamed ? 'person' : 'org'), `${path}.excludeAuthor`, EXCLUSIONS),
+    excludeAuthor: oneOf(
+      fields['excludeAuthor'] ?? (needsOrgs ? 'org' : 'person'),
+      `${path}.excludeAuthor`,
+      EXCLUSIONS,
+    ),
   };
   const signedAuthor = flag(
     fields['signedAuthor'] ?? (isNamed && votes.excludeAuthor !== 'none'),

@@ -8,7 +8,16 @@ const PEOPLE = ['a', 'b', 'c', 'd', 'e'];
 /** Tries every assignment. */
 function mostFilled([seat, ...others]: readonly string[][], free: readonly string[]): number {
   if (seat === undefined) return 0;
-  const taken = free.filter((one) => seat.includes(one)).map((one) => 1 + mostFilled(others, free.filter((other) => other !== one)));
+  const taken = free
+    .filter((one) => seat.includes(one))
+    .map(
+      (one) =>
+        1 +
+        mostFilled(
+          others,
+          free.filter((other) => other !== one),
+        ),
+    );
   return Math.max(mostFilled(others, free), ...taken);
 }
 
@@ -16,12 +25,19 @@ test('as many seats are filled as any assignment fills, by the earliest candidat
   const group = fc.record({ people: fc.subarray(PEOPLE), count: fc.integer({ min: 1, max: 2 }) });
   fc.assert(
     fc.property(fc.array(group, { maxLength: 4 }), fc.shuffledSubarray(PEOPLE), fc.nat(5), (groups, candidates, n) => {
-      const holders = fillSeats(groups.map(({ people, count }) => ({ count, admits: (one: string) => people.includes(one) })), candidates);
+      const holders = fillSeats(
+        groups.map(({ people, count }) => ({ count, admits: (one: string) => people.includes(one) })),
+        candidates,
+      );
       const seats = groups.flatMap(({ people, count }) => Array.from({ length: count }, () => people));
       const first = candidates.slice(0, n);
       expect(holders.flat().filter((one) => first.includes(one))).toHaveLength(mostFilled(seats, first));
       expect(new Set(holders.flat()).size).toBe(holders.flat().length);
-      expect(groups.every(({ people, count }, i) => holders[i]!.length <= count && holders[i]!.every((one) => people.includes(one)))).toBe(true);
+      expect(
+        groups.every(
+          ({ people, count }, i) => holders[i]!.length <= count && holders[i]!.every((one) => people.includes(one)),
+        ),
+      ).toBe(true);
     }),
     { numRuns: 300 },
   );
@@ -29,10 +45,13 @@ test('as many seats are filled as any assignment fills, by the earliest candidat
 
 const parsed = (require: object) => parsePolicySpec({ clusters: ['*'], match: [{}], require }, 8);
 
-test.each([{}, { signedAuthor: false }, { excludeAuthor: 'none' }, { approvals: 2 }])('a printed policy with approvers and %j reads as the same policy', (more) => {
-  const spec = parsed({ approvers: [{ teams: ['database'] }], ...more });
-  expect(parsePolicySpec(spec, 8)).toEqual(spec);
-});
+test.each([{}, { signedAuthor: false }, { excludeAuthor: 'none' }, { approvals: 2 }])(
+  'a printed policy with approvers and %j reads as the same policy',
+  (more) => {
+    const spec = parsed({ approvers: [{ teams: ['database'] }], ...more });
+    expect(parsePolicySpec(spec, 8)).toEqual(spec);
+  },
+);
 
 test.each([
   [{ approvals: 0 }, 'from 1'],

@@ -165,7 +165,11 @@ function teams(chain: Recorder): void {
   chain.vote('gamma', proposal);
   chain.request(change, 'ADMITTED');
   const replaces = chain.policies().find((policy) => policy.name === name)!.digest;
-  chain.decide({ type: 'policy-delete', name, replaces }, teamRemoval(chain, 'database'), teamRemoval(chain, 'security'));
+  chain.decide(
+    { type: 'policy-delete', name, replaces },
+    teamRemoval(chain, 'database'),
+    teamRemoval(chain, 'security'),
+  );
 }
 
 export const COMMITTEE: readonly Scene[] = [

@@ -153,31 +153,38 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
     },
   );
 
-  test.each([true, false])('named approvers are proven with the teams of their time (signedAuthor %s)', async (signedAuthor) => {
-    const { chain, opened, request, proven, stored, exported, verified, world } = scene(8);
-    decide(chain, [
-      team(chain, 'database', 'alpha/ann', 'beta/ann', 'beta/bob'),
-      team(chain, 'security', 'beta/ann', 'gamma/bob'),
-      requiring(chain, { ...ONE_OF_EACH, signedAuthor }),
-    ]);
-    const id = opened('v1', 'v2');
-    if (signedAuthor) chain.claim('alpha', id);
-    for (const member of ['ann', 'bob']) chain.vote('beta', id, { member });
-    const { leaf } = request('v1', 'v2');
-    const seats = 'for team database: beta/bob; for team security: beta/ann';
-    const outcome = (status: string) => ({ outcome: 'MATCH', reason: expect.stringContaining(seats) as string, approval: { status, approvers: ['beta/ann', 'beta/bob'] } });
-    expect(await proven(leaf)).toMatchObject(outcome('APPROVED'));
-    decide(chain, [team(chain, 'database', 'beta/ann', 'delta/bob')]);
-    expect(await proven(leaf)).toMatchObject(outcome('APPROVED_THEN'));
-    stored(leaf);
-    expect((await verified(await exported('--since=1h'))).outcome).toBe('MATCH');
-    const { out } = await world.run('report', '--since=1h', '-o=json', '--key', keyFile(world, 'ann of alpha'));
-    expect(out).toMatch(/"member": ?"beta\/bob"/);
-    expect(out).toContain('delta/bob joins team database, and so approves for policy production');
-    const folder = await exported(leaf, '--approvals');
-    edit(join(folder, `approvals/proposal-${id}.json`), ({ policies }) => policies[0]!.spec.require.approvers?.pop());
-    expect((await verified(folder)).outcome).toBe('TAMPERED');
-  });
+  test.each([true, false])(
+    'named approvers are proven with the teams of their time (signedAuthor %s)',
+    async (signedAuthor) => {
+      const { chain, opened, request, proven, stored, exported, verified, world } = scene(8);
+      decide(chain, [
+        team(chain, 'database', 'alpha/ann', 'beta/ann', 'beta/bob'),
+        team(chain, 'security', 'beta/ann', 'gamma/bob'),
+        requiring(chain, { ...ONE_OF_EACH, signedAuthor }),
+      ]);
+      const id = opened('v1', 'v2');
+      if (signedAuthor) chain.claim('alpha', id);
+      for (const member of ['ann', 'bob']) chain.vote('beta', id, { member });
+      const { leaf } = request('v1', 'v2');
+      const seats = 'for team database: beta/bob; for team security: beta/ann';
+      const outcome = (status: string) => ({
+        outcome: 'MATCH',
+        reason: expect.stringContaining(seats) as string,
+        approval: { status, approvers: ['beta/ann', 'beta/bob'] },
+      });
+      expect(await proven(leaf)).toMatchObject(outcome('APPROVED'));
+      decide(chain, [team(chain, 'database', 'beta/ann', 'delta/bob')]);
+      expect(await proven(leaf)).toMatchObject(outcome('APPROVED_THEN'));
+      stored(leaf);
+      expect((await verified(await exported('--since=1h'))).outcome).toBe('MATCH');
+      const { out } = await world.run('report', '--since=1h', '-o=json', '--key', keyFile(world, 'ann of alpha'));
+      expect(out).toMatch(/"member": ?"beta\/bob"/);
+      expect(out).toContain('delta/bob joins team database, and so approves for policy production');
+      const folder = await exported(leaf, '--approvals');
+      edit(join(folder, `approvals/proposal-${id}.json`), ({ policies }) => policies[0]!.spec.require.approvers?.pop());
+      expect((await verified(folder)).outcome).toBe('TAMPERED');
+    },
+  );
 
   test('an approval is proven under the exemptions of its time, also if it is used after later ones', async () => {
     const { chain, opened, request, proven } = scene(8);

@@ -116,8 +116,18 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
   const said = async (words: string) => (await as('ann of alpha', 'propose', ...words.split(' '), '--yes')).err;
   const carry = (id: number): void => ['alpha', 'beta', 'gamma'].forEach((org) => chain.vote(org, id));
   const policy = (count: number) =>
-    propose('policy', JSON.stringify({ apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'ChangePolicy', name: 'orders', spec: specOf({ approvals: 0, approvers: [{ teams: ['database'], count }] }) }));
+    propose(
+      'policy',
+      JSON.stringify({
+        apiVersion: 'kubectl-chain.dev/v1alpha1',
+        kind: 'ChangePolicy',
+        name: 'orders',
+        spec: specOf({ approvals: 0, approvers: [{ teams: ['database'], count }] }),
+      }),
+    );
   expect((await policy(2)).err).toContain('no such team');
+  await said('team other --add bob --dry-run');
+  expect(chain.app.liveProposals()).toEqual([]);
   expect(await said('team database --add bob,beta/bob')).toContain('alpha/bob joins team database');
   carry(1);
   const { err } = await policy(2);
@@ -144,5 +154,7 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
   chain.configure('beta', [newKey(chain, 'beta', 'bob', 'next')]);
   const { out } = await as('ann of alpha', 'show', `proposal/${chain.app.liveProposals().at(-1)!.id}`);
   expect(out).toContain('whoever has this key approves for team database');
-  expect((await committee({}).as('ann of alpha', 'propose', 'team', 'a', '--add=bob')).err).toContain('propose upgrade');
+  expect((await committee({}).as('ann of alpha', 'propose', 'team', 'a', '--add=bob')).err).toContain(
+    'propose upgrade',
+  );
 });

@@ -17,7 +17,11 @@ export function team(chain: TestChain, name: string, ...members: readonly string
   return { type: 'team-put', name, members: members.toSorted(), replaces: before ? versionHash(sha256, before) : null };
 }
 
-export const teamRemoval = (chain: TestChain, name: string): ConfigChange => ({ type: 'team-delete', name, replaces: versionHash(sha256, teamOf(chain, name)!) });
+export const teamRemoval = (chain: TestChain, name: string): ConfigChange => ({
+  type: 'team-delete',
+  name,
+  replaces: versionHash(sha256, teamOf(chain, name)!),
+});
 
 /** Another requirement for the first policy. */
 export function requiring(chain: TestChain, require: object): ConfigChange {

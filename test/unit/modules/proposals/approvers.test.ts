@@ -18,10 +18,19 @@ const change = changeOf('v2');
 
 function newMember(id: string): ConfigChange {
   const { org, member: name } = personOf(id);
-  return { type: 'member-put', org, member: { name, key: signerOf(`${name} of ${org}`).publicKey, roles: ['member'] }, replaces: null };
+  return {
+    type: 'member-put',
+    org,
+    member: { name, key: signerOf(`${name} of ${org}`).publicKey, roles: ['member'] },
+    replaces: null,
+  };
 }
 
-function scene(require: object = ONE_OF_EACH, teams: Record<string, string[]> = TEAMS, genesis = genesisOf({ appVersion: 8 })) {
+function scene(
+  require: object = ONE_OF_EACH,
+  teams: Record<string, string[]> = TEAMS,
+  genesis = genesisOf({ appVersion: 8 }),
+) {
   const chain = alone(genesis).ready();
   const orgs = genesis.orgs.map(({ name }) => name);
   const decide = (...config: ConfigChange[]): string => decideByAll(chain, config, orgs);
@@ -54,7 +63,10 @@ describe('P1 named approvers', () => {
     const id = propose();
     expect(vote('beta/ann', id)).toBe('OPEN');
     expect(decisionOf(chain, change)).toBe('REFUSED');
-    expect(chain.proposal(id).electors.filter((org) => isAsked(chain.proposal(id), org, () => 1))).toEqual(['beta', 'gamma']);
+    expect(chain.proposal(id).electors.filter((org) => isAsked(chain.proposal(id), org, () => 1))).toEqual([
+      'beta',
+      'gamma',
+    ]);
     expect(vote('delta/ann', id)).toBe('REFUSED GOVERNANCE_BALLOT_NOT_NAMED');
     expect(vote(second, id)).toBe('APPROVED');
     expect(decisionOf(chain, change)).toBe('ADMITTED');
@@ -63,7 +75,11 @@ describe('P1 named approvers', () => {
   test('are needed besides the organisations of the same policy', () => {
     const { propose, votes } = scene({ approvals: 2, approvers: [{ teams: ['database'], count: 2 }] });
     expect(votes(propose(), 'beta/ann', 'beta/bob', 'delta/ann')).toEqual(['OPEN', 'OPEN', 'APPROVED']);
-    expect(votes(propose('alpha/ann', changeOf('v3')), 'delta/ann', 'beta/ann', 'beta/bob')).toEqual(['OPEN', 'OPEN', 'APPROVED']);
+    expect(votes(propose('alpha/ann', changeOf('v3')), 'delta/ann', 'beta/ann', 'beta/bob')).toEqual([
+      'OPEN',
+      'OPEN',
+      'APPROVED',
+    ]);
   });
 
   test('reject a proposal once its seats cannot be filled', () => {
@@ -96,7 +112,7 @@ describe('P1 named approvers', () => {
   ])('after the policy changes to %j, the repetition of an approved result is %s', (approvers, decision) => {
     const genesis = genesisOf({ appVersion: 8, policies: [{ name: 'production', spec: SPEC }] });
     const { chain, decide, propose, votes } = scene(ONE_OF_EACH, TEAMS, genesis);
-    const created = (uid: string) => leading('none', 'v1', { operation: 'CREATE', uid });
+    const created = (uid: string) => leading({ to: 'v1' }, { operation: 'CREATE', uid });
     votes(propose('alpha/ann', created('a')), 'beta/bob', 'gamma/bob');
     expect(decisionOf(chain, created('a'))).toBe('ADMITTED');
     expect(decide(requiring(chain, { approvers }))).toBe('EXECUTED');
@@ -114,8 +130,17 @@ describe('P1 the author', () => {
   const database = { approvers: [{ teams: ['database'] }] };
   const EXCLUDED = 'REFUSED GOVERNANCE_BALLOT_EXCLUDED';
 
-  test.each([['person', EXCLUDED], ['org', EXCLUDED], ['none', 'APPROVED']])('in one company, with excludeAuthor %s: %s', (excludeAuthor, outcome) => {
-    const genesis = genesisOf({ appVersion: 8, orgs: ['alpha'], votesRequired: 2, policies: [{ name: 'production', spec: { clusters: ['*'], match: [{}], require: { approvals: 1 } } }] });
+  test.each([
+    ['person', EXCLUDED],
+    ['org', EXCLUDED],
+    ['none', 'APPROVED'],
+  ])('in one company, with excludeAuthor %s: %s', (excludeAuthor, outcome) => {
+    const genesis = genesisOf({
+      appVersion: 8,
+      orgs: ['alpha'],
+      votesRequired: 2,
+      policies: [{ name: 'production', spec: { clusters: ['*'], match: [{}], require: { approvals: 1 } } }],
+    });
     const { propose, votes } = scene({ ...database, excludeAuthor }, { database: ['alpha/ann', 'alpha/bob'] }, genesis);
     expect(votes(propose(), 'alpha/ann', 'alpha/bob')).toEqual([outcome, 'APPROVED']);
   });
@@ -179,7 +204,12 @@ describe('a requirement that nobody can meet', () => {
   test.each([
     [[{ teams: ['database', 'typo'] }]],
     [[{ members: ['beta/ann', 'beta/eve'] }]],
-    [[{ teams: ['database'], count: 2 }, { teams: ['security'], count: 2 }]],
+    [
+      [
+        { teams: ['database'], count: 2 },
+        { teams: ['security'], count: 2 },
+      ],
+    ],
     [[{ members: ['alpha', 'beta', 'gamma', 'delta'].flatMap((org) => [`${org}/ann`, `${org}/bob`]), count: 8 }]],
   ])('is refused: %j', (approvers) => {
     const { chain, decide } = scene();
@@ -191,9 +221,23 @@ describe('a requirement that nobody can meet', () => {
   test('follows from no removal of a member, role, team or organisation', () => {
     const genesis = genesisOf({ appVersion: 8 });
     const { clusters } = genesisOf({ orgs: ['alpha'] });
-    const { chain, decide } = scene(ONE_OF_EACH, { database: ['beta/bob'], security: ['delta/bob'] }, { ...genesis, clusters, bindings: [] });
-    const exit: ConfigChange = { type: 'validator-remove', org: 'delta' as OrgId, replaces: versionHash(sha256, of(chain, 'delta')) };
-    const removals = [removal(chain, 'delta', 'bob'), withRoles(chain, 'delta', 'bob', ['proposer']), team(chain, 'security', 'beta/bob'), teamRemoval(chain, 'security'), exit];
+    const { chain, decide } = scene(
+      ONE_OF_EACH,
+      { database: ['beta/bob'], security: ['delta/bob'] },
+      { ...genesis, clusters, bindings: [] },
+    );
+    const exit: ConfigChange = {
+      type: 'validator-remove',
+      org: 'delta' as OrgId,
+      replaces: versionHash(sha256, of(chain, 'delta')),
+    };
+    const removals = [
+      removal(chain, 'delta', 'bob'),
+      withRoles(chain, 'delta', 'bob', ['proposer']),
+      team(chain, 'security', 'beta/bob'),
+      teamRemoval(chain, 'security'),
+      exit,
+    ];
     expect(removals.map((one) => decide(one))).toEqual(removals.map(() => NEVER_MET));
     expect(decide(team(chain, 'security', 'delta/bob', 'gamma/bob'), exit)).toBe('EXECUTED');
     expect(teamOf(chain, 'security')?.members).toEqual(['gamma/bob']);
@@ -210,7 +254,10 @@ describe('a requirement that nobody can meet', () => {
 
 describe('the key of an approver', () => {
   test('can be frozen even if it is the only one, and the proposal waits for the committee to replace it', () => {
-    const { chain, newest, propose, vote, votes } = scene(ONE_OF_EACH, { database: ['beta/bob'], security: ['gamma/bob'] });
+    const { chain, newest, propose, vote, votes } = scene(ONE_OF_EACH, {
+      database: ['beta/bob'],
+      security: ['gamma/bob'],
+    });
     const id = propose();
     vote('beta/bob', id);
     expect(freeze(chain, 'beta', 'bob')).toBe('DONE OK');
