@@ -7,6 +7,8 @@ import { isEviction, hasRandomSuffix } from '../src/change/index.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../src/types/change.ts';
 import { registry, type ErrorCode } from '../src/errors/registry.ts';
 import { awaitsClaim } from '../src/governance/author.ts';
+import { totalOf } from '../src/governance/progress/progress.ts';
+import { progressText } from '../src/governance/progress/text.ts';
 import type { AdmissionOutcome, Count, Outage, Warned } from '../src/ports/admission-ledger.ts';
 import type { Answer, Cause } from './answer.ts';
 import { reopeningCommands, reviewLines, standingLines } from './review-lines.ts';
@@ -44,6 +46,10 @@ export function refusedAnswer(
     });
   }
   const missing = counts.map((count) => ({ policy: count.policy, text: countText(count) }));
+  const votes = progressText(
+    proposal,
+    counts.map(({ progress }) => progress),
+  );
   const commands = commandsOf(proposal, attributes);
   const lapsed = lapseOf(previous);
   const lines = [
@@ -52,6 +58,7 @@ export function refusedAnswer(
       `proposal/${proposal.id} is ${proposal.state}`,
       ...missing.map(({ policy, text }) => `policy ${policy}: ${text}`),
     ].join('; '),
+    `votes: ${votes}`,
     ...(lapsed === null
       ? []
       : [
@@ -75,6 +82,7 @@ export function refusedAnswer(
     cause('State', proposal.state, 'state'),
     cause('Digest', shownDigest, 'digest'),
     ...missing.map(({ policy, text }) => cause('Missing', text, `policy/${policy}`)),
+    cause('Progress', votes, 'progress'),
     ...commands.map(({ command }) => cause('Command', command, 'command')),
     ...(lapsed === null ? [] : [cause('Lapsed', String(lapsed.proposal), 'lapsed')]),
     ...(leaseMs === null ? [] : [cause('FreeUntil', new Date(leaseMs).toISOString(), 'lease')]),
@@ -273,17 +281,15 @@ function headlineOf(proposal: Proposal, counts: readonly Count[]): string {
   if (proposal.state === 'REJECTED') return 'was rejected';
   if (proposal.state === 'APPROVED') return 'is approved, but not for this request';
   if (proposal.state !== 'OPEN') return 'is not approved';
-  const wanted = counts.map(({ approvals, approvedBy, missingOrgs }) =>
-    Math.max(approvals - approvedBy, missingOrgs.length),
-  );
-  const most = Math.max(0, ...wanted);
+  const most = Math.max(0, ...counts.map(({ progress }) => progress.missing));
   // There are enough approvals, but the proposal still waits for something else.
   return most === 0 ? 'is not approved yet' : `needs ${plural(most, 'more approval')}`;
 }
 
-function countText({ approvals, approvedBy, missingOrgs }: Count): string {
+function countText({ progress, missingOrgs }: Count): string {
+  const { given, needed } = totalOf(progress);
   const required = missingOrgs.length === 0 ? '' : `, required: ${missingOrgs.join(', ')}`;
-  return `${approvedBy} of ${plural(approvals, 'approval')}${required}`;
+  return `${given} of ${plural(needed, 'approval')}${required}`;
 }
 
 /** After approval the user repeats the request. A tool that writes the time or a random name never sends the same request twice: then `kubectl chain apply` sends what was approved. */

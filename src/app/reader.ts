@@ -13,6 +13,7 @@ import type { DecodedTransaction } from '../ledger/transaction.ts';
 import type { TxCache } from './tx-cache.ts';
 import { changeTitle } from '../codec/change-title.ts';
 import { matchedPolicies, warningPolicies } from '../governance/match.ts';
+import { progressOf } from '../governance/progress/progress.ts';
 import { countRequirement, isAsked } from '../governance/tally.ts';
 import { unusedCount } from '../governance/transitions.ts';
 import { checkDetails } from '../modules/proposals/details.ts';
@@ -110,7 +111,8 @@ export function createReader(
       proposal.requirements.map((requirement) => {
         const { policy, approvals } = requirement;
         const count = countRequirement(proposal, requirement, (org) => organisation(docs(), org)?.votesRequired ?? 1);
-        return { policy, approvals, approvedBy: count.approvedBy.length, missingOrgs: count.missingOrgs };
+        const progress = progressOf(proposal, requirement, (org) => organisation(docs(), org));
+        return { policy, approvals, approvedBy: count.approvedBy.length, missingOrgs: count.missingOrgs, progress };
       }),
     approvedFor: (attributes) => {
       const title = changeTitle(attributes);

@@ -14,5 +14,8 @@ export interface MirrorFields {
   findings: 'state' | 'type' | 'subject' | 'objects' | 'observers' | 'opened' | 'closed';
 }
 
+/** An annotation, not a field: the definition of an earlier release would drop a new field, and observers would write it for ever. */
+export const MIRROR_PROGRESS = `${MIRROR_GROUP}/progress`;
+
 /** In UTF-16 units, so never more characters. */
 export const MIRROR_TEXT_MAX = 256;

@@ -1,5 +1,6 @@
 import { isOpenFinding } from '../change/index.ts';
 import { configTitle } from '../client/config-title.ts';
+import { progressText } from '../governance/progress/text.ts';
 import { isAsked } from '../governance/tally.ts';
 import { isLive, unusedCount } from '../governance/transitions.ts';
 import type { OpenFindings } from '../modules/findings/finding.ts';
@@ -91,8 +92,10 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
     lapsing: `is not decided, and its vote ends at ${deadline}`,
     unused: `is approved but not applied, and lapses at ${deadline}`,
   }[eventType ?? ''];
+  const counts = reader.countsOf(proposal);
+  const progress = counts.map((count) => count.progress);
   return {
-    text: `proposal/${id} ${what ?? eventType}: ${subject}, ${by} ${escapeForChat(author)}. Run: ${command}`,
+    text: `proposal/${id} ${what ?? eventType}: ${subject}, ${by} ${escapeForChat(author)}. Votes: ${progressText(proposal, progress, escapeForChat)}. Run: ${command}`,
     data: {
       id,
       title: titles.join(', '),
@@ -100,7 +103,8 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
       author,
       cluster,
       deadline,
-      votes: reader.countsOf(proposal).map((count) => ({ ...count })),
+      votes: counts.map(({ progress: _progress, ...count }) => count),
+      progress: progressText(proposal, progress),
       command,
     },
   };

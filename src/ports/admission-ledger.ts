@@ -4,6 +4,7 @@ import type { Json } from '../types/json.ts';
 import type { Brake, TicketUse } from '../modules/emergency/types.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
 import type { ErrorCode } from '../errors/registry.ts';
+import type { Progress } from '../types/progress.ts';
 
 /** The state of the vote for one policy, as the state machine counts it. */
 export interface Count {
@@ -13,6 +14,7 @@ export interface Count {
   readonly approvedBy: number;
   /** Required organisations that have not consented. */
   readonly missingOrgs: readonly OrgId[];
+  readonly progress: Progress;
 }
 
 /** What a node without a quorum knows about the ways out. */

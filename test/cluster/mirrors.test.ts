@@ -33,7 +33,7 @@ test('kubectl lists a proposal and follows its vote; a changed mirror is undone,
   const open = { state: 'OPEN', author: 'alice', approvals: '0/2', policy: 'configmaps', verified: false };
   await expect.poll(() => statusOf(`proposals/${id}`), SOON).toMatchObject(open);
   expect(await table('proposals', '--selector=kubectl-chain.dev/state=OPEN')).toMatch(
-    new RegExp(`^NAME +STATE +EXECUTION +AGE +AUTHOR +CHANGE +APPROVALS +VERIFIED\n${id} +OPEN +\\w+ +alice .*default/c +0/2 +false\n$`),
+    new RegExp(`^NAME +STATE +EXECUTION +AGE +AUTHOR +CHANGE +APPROVALS +VERIFIED +PROGRESS\n${id} +OPEN +\\w+ +alice .*default/c +0/2 +false +0 of 2; waiting for 2 of beta/bob, delta/dave and gamma/carol\n$`),
   );
   expect(await table('proposals', '-o=yaml')).not.toContain('private-text');
 

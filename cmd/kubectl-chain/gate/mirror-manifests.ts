@@ -1,6 +1,7 @@
 import {
   MIRROR_GROUP,
   MIRROR_KINDS,
+  MIRROR_PROGRESS,
   MIRROR_RESOURCES,
   MIRROR_TEXT_MAX,
   MIRROR_VERSION,
@@ -22,7 +23,7 @@ const FIELDS: { [R in MirrorResource]: Record<MirrorFields[R], readonly [descrip
     opened: ['When it was proposed'],
     author: ['Who requested it'],
     change: ['Its first change, and the number of others'],
-    approvals: ['Organisations that approve and that are needed, for each policy, while the vote is open'],
+    approvals: ['Approvals given and needed, for each policy, while the vote is open'],
     policy: ['The policies that need votes for it', 'wide'],
     votes: ['The ballots', 'wide'],
     deadline: ['The end of the vote, or of the approval', 'wide'],
@@ -36,6 +37,12 @@ const FIELDS: { [R in MirrorResource]: Record<MirrorFields[R], readonly [descrip
     objects: ['The first objects that it names', 'wide'],
     closed: ['When it was repaired or ratified', 'wide'],
   },
+};
+
+const PROGRESS_COLUMN = {
+  name: 'Progress',
+  type: 'string',
+  jsonPath: `.metadata.annotations.${MIRROR_PROGRESS.replaceAll('.', '\\.')}`,
 };
 
 /** The definitions, and a role by which everybody with the built-in role `view` in the whole cluster may read the mirrors. */
@@ -76,7 +83,11 @@ function definitionOf(plural: MirrorResource): CustomResourceDefinition {
           name: MIRROR_VERSION,
           served: true,
           storage: true,
-          additionalPrinterColumns: [...columns, { name: 'Verified', type: 'boolean', jsonPath: '.status.verified' }],
+          additionalPrinterColumns: [
+            ...columns,
+            { name: 'Verified', type: 'boolean', jsonPath: '.status.verified' },
+            ...(plural === 'proposals' ? [PROGRESS_COLUMN] : []),
+          ],
           schema: {
             openAPIV3Schema: {
               type: 'object',

@@ -1,12 +1,15 @@
 import { boundDigest } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { awaitsClaim, exclusionOf, isSamePerson, signedAuthors } from '../../../src/governance/author.ts';
+import { awaitedPeople, progressOf } from '../../../src/governance/progress/progress.ts';
+import { progressText } from '../../../src/governance/progress/text.ts';
 import { strictest } from '../../../src/governance/requirement.ts';
 import { countRequirement } from '../../../src/governance/tally.ts';
 import { unusedCount } from '../../../src/governance/transitions.ts';
 import { changesOf, digestsOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal, Requirement } from '../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
+import type { Progress } from '../../../src/types/progress.ts';
 import { describeComments, type CommentJson } from './comments.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { Subject } from '../records/transaction-views.ts';
@@ -47,6 +50,8 @@ export interface ProposalJson {
   /** Names of the policies that the proposal must satisfy, separated by commas. */
   readonly policy: string;
   readonly requirements: readonly RequirementJson[];
+  /** Who has approved and who is awaited, as text for people. */
+  readonly progress: string;
   readonly electors: readonly string[];
   readonly votes: readonly {
     readonly org: string;
@@ -73,6 +78,8 @@ export interface ProposalJson {
     readonly requiredOrgs: readonly string[];
     /** Organisations that may vote and have not. */
     readonly notVoted: readonly string[];
+    /** Members whose approval would advance the open vote, as `org/member`. */
+    readonly people: readonly string[];
     /** True until somebody claims authorship; before that, the proposal cannot be approved. */
     readonly claim: boolean;
     /** True while too few organisations have the content. */
@@ -110,6 +117,7 @@ interface RequirementJson extends Requirement {
   readonly missingOrgs: readonly string[];
   readonly approvedBy: readonly string[];
   readonly met: boolean;
+  readonly progress: Progress;
 }
 
 const time = (ms: number): string => new Date(ms).toISOString();
@@ -131,7 +139,9 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
   const counts = requirements.map((requirement) => ({
     requirement,
     count: countRequirement(proposal, requirement, (org) => orgs.get(org)?.votesRequired ?? 1),
+    progress: progressOf(proposal, requirement, (org) => orgs.get(org)),
   }));
+  const ofPolicies = counts.map(({ progress }) => progress);
   const undecided = new Set<string>(counts.flatMap(({ count }) => count.undecided));
   return {
     id: proposal.id,
@@ -157,13 +167,15 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     release: proposal.release?.proposals ?? [],
     replaces: proposal.release?.replaces ?? [],
     policy: requirements.map(({ policy }) => policy).join(','),
-    requirements: counts.map(({ requirement, count }) => ({
+    requirements: counts.map(({ requirement, count, progress }) => ({
       ...requirement,
       excluded: exclusionOf(proposal, requirement),
       missingOrgs: count.missingOrgs,
       approvedBy: count.approvedBy,
       met: count.met,
+      progress,
     })),
+    progress: progressText(proposal, ofPolicies),
     electors: proposal.electors,
     votes: proposal.votes.map(({ org, member, choice, reason, atMs, leaf, sequence, frozen = false }) => ({
       org,
@@ -186,10 +198,13 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     missing: {
       approvals: Math.max(
         0,
-        ...counts.map(({ requirement, count }) => requirement.approvals - count.approvedBy.length),
+        ...counts.map(({ requirement, count, progress }) =>
+          requirement.approvers === undefined ? requirement.approvals - count.approvedBy.length : progress.missing,
+        ),
       ),
       requiredOrgs: [...new Set(counts.flatMap(({ count }) => count.missingOrgs))],
       notVoted: [...undecided].sort(),
+      people: proposal.state === 'OPEN' ? awaitedPeople(ofPolicies).map(({ org, member }) => `${org}/${member}`) : [],
       claim: proposal.state === 'OPEN' && awaitsClaim(proposal),
       body: proposal.state === 'OPEN' && proposal.kind === 'change' && proposal.deadlineVotingMs === null,
     },

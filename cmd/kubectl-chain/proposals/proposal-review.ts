@@ -55,7 +55,9 @@ export function proposalReview(
       proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`,
     ],
     ['Rollback', rollbackNote(proposal)],
-    ...proposal.requirements.map((requirement) => ['Policy', requirementText(requirement)] as const),
+    ...proposal.requirements.map(
+      (requirement) => ['Policy', requirementText(requirement, proposal.electors.length === 1)] as const,
+    ),
     ...proposal.votes.map(
       ({ org, member, choice, reason, frozen }) =>
         [
@@ -63,7 +65,8 @@ export function proposalReview(
           `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or has lost its vote' : ''}`,
         ] as const,
     ),
-    ['Not voted', proposal.state === 'OPEN' ? missing.notVoted.join(', ') : ''],
+    ['Not voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? missing.notVoted.join(', ') : ''],
+    ['Progress', proposal.progress],
     [
       'Last state',
       proposal.lastInState === null
@@ -136,28 +139,32 @@ export function changeReview(terminal: Terminal, title: string, diff: readonly s
   return `\n${printable(title)}\n${warning}${paintDiff(terminal, diff)}`;
 }
 
-function requirementText({
-  policy,
-  approvals,
-  requiredOrgs,
-  veto,
-  excludeAuthor,
-  excludedOrgs = [],
-  excluded,
-  signedAuthor,
-  missingOrgs,
-  approvedBy,
-  met,
-}: ProposalJson['requirements'][number]): string {
+function requirementText(
+  {
+    policy,
+    requiredOrgs,
+    veto,
+    excludeAuthor,
+    excludedOrgs = [],
+    excluded,
+    signedAuthor,
+    missingOrgs,
+    approvedBy,
+    met,
+    progress,
+  }: ProposalJson['requirements'][number],
+  isSole: boolean,
+): string {
+  const approving = isSole ? progress.orgs.flatMap(({ approved }) => approved.map(({ member }) => member)) : approvedBy;
   const parts = [
-    `${policy}: ${approvals} approvals`,
+    `${policy}: ${progress.needed} approvals`,
     ...(requiredOrgs.length > 0 ? [`required ${requiredOrgs.join(', ')}`] : []),
     ...(veto.length > 0 ? [`veto ${veto.join(', ')}`] : []),
     ...(excluded === 'none' ? [] : [`without the author's ${excluded === 'org' ? 'organisation' : 'own ballot'}`]),
     ...(excluded === excludeAuthor ? [] : ['the author may vote: there is only one organisation']),
     ...(signedAuthor === true ? ['the author must sign'] : []),
     ...(excludedOrgs.length > 0 ? [`without ${excludedOrgs.join(', ')}`] : []),
-    `approved by ${approvedBy.join(', ') || 'nobody'}${met ? ', met' : ''}`,
+    `approved by ${approving.join(', ') || 'nobody'}${met ? ', met' : ''}`,
     ...(missingOrgs.length > 0 ? [`no consent yet of ${missingOrgs.join(', ')}`] : []),
   ];
   return parts.join('; ');

@@ -1,7 +1,11 @@
 import { configTitle } from '../../../src/client/config-title.ts';
+import { personOf } from '../../../src/governance/teams/roster.ts';
 import { ageOf, humanDuration } from '../output/age.ts';
 import type { View } from '../output/print.ts';
 import type { ProposalJson } from './proposal-json.ts';
+
+/** More do not fit into a cell. */
+const PEOPLE_MAX = 5;
 
 function changesCell({ title, changeCount, config }: ProposalJson): string {
   const count = changeCount + config.length;
@@ -10,12 +14,26 @@ function changesCell({ title, changeCount, config }: ProposalJson): string {
   return count > 1 ? `${shown} (+${count - 1})` : shown;
 }
 
-function missingCell({ id, state, missing, release }: ProposalJson): string {
+/** Counts people where only one organisation votes. */
+function missingApprovals({ electors, missing, requirements }: ProposalJson): readonly string[] {
+  const count = Math.max(
+    0,
+    ...requirements.map(({ progress, approvers }) =>
+      approvers === undefined ? progress.needed - progress.given : progress.missing,
+    ),
+  );
+  const names = electors.length > 1 ? missing.notVoted : missing.people.map((id) => personOf(id).member);
+  const among = electors.length === 1 && names.length > PEOPLE_MAX ? `${names.length} members` : names.join(',');
+  return count > 0 ? [`${count} of ${among || 'nobody'}`] : [];
+}
+
+function missingCell(proposal: ProposalJson): string {
+  const { id, state, missing, release } = proposal;
   if (state !== 'OPEN') return '';
   const parts = [
     ...(missing.claim ? ['author'] : []),
     ...(missing.body ? ['body'] : []),
-    ...(missing.approvals > 0 ? [`${missing.approvals} of ${missing.notVoted.join(',') || 'nobody'}`] : []),
+    ...missingApprovals(proposal),
     ...(missing.requiredOrgs.length > 0 ? [`required ${missing.requiredOrgs.join(',')}`] : []),
   ];
   // A release waits until the votes suffice in all its clusters.
@@ -46,7 +64,8 @@ export const proposalView: View<ProposalJson> = {
     { header: 'POLICY', cell: ({ policy }) => policy },
     {
       header: 'VOTES',
-      cell: ({ votes }) => votes.map(({ org, choice }) => `${org}:${choice}`).join(','),
+      cell: ({ votes, electors }) =>
+        votes.map(({ org, member, choice }) => `${electors.length > 1 ? org : member}:${choice}`).join(','),
       watchWidth: 44,
     },
     { header: 'MISSING', cell: missingCell },
@@ -56,5 +75,6 @@ export const proposalView: View<ProposalJson> = {
     { header: 'END-CODE', cell: ({ endCode }) => endCode, isWide: true },
     { header: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: true },
     { header: 'DIGEST', cell: ({ digest }) => digest.slice(0, 16), isWide: true },
+    { header: 'PROGRESS', cell: ({ progress }) => progress },
   ],
 };

@@ -27,6 +27,7 @@ import { allBodies } from '../records/bodies.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { ballotEffect } from './ballot-effect.ts';
 
 export interface VoteOptions extends SigningOptions, PagerOptions {
   readonly approve?: boolean;
@@ -162,7 +163,7 @@ export async function showReviews(
 export async function castBallots(
   session: Session,
   identity: Identity,
-  reviewed: readonly Reviewed[],
+  reviewed: readonly Pick<Reviewed, 'proposal' | 'termsHash'>[],
   choice: BallotChoice,
   options: VoteOptions,
 ): Promise<void> {
@@ -190,6 +191,7 @@ export async function castBallots(
       continue;
     }
     const { index } = recorded;
+    const effect = await ballotEffect(session, proposal, index);
     await printOutcome(terminal, options, `proposal/${id}`, 'voted', {
       proposal: id,
       choice,
@@ -197,7 +199,9 @@ export async function castBallots(
       member: member.name,
       sequence,
       record: index,
+      ...effect.fields,
     });
+    terminal.stderr(effect.text);
   }
 }
 

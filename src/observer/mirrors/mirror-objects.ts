@@ -1,12 +1,15 @@
 import {
   MIRROR_GROUP,
   MIRROR_KINDS,
+  MIRROR_PROGRESS,
   MIRROR_TEXT_MAX,
   MIRROR_VERSION,
   type MirrorFields,
   type MirrorResource,
 } from '../../change/mirror-resources.ts';
 import { configTitle } from '../../client/config-title.ts';
+import { totalOf } from '../../governance/progress/progress.ts';
+import { progressText } from '../../governance/progress/text.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import { KEY } from '../../machine/state-keys.ts';
 import type { OpenFindings } from '../../modules/findings/finding.ts';
@@ -62,22 +65,30 @@ function proposalMirror(reader: MirrorReader, proposal: Proposal): Mirror {
   const [first] = config;
   const others = changeCount + config.length - 1;
   const isUsable = state === 'APPROVED' && proposal.unused === 'READY' && unusedCount(proposal) > 0;
-  const counts = state === 'OPEN' ? reader.countsOf(proposal) : [];
+  const counts = reader.countsOf(proposal).map((count) => count.progress);
   const progress = changeCount > 1 ? ` ${executed}/${changeCount}` : '';
-  return mirror('proposals', id, `kubectl chain show proposal/${id}`, {
+  const fields = {
     state,
     execution: state === 'APPROVED' && changeCount > 0 ? executionOf(proposal) + progress : '',
     author: requester.user,
     change: (first === undefined ? proposal.title : configTitle(first)) + (others > 0 ? ` (+${others})` : ''),
     policy: requirements.map(({ policy }) => policy).join(','),
-    approvals: counts.map(({ approvedBy, approvals }) => `${approvedBy}/${approvals}`).join(','),
+    approvals:
+      state === 'OPEN'
+        ? counts
+            .map(totalOf)
+            .map(({ given, needed }) => `${given}/${needed}`)
+            .join(',')
+        : '',
     votes: votes
       .flatMap(({ org, member, choice, frozen }) => (frozen ? [] : `${org}/${member}:${choice}`))
       .toSorted()
       .join(','),
     opened: timeOf(proposal.openedMs),
     deadline: timeOf(state === 'OPEN' ? proposal.deadlineVotingMs : isUsable ? proposal.deadlineExecutionMs : null),
-  });
+  };
+  const annotations = { [MIRROR_PROGRESS]: shown(progressText(proposal, counts)) };
+  return mirror('proposals', id, `kubectl chain show proposal/${id}`, fields, annotations);
 }
 
 /** The state of the change that is least advanced. */
@@ -106,6 +117,7 @@ function mirror<Resource extends MirrorResource>(
   id: number,
   command: string,
   fields: Readonly<Record<MirrorFields[Resource], string> & { state: string }>,
+  annotations: Texts = {},
 ): Mirror {
   const texts = Object.entries<string>(fields).flatMap(([name, text]) => (text === '' ? [] : [[name, shown(text)]]));
   return {
@@ -114,7 +126,10 @@ function mirror<Resource extends MirrorResource>(
     metadata: {
       name: String(id),
       labels: { 'app.kubernetes.io/managed-by': 'kubectl-chain', [`${MIRROR_GROUP}/state`]: fields.state },
-      annotations: { [`${MIRROR_GROUP}/unverified`]: `A read-only copy that proves nothing. To verify: ${command}` },
+      annotations: {
+        ...annotations,
+        [`${MIRROR_GROUP}/unverified`]: `A read-only copy that proves nothing. To verify: ${command}`,
+      },
     },
     status: { ...(Object.fromEntries(texts) as Texts), verified: false },
   };

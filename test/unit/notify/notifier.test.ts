@@ -103,7 +103,7 @@ test('an organisation hears that a proposal waits for its vote, and what became 
       datacontenttype: 'application/json',
       data: {
         text: expect.stringMatching(
-          /^proposal\/1 waits for the vote of alpha until 20.*Z: UPDATE deployments.apps prod-web\/web in cluster prod, requested by user ann\[at\]beta. Run: kubectl chain vote proposal\/1 --approve$/,
+          /^proposal\/1 waits for the vote of alpha until 20.*Z: UPDATE deployments.apps prod-web\/web in cluster prod, requested by user ann\[at\]beta. Votes: 0 of 2; waiting for 2 of alpha \(ann or bob\), .*. Run: kubectl chain vote proposal\/1 --approve$/,
         ) as string,
         id,
         title: 'UPDATE deployments.apps prod-web/web',
@@ -112,6 +112,7 @@ test('an organisation hears that a proposal waits for its vote, and what became 
         cluster: 'prod',
         deadline: new Date(chain.proposal(id).deadlineVotingMs ?? 0).toISOString(),
         votes: [{ policy: 'production', approvals: 2, approvedBy: 0, missingOrgs: [] }],
+        progress: '0 of 2; waiting for 2 of alpha (ann or bob), delta (ann or bob) and gamma (ann or bob)',
         command: `kubectl chain vote proposal/${id} --approve`,
       },
     },
@@ -341,7 +342,7 @@ test('a proposal about the configuration names its author and what it changes', 
   await until(() => server.received.length === 1);
   expect(server.received[0]?.body.data).toMatchObject({ author: 'beta/ann', changes: 5 });
   expect(server.received[0]?.body.data.text).toContain(
-    ': binding-put prod/one, binding-put prod/https[:]//two[.]example, binding-put prod/three and 2 more, proposed by beta/ann. Run:',
+    ': binding-put prod/one, binding-put prod/https[:]//two[.]example, binding-put prod/three and 2 more, proposed by beta/ann. Votes: 0 of 3;',
   );
 });
 

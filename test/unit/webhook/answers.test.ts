@@ -105,11 +105,13 @@ describe('a change that was committed as admitted', () => {
 });
 
 describe('a change that lacks votes', () => {
+  const orgs = [{ name: 'b', needed: 1, approved: [{ org: 'b' as OrgId, member: 'bob' }], awaited: [] }];
+  const progress = { policy: 'production', needed: 3, given: 1, missing: 2, orgs, groups: [], awaited: [] };
   const refused = {
     kind: 'refused',
     code: 'WEBHOOK_CANARY',
     proposal: proposal(),
-    counts: [{ policy: 'production', approvals: 3, approvedBy: 1, missingOrgs: ['c' as OrgId] }],
+    counts: [{ policy: 'production', approvals: 3, approvedBy: 1, missingOrgs: ['c' as OrgId], progress }],
     otherApproved: null,
     binding: 'strict',
     leaseMs: null,
@@ -123,7 +125,7 @@ describe('a change that lacks votes', () => {
     const { message } = response.status;
     expect(message).toContain('UPDATE deployments.apps prod/web needs 2 more approvals');
     expect(message).toContain('proposal/7 is OPEN');
-    expect(message).toContain('policy production: 1 of 3 approvals, required: c');
+    expect(message).toContain('policy production: 1 of 3 approvals, required: c\nvotes: 1 of 3: b/bob;');
     expect(message).toContain('kubectl chain vote 7 --approve');
     expect(message).toContain('kubectl chain claim 7');
     expect(response.status.details.retryAfterSeconds).toBeUndefined();
@@ -245,7 +247,8 @@ describe('a change that lacks votes', () => {
   });
 
   it('does not ask for more approvals where only the author is missing', async () => {
-    const counts = [{ policy: 'production', approvals: 2, approvedBy: 2, missingOrgs: [] }];
+    const met = { ...progress, needed: 2, given: 2, missing: 0 };
+    const counts = [{ policy: 'production', approvals: 2, approvedBy: 2, missingOrgs: [], progress: met }];
     const { message } = (await ask(scaled(), answering({ ...refused, counts }))).status;
     expect(message).toContain('prod/web is not approved yet');
     expect(message).toContain('the author: kubectl chain claim 7');

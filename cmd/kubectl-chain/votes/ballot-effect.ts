@@ -1,0 +1,82 @@
+import { isChainError } from '../../../src/errors/chain-error.ts';
+import { tally } from '../../../src/governance/tally.ts';
+import type { Proposal } from '../../../src/modules/proposals/types.ts';
+import type { Session } from '../chain/session.ts';
+import { authorOf, describeProposal, executionOf } from '../proposals/proposal-json.ts';
+import { loadProposal, type LoadedProposal } from '../proposals/proposal.ts';
+import { printable } from '../terminal/printable.ts';
+
+interface BallotEffect {
+  /** For scripts. */
+  readonly fields?: { readonly state: Proposal['state']; readonly progress: string; readonly deciding: boolean };
+  readonly text: string;
+}
+
+/** Where the vote stands after the ballot of this record, and what happens next. The ballot counts already, so a failed read is no error. */
+export async function ballotEffect({ reader }: Session, before: Proposal, record: number): Promise<BallotEffect> {
+  const { id } = before;
+  const loaded = await loadProposal(reader, id, false).catch((error: unknown) => {
+    if (!isChainError(error)) throw error;
+    return undefined;
+  });
+  if (loaded?.proposal.votes.some(({ leaf }) => leaf === record) !== true)
+    return { text: `note: to see where the vote stands: kubectl chain proposals ${id}\n` };
+  const { proposal } = loaded;
+  const { progress } = describeProposal(loaded);
+  const deciding = before.state === 'OPEN' && isDeciding(loaded, record);
+  const next = nextStep(proposal, deciding);
+  const lines = [
+    `proposal/${id}: ${progress}`,
+    ...(next === undefined ? [] : [`${deciding ? 'Your vote decides: ' : ''}proposal/${id} ${next}`]),
+  ];
+  return {
+    fields: { state: proposal.state, progress, deciding },
+    text: lines.map((line) => `${printable(line)}\n`).join(''),
+  };
+}
+
+/** By the order of the log, because others vote at the same time. */
+function isDeciding({ proposal, orgs }: LoadedProposal, record: number): boolean {
+  const isPendingAfter = (last: number): boolean => {
+    const votes = proposal.votes.filter(({ leaf }) => leaf <= last);
+    return tally({ ...proposal, votes }, (org) => orgs.get(org)?.votesRequired ?? 1).kind === 'pending';
+  };
+  // A rejected proposal takes no more ballots, and its rejection does not wait for a claim as the tally does.
+  if (proposal.state === 'REJECTED') {
+    const last = proposal.votes.at(-1);
+    return last?.leaf === record && last.choice !== 'approve';
+  }
+  return isPendingAfter(record - 1) && !isPendingAfter(record);
+}
+
+function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined {
+  const { state, kind, release, endCode } = proposal;
+  switch (state) {
+    case 'OPEN':
+      if (!hasItsVotes) return undefined;
+      if (kind === 'configuration') return 'has its votes, and takes effect when all receipts are recorded';
+      return `has its votes, and is approved when ${release === undefined ? 'enough nodes have its content' : 'the rest of its release has them too'}`;
+    case 'APPROVED':
+      return afterApproval(proposal);
+    case 'EXECUTED':
+      return 'is approved, and in force now';
+    case 'REJECTED':
+      return `is rejected. Next, ${authorOf(proposal)} can correct the change and propose it again`;
+    default:
+      return `is ${state} (${endCode}), and changes nothing`;
+  }
+}
+
+function afterApproval(proposal: Proposal): string {
+  const { id, kind, unused, origin, release, caller, executed, reserved } = proposal;
+  const deadline = new Date(proposal.deadlineExecutionMs ?? 0).toISOString();
+  if (kind === 'configuration') return `is approved, and takes effect by itself, not before ${deadline}`;
+  if (unused !== 'READY') return `has lost its approval: it is ${executionOf(proposal)}`;
+  if (release !== undefined) return 'is approved. To follow its rollout: kubectl chain releases';
+  if (executed + reserved.length > 0) return 'is approved, and is being applied';
+  const how =
+    origin === 'refusal' || caller !== undefined
+      ? 'runs the refused command again'
+      : `applies it (a waiting --apply does so now; else the deployment tool, or kubectl chain apply ${id})`;
+  return `is approved until ${deadline}. Next, ${caller ?? authorOf(proposal)} ${how}`;
+}

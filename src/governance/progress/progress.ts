@@ -1,0 +1,95 @@
+import type { Requirement } from '../../modules/proposals/types.ts';
+import type { OrgId } from '../../types/brand.ts';
+import type { Organisation } from '../../types/chain.ts';
+import type { Progress, VoterGroup } from '../../types/progress.ts';
+import { groupName } from '../approvers.ts';
+import { ballotsNeeded, consentingAuthors, isBallotExcluded, isSamePerson, mayVote, type Person } from '../author.ts';
+import { voters } from '../electors.ts';
+import { idOf } from '../teams/roster.ts';
+import { countRequirement, type TallyInput } from '../tally.ts';
+
+export function progressOf(
+  proposal: TallyInput,
+  requirement: Requirement,
+  organisation: (name: OrgId) => Organisation | undefined,
+): Progress {
+  const kOf = (org: OrgId): number =>
+    (proposal.thresholds?.find((one) => one.org === org) ?? organisation(org))?.votesRequired ?? 1;
+  const count = countRequirement(proposal, requirement, kOf);
+  const isMet = count.approvedBy.length >= requirement.approvals;
+  const counts = (person: Person): boolean => !isBallotExcluded(proposal, requirement, person);
+  const orgs = count.eligible.flatMap((name): VoterGroup[] => {
+    const needed = ballotsNeeded(proposal, requirement, kOf(name));
+    const approved = approving(proposal, name).filter(counts);
+    if (count.approvedBy.includes(name)) return [{ name, needed, approved, awaited: [] }];
+    if (isMet || !count.undecided.includes(name))
+      return approved.length > 0 && approved.length < needed ? [{ name, needed, approved, awaited: [] }] : [];
+    return [{ name, needed, approved, awaited: withoutBallot(proposal, organisation(name)).filter(counts) }];
+  });
+  const sole = proposal.electors.length === 1 && requirement.approvals === 1 ? proposal.electors[0] : undefined;
+  const needed = sole === undefined ? requirement.approvals : ballotsNeeded(proposal, requirement, kOf(sole));
+  const given = sole === undefined ? count.approvedBy.length : (orgs[0]?.approved.length ?? 0);
+  // The approvals of the only organisation are also its consent.
+  const required = count.missingOrgs
+    .filter((org) => org !== sole || isMet)
+    .map((org) => consentOf(proposal, org, kOf(org), organisation(org)));
+  const named = count.approvers.groups.map((group) => ({
+    name: group.teams.length === 0 ? '' : groupName(group),
+    needed: group.count,
+    approved: group.approvedBy,
+    awaited: group.waitingFor,
+  }));
+  const emptySeats = named.reduce((sum, group) => sum + group.needed - group.approved.length, 0);
+  return {
+    policy: requirement.policy,
+    needed,
+    given,
+    missing: Math.max(needed - given, required.length, emptySeats),
+    orgs,
+    groups: [...named, ...required],
+    awaited: awaitedPeople([...orgs, ...required, count.approvers]),
+  };
+}
+
+/** The count in two numbers. A policy that asks only for named approvers counts these. */
+export function totalOf({ given, needed, groups }: Progress): Pick<Progress, 'given' | 'needed'> {
+  if (needed > 0) return { given, needed };
+  return {
+    given: groups.reduce((sum, group) => sum + group.approved.length, 0),
+    needed: groups.reduce((sum, group) => sum + group.needed, 0),
+  };
+}
+
+/** Everybody whom one of the parts awaits. */
+export function awaitedPeople(parts: readonly Pick<Progress, 'awaited'>[]): readonly Person[] {
+  const all = parts.flatMap(({ awaited }) => awaited);
+  return [...new Map(all.map((person) => [idOf(person), person])).values()];
+}
+
+/** For a required organisation, the signature of an author counts as an approval. */
+function consentOf(proposal: TallyInput, name: OrgId, needed: number, org: Organisation | undefined): VoterGroup {
+  const silent = withoutBallot(proposal, org).filter((person) => mayVote(proposal, person));
+  const authors = silent.filter((person) => consentingAuthors(proposal).some((one) => isSamePerson(one, person)));
+  return {
+    name: `required ${name}`,
+    needed,
+    approved: [...authors, ...approving(proposal, name)],
+    awaited: silent.filter((person) => !authors.includes(person)),
+  };
+}
+
+function approving({ votes }: TallyInput, org: OrgId): readonly Person[] {
+  return votes
+    .filter((vote) => vote.org === org && vote.choice === 'approve' && vote.frozen !== true)
+    .map(({ member }) => ({ org, member }));
+}
+
+function withoutBallot({ votes }: TallyInput, org: Organisation | undefined): readonly Person[] {
+  if (org === undefined) return [];
+  const voted = new Set(votes.flatMap((vote) => (vote.org === org.name && vote.frozen !== true ? [vote.member] : [])));
+  return voters(org)
+    .filter(({ name, frozen }) => frozen !== true && !voted.has(name))
+    .map(({ name }) => name)
+    .sort()
+    .map((member) => ({ org: org.name, member }));
+}
