@@ -10,6 +10,7 @@ import './approvals/exact-approval.ts';
 import './approvals/bundle.ts';
 import './approvals/exported.ts';
 import './approvals/freed-approvals.ts';
+import './approvals/one-command.ts';
 // Its policy matches nearly everything.
 import './approvals/release.ts';
 // Leaves one node lying and one stopped.

@@ -6,7 +6,7 @@ import { pathOf } from '../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
-import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
+import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { identityOf } from '../chain/identity.ts';
 import { sessionForWrite, withSession } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
@@ -21,10 +21,13 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** For pods to end, and for finalizers. */
-const DELETION_WAIT_MS = 300_000;
+export const DELETION_WAIT_MS = 300_000;
 const POLL_MS = 500;
 /** A recreation does not begin if its approval ends sooner. */
 const VALID_MIN_MS = 60_000;
+
+export const isAboutToLapse = ({ unused, deadlineExecutionMs }: Proposal, nowMs: number): boolean =>
+  unused === 'READY' && nowMs + VALID_MIN_MS > (deadlineExecutionMs ?? 0);
 
 /** A change whose approval can be used. */
 interface UsableApproval {
@@ -92,7 +95,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       const creation = partnerOf(one);
       if (creation === undefined) return send(one);
       if (!(await isStored(kube, one.change))) {
-        if (proposal.unused === 'READY' && terminal.nowMs() + VALID_MIN_MS > (proposal.deadlineExecutionMs ?? 0))
+        if (isAboutToLapse(proposal, terminal.nowMs()))
           throw refused(one.change, 'the approval may expire before the object is created again');
         if (creation.isUsed)
           throw refused(

@@ -1,5 +1,12 @@
+import type { Command } from 'commander';
 import type { CommandDefinition } from '../terminal/command-definition.ts';
 import { collect, proposalFlags, signingFlags, sourceFlags } from '../terminal/flags.ts';
+
+function applyFlags(command: Command): Command {
+  return command
+    .option('--apply', 'also add your vote where it counts, wait for the approval, and apply; run it again to continue')
+    .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: until the vote ends)');
+}
 
 export const changeCommands: readonly CommandDefinition[] = [
   {
@@ -19,6 +26,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         'Propose what `kubectl apply -f web.yaml` would change',
         'propose change -f web.yaml --reason "CHG-7: new image"',
       ],
+      ['Propose it, wait for the votes, and apply it', 'propose change -f web.yaml --apply'],
       ['Show what needs votes in a kustomization, and sign nothing', 'propose change -k overlays/prod --dry-run'],
       [
         'Propose a Helm upgrade, from the output of `helm template`',
@@ -28,7 +36,7 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Propose to undo the change of record 42', 'propose change --undo 42'],
     ],
     flags: (command) =>
-      sourceFlags(proposalFlags(command))
+      applyFlags(sourceFlags(proposalFlags(command)))
         .option('-n, --namespace <namespace>', 'namespace of objects that do not set one')
         .option('--server-side', 'predict a server-side apply, as GitOps tools use it')
         .option('--force-conflicts', 'with --server-side: take over fields that other managers own')
@@ -77,7 +85,7 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Propose everything that `helm uninstall web` requests', 'propose delete --applied-by helm/web -n shop'],
     ],
     flags: (command) =>
-      sourceFlags(proposalFlags(command))
+      applyFlags(sourceFlags(proposalFlags(command)))
         .option('-n, --namespace <namespace>', 'namespace of objects that do not set one')
         .option('--applied-by <tool>', 'everything that `helm uninstall` requests for helm/RELEASE')
         .option('--cascade <strategy>', 'delete dependents: background, foreground or orphan', 'background')

@@ -35,6 +35,8 @@ export interface PredictedAdmission {
   readonly admitted: 'for now' | 'lasting' | undefined;
   /** What admits it is a baseline. */
   readonly isAdopted?: true;
+  /** The proposal in which voters rejected it, while that rejection stands. */
+  readonly rejectedIn?: Proposal;
 }
 
 /** For each change, by the rules that the chain itself applies. */
@@ -72,6 +74,7 @@ export function predictAdmissions(
       return {
         existing: existing && isReplaceableBy(existing.proposal, person, failed) ? undefined : existing,
         admitted: undefined,
+        ...(now.kind === 'rejected' && { rejectedIn: now.proposal }),
       };
     }),
   );

@@ -2,12 +2,12 @@ import { isGated, recreationHint, renderDiff } from '../../../src/change/index.t
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../src/governance/match.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
-import type { Hash } from '../../../src/types/brand.ts';
+import type { ClusterId, Hash } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { BindingMode, ChangeAttributes } from '../../../src/types/change.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import type { Identity } from '../chain/identity.ts';
-import { attestRulesInForce } from '../chain/policies-in-force.ts';
+import { attestRulesInForce, type AttestRules } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { canonicalise, canonicaliseWithoutKey, reviewRequest, type PredictedRequest } from '../prediction/canonical.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
@@ -33,20 +33,31 @@ export interface GovernedChange {
   readonly remarks: readonly string[];
 }
 
+export function canonicalForms(
+  session: Session,
+  identity: Identity | undefined,
+  cluster: ClusterId,
+  requests: readonly PredictedRequest[],
+  rules: AttestRules,
+): Promise<readonly Awaited<ReturnType<typeof canonicalise>>[]> {
+  return mapConcurrently(requests, canonicalisedAtOnceMax, async (one) =>
+    identity === undefined
+      ? canonicaliseWithoutKey(cluster, reviewRequest(one), rules)
+      : canonicalise(session, identity, cluster, reviewRequest(one), `${one.resource.resource}/${one.name}`, rules),
+  );
+}
+
 /** The canonical forms of the changes that have an effect and need a vote. Without an identity, their digests are not those of the chain. */
 export async function changesToVoteOn(
   session: Session,
   identity: Identity | undefined,
   { name: cluster, namespaces }: ClusterRecord,
   requests: readonly PredictedRequest[],
+  { apply = false }: { readonly apply?: boolean } = {},
 ): Promise<readonly GovernedChange[]> {
   const rules = await attestRulesInForce(session);
   const { policies } = rules;
-  const formed = await mapConcurrently(requests, canonicalisedAtOnceMax, async (one) =>
-    identity === undefined
-      ? canonicaliseWithoutKey(cluster, reviewRequest(one), rules)
-      : canonicalise(session, identity, cluster, reviewRequest(one), `${one.resource.resource}/${one.name}`, rules),
-  );
+  const formed = await canonicalForms(session, identity, cluster, requests, rules);
   const random: string[] = [];
   const [unchanged, free, found]: [string[], string[], GovernedChange[]] = [[], [], []];
   const passing = new Map<string, string[]>();
@@ -75,7 +86,7 @@ export async function changesToVoteOn(
         isRecreated: recreates !== undefined,
         remarks: [
           ...contentWarnings(body),
-          ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates)),
+          ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply)),
           ...(warning === undefined ? [] : [`warning: ${shortTitle(change)}: ${warning}`]),
         ],
       });
@@ -100,7 +111,12 @@ export async function changesToVoteOn(
 }
 
 /** `steps`: the changes that need votes. `kubectl replace --force` first deletes all objects of its files, and creates none if one deletion is refused. */
-function recreationNotes(steps: readonly ChangeAttributes[], change: ProposedChange, why: string): readonly string[] {
+function recreationNotes(
+  steps: readonly ChangeAttributes[],
+  change: ProposedChange,
+  why: string,
+  isApplied: boolean,
+): readonly string[] {
   const { attributes } = change;
   const isWhole = otherRecreationStep(steps, attributes) >= 0;
   if (isWhole && attributes.operation === 'CREATE') return [];
@@ -109,7 +125,11 @@ function recreationNotes(steps: readonly ChangeAttributes[], change: ProposedCha
   const byChain = isWhole && attributes.resource !== 'secrets' ? ', or kubectl chain apply ID' : '';
   return [
     `note: ${shortTitle(change)} is deleted and created again, and is missing in between (${why})`,
-    `note: only after the approval, recreate it: kubectl replace --force${cascade} with a file of only this object${byChain}`,
+    ...(isApplied
+      ? []
+      : [
+          `note: only after the approval, recreate it: kubectl replace --force${cascade} with a file of only this object${byChain}`,
+        ]),
   ];
 }
 

@@ -6,16 +6,14 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import { identityOf } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { sessionInCluster, withClusterContext, withSession, type Session } from '../chain/session.ts';
-import { changeCounter } from './change-counter.ts';
-import { propose, proposeTogether } from './propose-requests.ts';
+import { changeCounter, proposerOf } from './change-counter.ts';
+import { checkApplyFlags, proposeSource, type ApplyOptions, type Source } from './author-apply/propose-and-apply.ts';
 import { checkObjects } from './source-limits.ts';
 import { filesOf, isSource, stdinFor, withRandomPaths, type SourceOptions } from './source.ts';
 import { undoRequest } from './undo.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import type { SigningOptions } from '../output/options.ts';
-import type { PagerOptions } from '../output/pager.ts';
 import { asAppliedBy, helmReleaseOf, lastApplierOf } from '../prediction/applied-by.ts';
-import type { ClusterRequests, PredictedRequest } from '../prediction/canonical.ts';
+import type { PredictedRequest } from '../prediction/canonical.ts';
 import { deletionRequest, type RecreationOptions } from '../prediction/deletion.ts';
 import { liveGenerations } from '../prediction/generations.ts';
 import { definitionsIn, objectsIn, predictHelmUpgrade, previousManifest } from '../prediction/helm-release.ts';
@@ -38,8 +36,7 @@ import { recordByIndex, recordIndex } from '../records/record-reference.ts';
 import { localTexts, readText } from '../terminal/files.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
-export interface ProposeChangeOptions extends SigningOptions, SourceOptions, PagerOptions, RecreationOptions {
-  readonly full?: boolean;
+export interface ProposeChangeOptions extends ApplyOptions, SourceOptions, RecreationOptions {
   readonly namespace?: string;
   /** As in `kubectl apply`, for a tool that applies with its own field manager. */
   readonly serverSide?: boolean;
@@ -68,6 +65,7 @@ export interface ProposeChangeOptions extends SigningOptions, SourceOptions, Pag
 
 /** Creates one proposal for all objects, with the result of `kubectl apply` or of the named tool. */
 export async function proposeChange(terminal: Terminal, options: ProposeChangeOptions): Promise<void> {
+  checkApplyFlags(options);
   if (options.previous !== undefined && options.appliedBy === undefined)
     throw new ChainError('CLI_USAGE', { problem: '--previous needs --applied-by' });
   if (options.trackingLabel !== undefined && options.appliedBy?.startsWith('argocd/') !== true)
@@ -79,19 +77,18 @@ export async function proposeChange(terminal: Terminal, options: ProposeChangeOp
     throw new ChainError('CLI_USAGE', { problem: '--undo needs exactly one --cluster-name' });
   if (options.undo !== undefined) return proposeUndo(terminal, options.undo.map(recordIndex), options);
   const stdin = await stdinFor(terminal, options);
-  await withSession(terminal, options, async (session) => {
-    if (clusters.length < 2) {
-      const there = withClusterContext(session);
-      return propose(there, await requestsOfSource(there, { ...options, ...there.options }, stdin), options);
-    }
-    const wanted: ClusterRequests[] = [];
-    for (const name of clusters) {
-      const there = sessionInCluster(session, name);
-      const requests = await requestsOfSource(there, { ...options, context: there.context.name }, stdin);
-      if (options.isTask === true) checkJob(name, requests);
-      wanted.push({ session: there, requests });
-    }
-    await proposeTogether(wanted, options);
+  const source: Source = async (there) => {
+    const predict = await readSource(there, { ...options, ...there.options }, stdin);
+    return async () => {
+      const requests = await predict();
+      if (options.isTask === true) checkJob(there.options.clusterName ?? '', requests);
+      return requests;
+    };
+  };
+  await withSession(terminal, options, (session) => {
+    const sessions =
+      clusters.length < 2 ? [withClusterContext(session)] : clusters.map((name) => sessionInCluster(session, name));
+    return proposeSource(sessions, source, options);
   });
 }
 
@@ -105,12 +102,12 @@ function checkJob(cluster: string, [job, ...others]: readonly PredictedRequest[]
   });
 }
 
-/** The requests to the API server when the source is applied there. */
-async function requestsOfSource(
+/** Reads the files, and returns the prediction of the requests to the API server when they are applied there. */
+async function readSource(
   session: Session,
   options: ProposeChangeOptions,
   stdin: string | undefined,
-): Promise<readonly PredictedRequest[]> {
+): ReturnType<Source> {
   const { terminal } = session;
   const kube = new KubeApi(terminal, options);
   const namespace = options.namespace ?? session.context.namespace;
@@ -121,7 +118,7 @@ async function requestsOfSource(
   const previous = options.previous === undefined ? undefined : await objectsOfFile(kube, options.previous);
   kube.readOnce();
   await checkObjects(session, kube, namespace, source);
-  const applied = await asAppliedLast(session, kube, namespace, source, options);
+  const applied = options.apply === true ? options : await asAppliedLast(session, kube, namespace, source, options);
   const { appliedBy, trackingLabel } = applied;
   const helm = helmReleaseOf(appliedBy, namespace);
   const how: Omit<ApplyContext, 'missing'> = {
@@ -136,7 +133,7 @@ async function requestsOfSource(
   const isLabelled = appliedBy !== undefined && (helm === undefined || !appliedBy.startsWith('helm/'));
   const labelled = isLabelled ? asAppliedBy(appliedBy, source, namespace, trackingLabel) : source;
   const former = helm === undefined ? previous : (previous ?? (await previousManifest(terminal, kube, helm)));
-  const requests = await retryOnConflict(kube, async () => {
+  const predict = async (): Promise<readonly PredictedRequest[]> => {
     const counted = { ...how, counter: changeCounter(session, options) };
     if (helm === undefined)
       return predictApply(
@@ -152,8 +149,17 @@ async function requestsOfSource(
     const isKept = ({ operation, old, recreates }: PredictedRequest): boolean =>
       operation === 'DELETE' && old !== null && !isToolHook(old) && recreates === undefined;
     return options.appliedBy === undefined ? all.filter((one) => !isKept(one)) : all;
-  });
-  return withWebhookWarnings(kube, again === source ? requests : withRandomPaths(requests, source, again));
+  };
+  return async () => {
+    const requests = await retryOnConflict(kube, predict);
+    const warned = await withWebhookWarnings(
+      kube,
+      again === source ? requests : withRandomPaths(requests, source, again),
+    );
+    // The next prediction reads the cluster again.
+    kube.readOnce();
+    return warned;
+  };
 }
 
 /** It may be empty, or a pipe of the shell, which kubectl does not inherit. */
@@ -210,20 +216,23 @@ async function proposeUndo(
   records: readonly number[],
   options: ProposeChangeOptions,
 ): Promise<void> {
-  await withSession(terminal, options, async (opened) => {
-    const session = withClusterContext(opened);
-    const identity = await identityOf(session, options);
+  const source: Source = async (session) => {
+    const identity = (await proposerOf(session, options)) ?? (await identityOf(session, options));
     const kube = new KubeApi(terminal, session.options);
     const by = { kube, user: await kube.whoAmI() };
-    const requests: PredictedRequest[] = [];
-    for (const index of records.toSorted((a, b) => b - a)) {
-      const { transaction } = await recordByIndex(session, index);
-      const found = await undoRequest(session, identity, by, transaction.payload);
-      if (found !== undefined) requests.push(found);
-    }
-    if (requests.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the objects do not exist' });
-    await propose(session, requests, options);
-  });
+    return async () => {
+      const requests: PredictedRequest[] = [];
+      for (const index of records.toSorted((a, b) => b - a)) {
+        const { transaction } = await recordByIndex(session, index);
+        const found = await undoRequest(session, identity, by, transaction.payload);
+        if (found !== undefined) requests.push(found);
+      }
+      if (requests.length === 0 && options.apply !== true)
+        throw new ChainError('CLI_NOTHING', { what: 'the objects do not exist' });
+      return requests;
+    };
+  };
+  await withSession(terminal, options, (session) => proposeSource([withClusterContext(session)], source, options));
 }
 
 /** With a policy that approves results, nobody has to name the tool: it is the one that applied the objects last. */

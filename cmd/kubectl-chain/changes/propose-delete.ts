@@ -1,20 +1,18 @@
 import { pathOf } from '../../../src/codec/object-path.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { withClusterContext, withSession } from '../chain/session.ts';
-import { propose } from './propose-requests.ts';
+import { checkApplyFlags, proposeSource, type ApplyOptions, type Source } from './author-apply/propose-and-apply.ts';
 import { filesOf, isSource, stdinFor, type SourceOptions } from './source.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
-import type { SigningOptions } from '../output/options.ts';
-import type { PagerOptions } from '../output/pager.ts';
 import { helmReleaseOf } from '../prediction/applied-by.ts';
 import { deletionRequest, type DeletionOptions } from '../prediction/deletion.ts';
 import { predictHelmUninstall } from '../prediction/helm-release.ts';
 import { locateObjects, withLive, type ObjectWithLive } from '../prediction/predict-request.ts';
+import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
-export interface ProposeDeleteOptions extends SigningOptions, SourceOptions, DeletionOptions, PagerOptions {
-  readonly appliedBy?: string;
+export interface ProposeDeleteOptions extends ApplyOptions, SourceOptions, DeletionOptions {
   readonly namespace?: string;
 }
 
@@ -27,13 +25,13 @@ export async function proposeDelete(
   words: readonly string[],
   options: ProposeDeleteOptions,
 ): Promise<void> {
+  checkApplyFlags(options);
   const isOfFiles = isSource(options);
   if ([isOfFiles, words.length > 0, options.appliedBy !== undefined].filter(Boolean).length !== 1)
     throw new ChainError('CLI_USAGE', { problem: 'specify either TYPE/NAME, -f or -k, or --applied-by helm/RELEASE' });
   const names = typesAndNames(words);
   const stdin = await stdinFor(terminal, options);
-  await withSession(terminal, options, async (opened) => {
-    const session = withClusterContext(opened);
+  const source: Source = async (session) => {
     const kube = new KubeApi(terminal, session.options);
     const user = await kube.whoAmI();
     const own = options.namespace ?? session.context.namespace;
@@ -43,18 +41,30 @@ export async function proposeDelete(
         throw new ChainError('CLI_USAGE', {
           problem: '--applied-by must be helm/RELEASE or helmrelease/NAMESPACE/NAME[/RELEASE]',
         });
-      return propose(session, await predictHelmUninstall({ kube, user, namespace: own }, helm), options);
+      return () => predictHelmUninstall({ kube, user, namespace: own }, helm);
     }
-    const there = isOfFiles
-      ? await withLive(kube, await locateObjects(kube, own, await kube.read(filesOf(options), stdin)))
-      : await Promise.all(names.map((one) => namedObject(kube, own, one)));
-    const requests = there.flatMap((one) => (one.old === null ? [] : [deletionRequest(user, one, one.old, options)]));
-    if (requests.length === 0) throw new ChainError('CLI_NOT_FOUND', { what: 'none of the objects' });
-    await propose(session, requests, options);
-  });
+    const objects = isOfFiles ? await locateObjects(kube, own, await kube.read(filesOf(options), stdin)) : [];
+    const noted = new Set<string>();
+    // With --apply, an earlier run may have deleted it.
+    const missing = (what: string): void => {
+      if (options.apply !== true) throw new ChainError('CLI_NOT_FOUND', { what });
+      if (!noted.has(what)) terminal.stderr(`note: not found, so not deleted: ${printable(what)}\n`);
+      noted.add(what);
+    };
+    return async () => {
+      const there = isOfFiles
+        ? await withLive(kube, objects)
+        : await Promise.all(names.map((one) => namedObject(kube, own, one)));
+      for (const [i, { type, name }] of names.entries())
+        if (there[i]?.old === null) missing(`${type}/${name} in the cluster`);
+      const requests = there.flatMap((one) => (one.old === null ? [] : [deletionRequest(user, one, one.old, options)]));
+      if (requests.length === 0 && options.apply !== true) missing('none of the objects');
+      return requests;
+    };
+  };
+  await withSession(terminal, options, (session) => proposeSource([withClusterContext(session)], source, options));
 }
 
-/** Throws CLI_NOT_FOUND. */
 async function namedObject(
   kube: KubeApi,
   own: string,
@@ -64,6 +74,5 @@ async function namedObject(
   const resource = await kube.servedResource(known.group, known.resource);
   const namespace = resource.isNamespaced ? own : '';
   const old = await kube.get(pathOf(resource, namespace, name));
-  if (old === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `${type}/${name} in the cluster` });
-  return { resource, namespace, old };
+  return { resource, namespace, old: old ?? null };
 }

@@ -20,11 +20,12 @@ import { humanDuration } from '../output/age.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
-import type { ClusterRequests, PredictedRequest } from '../prediction/canonical.ts';
+import type { ClusterRequests } from '../prediction/canonical.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
 import { summaryText } from '../proposals/summary/summary.ts';
 import { otherRecreationStep, recreationLine } from '../proposals/recreation-steps.ts';
+import { endedError } from '../proposals/rejections.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -42,32 +43,46 @@ interface ClusterChanges {
   readonly admitted: readonly PredictedAdmission['admitted'][];
   /** Those that a baseline admits. */
   readonly adopted?: readonly ShownChange[];
+  /** For each change that is not admitted. */
+  readonly rejectedIn?: readonly (Proposal | undefined)[];
 }
 
-type ProposeOptions = SigningOptions & PagerOptions & { readonly full?: boolean; readonly isTask?: true };
+export interface ProposeOptions extends SigningOptions, PagerOptions {
+  readonly full?: boolean;
+  readonly isTask?: true;
+  /** The command goes on until the changes are applied. */
+  readonly apply?: boolean;
+}
 
-export function propose(
-  session: Session,
-  requests: readonly PredictedRequest[],
-  options: SigningOptions & PagerOptions & { readonly full?: boolean },
-): Promise<void> {
-  return proposeTogether([{ session, requests }], options);
+/** A proposal that contains this many of the requested changes. */
+export interface Holder {
+  readonly id: number;
+  readonly changes: number;
+  readonly isNew: boolean;
 }
 
 /**
  * One proposal for all changes that need a vote and that no active proposal contains. For several clusters it is a release: one proposal for each,
  * which are decided together.
  */
-export async function proposeTogether(wanted: readonly ClusterRequests[], options: ProposeOptions): Promise<void> {
+export async function proposeTogether(
+  wanted: readonly ClusterRequests[],
+  options: ProposeOptions,
+): Promise<readonly Holder[]> {
   const { session } = wanted[0] as ClusterRequests;
   const identity = await proposerOf(session, options);
-  if (identity === undefined) return preview(wanted, options);
+  if (identity === undefined) {
+    await preview(wanted, options);
+    return [];
+  }
   const matched: ClusterChanges[] = [];
   for (const { session: there, requests } of wanted) {
     const record = await clusterOf(there);
-    matched.push(await partOf(there, identity, record.name, await changesToVoteOn(there, identity, record, requests)));
+    matched.push(
+      await partOf(there, identity, record.name, await changesToVoteOn(there, identity, record, requests, options)),
+    );
   }
-  await proposeParts(session, identity, matched, await earlierReleases(wanted), options);
+  return proposeParts(session, identity, matched, await earlierReleases(wanted), options);
 }
 
 /** The same for changes of one cluster that have their canonical form already. */
@@ -88,10 +103,11 @@ async function proposeParts(
   matched: readonly ClusterChanges[],
   { here, elsewhere }: Awaited<ReturnType<typeof earlierReleases>>,
   options: ProposeOptions,
-): Promise<void> {
+): Promise<readonly Holder[]> {
   const { terminal } = session;
   // A task runs its Job once more.
   const parts = options.isTask === true ? matched : withoutAdmitted(terminal, matched);
+  if (options.apply === true) matched.forEach(checkNotRejected);
   const count = parts.reduce((sum, { found }) => sum + found.length, 0);
   // Otherwise the result of fewer clusters would count.
   if (options.isTask === true) parts.forEach(checkTask);
@@ -106,8 +122,9 @@ async function proposeParts(
         `an earlier release can still be applied; to stop it: kubectl chain vote ${proposal.id} --reject\n`,
       );
     // A pipeline proposes all of its objects each time, so "no vote needed" is a success.
-    terminal.stderr('no change needs a vote; you can apply them now\n');
-    return printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
+    terminal.stderr(`no change needs a vote${options.apply === true ? '' : '; you can apply them now'}\n`);
+    await printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
+    return [];
   }
   const replaces = replacedBy(
     parts,
@@ -117,6 +134,7 @@ async function proposeParts(
   const plans = parts.map((part) => planProposal(part, replaces));
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
   const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
+  const holders = others.map((id) => ({ id, changes: heldBy(parts, id), isNew: false }));
   const fresh = plans.filter((part) => part.fresh.length > 0);
   const changes = fresh.reduce((sum, part) => sum + part.fresh.length, 0);
   const { org } = identity;
@@ -124,7 +142,8 @@ async function proposeParts(
   if (changes === 0) {
     const names = others.map((id) => `proposal/${id}`);
     const outcome = { proposal: others[0], proposals: others, changes: count, org, member };
-    return printOutcome(terminal, options, names, 'unchanged', outcome);
+    await printOutcome(terminal, options, names, 'unchanged', outcome);
+    return holders;
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
   await show(terminal, fresh, options);
@@ -134,16 +153,33 @@ async function proposeParts(
         `note: this also ends what cluster ${proposal.cluster} has not applied of proposal/${proposal.id}: ${firstOf(others)}; to keep it, add these objects to the release\n`,
       );
   const what = `${changes} change${changes === 1 ? '' : 's'} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
-  if (options.dryRun === true)
-    return printOutcome(terminal, options, 'proposal', `for ${what} would be created as ${org}/${member} (dry run)`, {
+  if (options.dryRun === true) {
+    await printOutcome(terminal, options, 'proposal', `for ${what} would be created as ${org}/${member} (dry run)`, {
       changes,
     });
-  await confirm(terminal, options, `propose ${what} as ${org}/${member}`);
+    return holders;
+  }
+  const afterwards = options.apply === true ? ', add your vote where it counts, and apply once approved' : '';
+  await confirm(terminal, options, `propose ${what} as ${org}/${member}${afterwards}`);
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
   const { record, ids } = await submitProposals(session, identity, fresh, options.reason ?? '', release);
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);
+  return [...holders, ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true }))];
+}
+
+/** An object that the files list twice counts once. */
+function heldBy(parts: readonly ClusterChanges[], id: number): number {
+  const held = parts.flatMap(({ found, existing }) => found.filter((_, i) => existing[i]?.proposal.id === id));
+  return new Set(held.map(({ change }) => changeTitle(change.attributes))).size;
+}
+
+/** An author who comes back after a rejection learns of it, and does not ask the voters again by accident. Throws CLI_NOT_APPLIED. */
+function checkNotRejected({ rejectedIn = [] }: ClusterChanges): void {
+  const [first] = rejectedIn;
+  if (first?.changeCount === rejectedIn.length && rejectedIn.every((one) => one?.id === first.id))
+    throw endedError(first);
 }
 
 /** A dry run without a key, as for a pull request. Only a member's node can compute digests, so existing approvals are not known. */
@@ -211,7 +247,8 @@ async function partOf(
         `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(changes[i] as ProposedChange)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
       );
   const [existing, admitted] = [answers.map((one) => one.existing), answers.map((one) => one.admitted)];
-  return { cluster, found, existing, admitted, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
+  const rejectedIn = answers.filter((one) => one.admitted === undefined).map((one) => one.rejectedIn);
+  return { cluster, found, existing, admitted, rejectedIn, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
 }
 
 /**

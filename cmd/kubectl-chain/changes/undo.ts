@@ -37,6 +37,8 @@ export async function undoRequest(
   const { resourceVersion: _version, uid: _uid, ...metadata } = before['metadata'] as JsonObject;
   const at = live === undefined ? {} : { resourceVersion: textAt(live, 'metadata', 'resourceVersion') };
   const wanted = { ...before, metadata: { ...metadata, ...at } };
-  const [made] = await kube.dryRun(live === undefined ? 'create' : 'replace', [wanted]);
-  return writeRequest(user, { resource, namespace, old: live ?? null }, made as JsonObject);
+  const verb = live === undefined ? 'create' : 'replace';
+  const [made] = await kube.dryRun(verb, [wanted]);
+  const request = writeRequest(user, { resource, namespace, old: live ?? null }, made as JsonObject);
+  return { ...request, manifest: { command: [verb], object: wanted } };
 }

@@ -35,6 +35,8 @@ export interface PredictedRequest {
   readonly old: JsonObject | null;
   readonly object: JsonObject | null;
   readonly options: JsonObject;
+  /** The object as its author wrote it, and the command of kubectl that makes this request of it. */
+  readonly manifest?: { readonly command: readonly string[]; readonly object: JsonObject };
   /** For both steps of deleting an object and creating it again: why. */
   readonly recreates?: string;
   /** No dry run was possible for its object. */

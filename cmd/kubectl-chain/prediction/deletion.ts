@@ -80,6 +80,9 @@ export function optionsApproved({ uid, options }: ChangeAttributes, old: JsonObj
   };
 }
 
+export const isTerminating = (object: JsonObject | null | undefined): boolean =>
+  textAt(object ?? undefined, 'metadata', 'deletionTimestamp') !== '';
+
 /** A Pod that has no node yet, or whose containers have ended. */
 function hasNoContainers(object: JsonObject): boolean {
   if (object['kind'] !== 'Pod' || object['apiVersion'] !== 'v1') return false;

@@ -122,7 +122,18 @@ export async function predictRequests(
   const earlier = first.flatMap((one) => (one.old === null ? [{ ...one, object: made.get(one) as JsonObject }] : []));
   const late = objects.filter(isLate);
   (await results(context, late, earlier)).forEach((object, i) => made.set(late[i] as ObjectWithLive, object));
-  return objects.map((one) => writeRequest(context.user, one, made.get(one) as JsonObject));
+  return objects.map((one) => ({
+    ...writeRequest(context.user, one, made.get(one) as JsonObject),
+    manifest: manifestOf(context, one),
+  }));
+}
+
+/** With the patches of `KubeApi.dryRun`. */
+export function manifestOf(
+  { flags }: ApplyContext,
+  { object }: LocatedObject,
+): NonNullable<PredictedRequest['manifest']> {
+  return { command: ['apply', '--openapi-patch=false', ...flags], object };
 }
 
 /** Each object as the API server would store it, after the earlier objects of the source. */

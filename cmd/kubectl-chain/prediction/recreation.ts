@@ -5,7 +5,7 @@ import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
 import { predictInBatches, type Predict } from './batches.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
-import { dryRunAsNew, writeRequest, type ApplyContext, type ObjectWithLive } from './predict-request.ts';
+import { dryRunAsNew, manifestOf, writeRequest, type ApplyContext, type ObjectWithLive } from './predict-request.ts';
 
 const nameOf = ({ object }: ObjectWithLive): string => textAt(object, 'metadata', 'name');
 const titleOf = (one: ObjectWithLive): string =>
@@ -24,7 +24,11 @@ export async function withRecreations(
   for (const [i, [one, recreates]] of [...reasons].entries())
     requests.push(
       { ...deletionRequest(context.user, one, one.old as JsonObject, { cascade }), recreates },
-      { ...writeRequest(context.user, { ...one, old: null }, created[i] as JsonObject), recreates },
+      {
+        ...writeRequest(context.user, { ...one, old: null }, created[i] as JsonObject),
+        manifest: manifestOf(context, one),
+        recreates,
+      },
     );
   return requests;
 }

@@ -1,3 +1,5 @@
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { printable } from '../terminal/printable.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 
 /** An earlier proposal that voters rejected. `votes` is empty if it was not read. */
@@ -17,3 +19,19 @@ export const rejectionLines = ({ proposal, votes }: RejectionJson): readonly str
     ({ org, member, reason }) =>
       `proposal/${proposal}, by ${org}/${member}: ${reason.trim() === '' ? 'no reason given' : `"${reason}"`}`,
   );
+
+/** For an author who waits to apply a proposal that has ended. */
+export const endedError = (proposal: Proposal): ChainError =>
+  new ChainError('CLI_NOT_APPLIED', { reason: printable(whyEnded(proposal)) });
+
+function whyEnded(proposal: Proposal): string {
+  const { id, state, unused, endCode } = proposal;
+  const against = rejectionLines(describeRejection(proposal));
+  if (endCode === 'GOVERNANCE_OBJECT_CHANGED') return `another change of the same object has overtaken proposal/${id}`;
+  if ((state === 'REJECTED' || unused === 'REVOKED') && against.length > 0) return `rejected in ${against.join('; ')}`;
+  if (state === 'EXPIRED' || endCode === 'GOVERNANCE_VOTING_OVER')
+    return `proposal/${id} expired before it had its votes`;
+  if (state === 'APPROVED' && (unused === 'READY' || unused === 'LAPSED'))
+    return `the approval of proposal/${id} expired unused`;
+  return `proposal/${id} is ${state === 'APPROVED' ? unused : state}${endCode === '' ? '' : ` (${endCode})`}`;
+}

@@ -3,9 +3,10 @@ import { changeTitle } from '../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { changesOf, checkDetails, digestsOf } from '../../../src/modules/proposals/details.ts';
-import type { BallotChoice, Proposal } from '../../../src/modules/proposals/types.ts';
+import type { BallotChoice, BallotPayload, Proposal } from '../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../src/schema/limits.ts';
 import type { Hash } from '../../../src/types/brand.ts';
+import type { MemberPayload } from '../../../src/types/payload-base.ts';
 import { identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { withSession, type Session } from '../chain/session.ts';
@@ -160,28 +161,40 @@ export async function showReviews(
   terminal.stderr(reviewed.map(({ note }) => note).join(''));
 }
 
+export function ballotOf(
+  { terminal }: Session,
+  { org, member }: Identity,
+  { proposal, termsHash }: Pick<Reviewed, 'proposal' | 'termsHash'>,
+  choice: BallotChoice,
+  reason: string,
+): Omit<BallotPayload, Exclude<keyof MemberPayload, 'kind'>> {
+  const mine = proposal.votes.find((ballot) => ballot.org === org && ballot.member === member.name);
+  // After a key freeze, a timestamp is the sequence number: a thief may have used any small one.
+  const sequence = mine?.frozen === true ? terminal.nowMs() : 1 + (mine?.sequence ?? 0);
+  return { kind: 'ballot', proposal: proposal.id, sequence, choice, reason, termsHash };
+}
+
+/** True if the chain refused a ballot because its proposal is decided. */
+export const isTooLate = (error: unknown): boolean =>
+  (isChainError(error, 'CLI_RECORDED_REFUSAL') || isChainError(error, 'CLIENT_REFUSED')) &&
+  ['GOVERNANCE_PROPOSAL_CLOSED', 'GOVERNANCE_BALLOT_IN_USE'].includes(error.payload.code);
+
 export async function castBallots(
   session: Session,
   identity: Identity,
-  reviewed: readonly Pick<Reviewed, 'proposal' | 'termsHash'>[],
+  reviewed: readonly Reviewed[],
   choice: BallotChoice,
   options: VoteOptions,
 ): Promise<void> {
   const { terminal } = session;
   const { org, member } = identity;
   for (const [i, { proposal, termsHash }] of reviewed.entries()) {
-    const { id, votes } = proposal;
-    const mine = votes.find((ballot) => ballot.org === org && ballot.member === member.name);
-    // A thief may have used any number with a key that is frozen, but hardly this one.
-    const sequence = mine?.frozen === true ? terminal.nowMs() : 1 + (mine?.sequence ?? 0);
-    const reason = options.reason ?? '';
-    const ballot = { kind: 'ballot', proposal: id, sequence, choice, reason, termsHash } as const;
+    const { id } = proposal;
+    const ballot = ballotOf(session, identity, { proposal, termsHash }, choice, options.reason ?? '');
     // The first ballot of a release may decide all its proposals.
     const before = reviewed.slice(0, i);
     const isDecided = (error: unknown): boolean =>
-      (isChainError(error, 'CLI_RECORDED_REFUSAL') || isChainError(error, 'CLIENT_REFUSED')) &&
-      ['GOVERNANCE_PROPOSAL_CLOSED', 'GOVERNANCE_BALLOT_IN_USE'].includes(error.payload.code) &&
-      before.some((one) => one.proposal.release?.proposals.includes(id) === true);
+      isTooLate(error) && before.some((one) => one.proposal.release?.proposals.includes(id) === true);
     const recorded = await signAndSubmit(session, identity, ballot).catch((error: unknown) => {
       if (isDecided(error)) return undefined;
       throw error;
@@ -197,7 +210,7 @@ export async function castBallots(
       choice,
       org,
       member: member.name,
-      sequence,
+      sequence: ballot.sequence,
       record: index,
       ...effect.fields,
     });

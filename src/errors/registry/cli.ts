@@ -110,6 +110,11 @@ export const cliErrors = {
     (p) => `cannot apply ${p.what}: ${p.reason}`,
     'Apply the change with the tool that requested it, or propose it again.',
   ),
+  CLI_NOT_APPLIED: entry<{ reason: string }>(
+    409,
+    (p) => `not applied: ${p.reason}`,
+    'Run the same command again: it proposes what has no approval. After a rejection, correct the change, or propose it without --apply to ask for another vote.',
+  ),
   CLI_BODY: entry<{ proposal: number; object: string; reason: string }>(
     502,
     (p) => `cannot show proposal/${p.proposal}: the content of ${p.object} is unavailable: ${p.reason}`,

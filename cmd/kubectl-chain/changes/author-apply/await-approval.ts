@@ -1,0 +1,63 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { mapConcurrently } from '../../chain/concurrency.ts';
+import { poller } from '../../chain/poll.ts';
+import type { Session } from '../../chain/session.ts';
+import { describeProposal, type ProposalJson } from '../../proposals/proposal-json.ts';
+import { loadProposal } from '../../proposals/proposal.ts';
+import { endedError } from '../../proposals/rejections.ts';
+import { printable } from '../../terminal/printable.ts';
+
+const POLL_MS = 1_000;
+
+/** Prints each step of the votes until all are approved. Throws CLI_NOT_APPLIED as soon as one cannot be, and CLI_WAIT_TIMEOUT. */
+export async function awaitApproval(
+  session: Session,
+  ids: readonly number[],
+  timeoutMs: number,
+): Promise<readonly Proposal[]> {
+  const { terminal, reader } = session;
+  const poll = poller(session);
+  const untilMs = terminal.nowMs() + timeoutMs;
+  let before: readonly Proposal[] = [];
+  let shown: readonly string[] = [];
+  for (; ; await terminal.sleep(POLL_MS)) {
+    const isLast = terminal.nowMs() >= untilMs;
+    const read = () => mapConcurrently(ids, 1, (id) => loadProposal(reader, id, false));
+    const loaded = await (isLast ? read() : poll(read));
+    if (loaded === undefined) continue;
+    const described = loaded.map(describeProposal);
+    const lines = described.flatMap(linesOf);
+    for (const line of lines) if (!shown.includes(line)) terminal.stderr(`${printable(line)}\n`);
+    const proposals = loaded.map(({ proposal }) => proposal);
+    for (const [i, proposal] of proposals.entries()) checkAlive(proposal, before[i] ?? proposal);
+    const open = described.find(({ state }) => state === 'OPEN');
+    if (open === undefined) return proposals;
+    if (shown.length === 0) terminal.stderr('note: you can stop waiting at any time; the same command continues\n');
+    if (isLast)
+      throw new ChainError('CLI_WAIT_TIMEOUT', {
+        what: `proposal/${open.id}`,
+        state: open.progress,
+        seconds: Math.round(timeoutMs / 1_000),
+      });
+    [before, shown] = [proposals, lines];
+  }
+}
+
+function checkAlive(proposal: Proposal, before: Proposal): void {
+  if (proposal.state !== 'OPEN' && proposal.state !== 'APPROVED') throw endedError(proposal);
+  // The vote goes on for its other changes, but the files could be applied only in part.
+  if (proposal.state === 'OPEN' && proposal.overtaken?.length !== before.overtaken?.length)
+    throw endedError({ ...proposal, endCode: 'GOVERNANCE_OBJECT_CHANGED' });
+}
+
+function linesOf({ id, state, progress, missing, comments }: ProposalJson): readonly string[] {
+  const count = `proposal/${id}: ${progress}`;
+  if (state !== 'OPEN') return [count];
+  return [
+    count,
+    `voters: kubectl chain approve ${id}`,
+    ...(missing.claim ? [`the author: kubectl chain claim ${id}`] : []),
+    ...comments.map(({ org, member }, i) => `comment ${i + 1}, by ${org}/${member}: kubectl chain show proposal/${id}`),
+  ];
+}

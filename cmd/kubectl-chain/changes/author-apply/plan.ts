@@ -1,0 +1,90 @@
+import { isGated } from '../../../../src/change/index.ts';
+import { textAt } from '../../../../src/change/json.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { matchedPolicies } from '../../../../src/governance/match.ts';
+import { approvalStatus, type ApprovalStatus } from '../../../../src/modules/admission/approval-status.ts';
+import { brakeOn } from '../../../../src/modules/emergency/brake.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { Identity } from '../../chain/identity.ts';
+import { attestRulesInForce } from '../../chain/policies-in-force.ts';
+import { clusterOf } from '../../chain/session.ts';
+import { evaluateOnState } from '../../chain/state-documents.ts';
+import type { ClusterRequests, PredictedRequest } from '../../prediction/canonical.ts';
+import { endedError } from '../../proposals/rejections.ts';
+import { isAboutToLapse } from '../apply.ts';
+import { canonicalForms } from '../governed-changes.ts';
+
+/** A request that changes something, and that the gate would admit. */
+export interface Step {
+  readonly request: PredictedRequest;
+  readonly attributes: ChangeAttributes;
+  /** An earlier request holds its approval, until observers have seen that nothing was stored. */
+  readonly isHeld: boolean;
+}
+
+/**
+ * Judges all requests by the chain's own rules before the first is sent: a refusal would open another proposal, and leave the files applied in part.
+ * `proposed` has the requests as the author saw them. Throws CLI_NOT_APPLIED, GOVERNANCE_BRAKE.
+ */
+export async function planSteps(
+  proposed: ClusterRequests,
+  identity: Identity,
+  requests: readonly PredictedRequest[],
+  approved: readonly Proposal[],
+): Promise<readonly Step[]> {
+  const { session } = proposed;
+  const { name: cluster, namespaces } = await clusterOf(session);
+  const rules = await attestRulesInForce(session);
+  const changed = (await canonicalForms(session, identity, cluster, requests, rules)).flatMap(({ change, body }, i) =>
+    change.attributes.operation === 'UPDATE' && body.changes.length === 0
+      ? []
+      : [{ change, request: requests[i] as PredictedRequest }],
+  );
+  const nowMs = session.terminal.nowMs();
+  const judged = await evaluateOnState(session.reader, (docs) =>
+    changed.map(({ change, request }) => {
+      const { attributes } = change;
+      const matched = isGated(namespaces, attributes) ? matchedPolicies(rules.policies, attributes) : [];
+      const at = (timeMs: number): ApprovalStatus =>
+        approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs);
+      const status = at(nowMs);
+      const isRollback = status.kind === 'valid-result' && at(Infinity).kind !== 'valid-result';
+      const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
+      return { request, attributes, status, isRollback, brake };
+    }),
+  );
+  const deleted = new Set(proposed.requests.filter(({ operation }) => operation === 'DELETE').map(uidOf));
+  return judged.map(({ request, attributes, status, isRollback, brake }) => {
+    const isHeld = status.kind === 'pending' && status.use?.state === 'RESERVED';
+    const isAdmitted = isHeld || ['unmatched', 'usable', 'valid-result'].includes(status.kind);
+    const isDeletion = request.operation === 'DELETE';
+    // The gate would admit these two, but the author has seen neither: undoing a later vote, and deleting a new object.
+    const isUnseen = (isRollback && approved.length > 0) || (isDeletion && !deleted.has(uidOf(request)));
+    if (!isAdmitted || isUnseen) throw notCovered(attributes, approved, nowMs);
+    if (brake !== undefined)
+      throw new ChainError('GOVERNANCE_BRAKE', { org: brake.org, until: new Date(brake.untilMs).toISOString() });
+    if (
+      isDeletion &&
+      request.recreates !== undefined &&
+      status.kind === 'usable' &&
+      isAboutToLapse(status.proposal, nowMs)
+    )
+      throw new ChainError('CLI_NOT_APPLIED', {
+        reason: `after ${changeTitle(attributes)}, the approval may expire before the object is created again`,
+      });
+    return { request, attributes, isHeld };
+  });
+}
+
+const uidOf = ({ old }: PredictedRequest): string => textAt(old ?? undefined, 'metadata', 'uid');
+
+function notCovered(attributes: ChangeAttributes, approved: readonly Proposal[], nowMs: number): ChainError {
+  const ended = approved.find((one) => one.unused !== 'READY' || (one.deadlineExecutionMs ?? 0) < nowMs);
+  if (ended !== undefined) return endedError(ended);
+  return new ChainError('CLI_NOT_APPLIED', {
+    reason: `${changeTitle(attributes)} is not what was approved: the object or its policy has changed meanwhile`,
+  });
+}

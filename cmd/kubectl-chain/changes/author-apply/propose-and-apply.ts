@@ -1,0 +1,108 @@
+import { at, textAt } from '../../../../src/change/json.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { Identity } from '../../chain/identity.ts';
+import { clusterNameOf, durationOption, sessionForWrite, type Session } from '../../chain/session.ts';
+import { printOutcome } from '../../output/outcome.ts';
+import type { ClusterRequests, PredictedRequest } from '../../prediction/canonical.ts';
+import { isTerminating } from '../../prediction/deletion.ts';
+import { confirm } from '../../terminal/confirm.ts';
+import { showReviews } from '../../votes/vote.ts';
+import { proposerOf } from '../change-counter.ts';
+import { proposeTogether, type ProposeOptions } from '../propose-requests.ts';
+import { awaitApproval } from './await-approval.ts';
+import { castOwnBallots, ownBallots } from './own-vote.ts';
+import { applyApproved, type Target } from './send.ts';
+
+export interface ApplyOptions extends ProposeOptions {
+  readonly appliedBy?: string;
+  readonly gracePeriod?: string;
+  readonly timeout?: string;
+}
+
+/** Reads the author's files once. The function that it returns compares these objects with the cluster as it is at each call. */
+export type Source = (session: Session) => Promise<() => Promise<readonly PredictedRequest[]>>;
+
+/** Throws CLI_USAGE. */
+export function checkApplyFlags({ apply, appliedBy, timeout }: ApplyOptions): void {
+  if (apply !== true && timeout !== undefined)
+    throw new ChainError('CLI_USAGE', { problem: '--timeout needs --apply' });
+  if (apply === true && appliedBy !== undefined)
+    throw new ChainError('CLI_USAGE', {
+      problem:
+        '--apply applies with kubectl; with --applied-by, run `kubectl chain wait ID --for=approved` and then that tool',
+    });
+  durationOption('--timeout', timeout, Infinity);
+}
+
+/** Proposes the source in the cluster of each session, and with --apply goes on until it is applied. */
+export async function proposeSource(
+  sessions: readonly Session[],
+  source: Source,
+  options: ApplyOptions,
+): Promise<void> {
+  const targets: Target[] = [];
+  for (const given of sessions) {
+    const session = options.apply === true ? await pinned(given) : given;
+    const predictAll = await source(session);
+    const predict = async () => (await predictAll()).filter((request) => !isUnderWay(request, options));
+    targets.push({ session, predict, requests: await predict() });
+  }
+  if (options.apply === true) targets.forEach(checkNamed);
+  await (options.apply === true && options.dryRun !== true ? proposeAndApply : proposeTogether)(targets, options);
+}
+
+/** Keeps no state of its own: each step asks the chain or the cluster what is left, so a second run continues the first. */
+async function proposeAndApply(given: readonly Target[], options: ApplyOptions): Promise<void> {
+  const { terminal } = (given[0] as Target).session;
+  // With --output, standard output is one document, at the end.
+  const { output, reason, ...plain } = options;
+  const narrator = output === undefined ? terminal : { ...terminal, stdout: terminal.stderr };
+  const targets = given.map((one) => ({ ...one, session: { ...one.session, terminal: narrator } }));
+  const { session } = targets[0] as Target;
+  const identity = (await proposerOf(session, options)) as Identity;
+
+  const holders = await proposeTogether(targets, { ...plain, reason: reason ?? '' });
+  const ids = holders.map(({ id }) => id);
+  const names = ids.map((id) => `proposal/${id}`);
+  const { ballots, unseen } = await ownBallots(session, identity, holders, options.full === true);
+  if (unseen.length > 0) {
+    await showReviews(terminal, unseen, options);
+    await confirm(
+      terminal,
+      options,
+      `approve this as ${identity.org}/${identity.member.name}, and apply it once approved`,
+    );
+  } else if (ids.length > 0 && !holders.some(({ isNew }) => isNew))
+    await confirm(terminal, options, `apply your changes of ${names.join(', ')} once approved`);
+  await castOwnBallots(session, identity, ballots);
+
+  const approved = await awaitApproval(session, ids, durationOption('--timeout', options.timeout, Infinity));
+  let changes = 0;
+  for (const target of targets) changes += await applyApproved(target, identity, approved, options);
+  if (changes === 0) terminal.stderr('nothing to apply: the cluster is as you asked\n');
+  const fields = { ...(ids.length > 0 && { proposal: ids.at(-1) }), proposals: ids, changes };
+  if (output !== undefined)
+    await printOutcome(terminal, options, names, changes === 0 ? 'unchanged' : 'applied', fields);
+}
+
+/** A deletion that an earlier run has begun needs no second vote, unless the author now shortens its grace period. */
+function isUnderWay({ operation, old }: PredictedRequest, { apply, gracePeriod }: ApplyOptions): boolean {
+  if (apply !== true || operation !== 'DELETE' || !isTerminating(old)) return false;
+  return Number(gracePeriod ?? Infinity) >= Number(at(old ?? undefined, 'metadata', 'deletionGracePeriodSeconds') ?? 0);
+}
+
+/** A vote takes hours, in which the author may switch the current context in another terminal. */
+async function pinned(session: Session): Promise<Session> {
+  const there = await sessionForWrite(session, await clusterNameOf(session));
+  const { name } = there.context;
+  return name === '' ? there : { ...there, options: { ...there.options, context: name } };
+}
+
+/** A second run could not tell whether an object with a generated name was created. Throws CLI_USAGE. */
+function checkNamed({ requests }: ClusterRequests): void {
+  const unnamed = requests.find(({ manifest }) => manifest && textAt(manifest.object, 'metadata', 'name') === '');
+  if (unnamed !== undefined)
+    throw new ChainError('CLI_USAGE', {
+      problem: `--apply: a ${unnamed.resource.kind} has only generateName; name it, or propose it without --apply and then run kubectl chain apply ID`,
+    });
+}

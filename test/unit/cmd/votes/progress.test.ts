@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { refusedAnswer } from '../../../../webhook/messages.ts';
+import type { ChainOptions } from '../../app/test-chain.ts';
+import { FakeTransport } from '../../client/fake-node.ts';
+import { newChain, refused } from '../chain-fixtures.ts';
+import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
+
+const endpoint = 'https://a.example';
+cleanUp();
+
+/** With proposal 1, which a refusal of ann of alpha has opened. */
+function committee(require: object, options: ChainOptions = {}) {
+  const world = newWorld();
+  const spec = { clusters: ['*'], match: [{}], require };
+  const made = newChain({ appVersion: 7, policies: [{ name: 'production', spec }], ...options });
+  world.transport = new FakeTransport().add(endpoint, made.node);
+  world.nowMs = () => made.chain.nowMs;
+  pin(world, made.chain, [endpoint]);
+  const as = (who: string, ...words: string[]) => world.run(...words, '--key', keyFile(world, who));
+  return { ...made, ...refused(made, 'v1', 'v2'), as };
+}
+
+test('in one company, the vote, the refusal, the list and the review count and name people', async () => {
+  const { as, chain, change } = committee({ approvals: 1 }, { orgs: ['alpha'], votesRequired: 2 });
+  const progress = '1 of 2: ann; waiting for bob';
+  expect((await as('ann of alpha', 'approve', '1', '--yes')).err).toMatch(new RegExp(`proposal/1: ${progress}\n$`));
+
+  const proposal = chain.proposal(1);
+  const nothing = { otherApproved: null, binding: null, leaseMs: null, height: null, leaf: null };
+  const outcome = { kind: 'refused', code: 'GOVERNANCE_VOTES_MISSING', proposal, ...nothing } as const;
+  const { refusal } = refusedAnswer(
+    { ...change, admissionUid: '' },
+    { ...outcome, counts: chain.app.countsOf(proposal) },
+  );
+  expect(refusal?.message).toContain(`policy production: 1 of 2 approvals\nvotes: ${progress}\n`);
+  expect((await as('bob of alpha', 'proposals')).out).toMatch(new RegExp(`ann:approve +1 of bob .* ${progress}\n`));
+  const { items } = JSON.parse((await as('bob of alpha', 'proposals', '-o=json')).out) as { items: unknown };
+  expect(items).toMatchObject([{ progress, missing: { approvals: 1, notVoted: ['alpha'], people: ['alpha/bob'] } }]);
+
+  const { err } = await as('bob of alpha', 'approve', '1', '--yes');
+  expect(err).toMatch(new RegExp(`2 approvals;.* approved by ann\nVote: .*\nProgress: +${progress}\n`));
+  expect(err).toMatch(/2 of 2: ann, bob\nYour vote decides: proposal\/1 is approved until .* runs the refused command/);
+});
+
+test.each([
+  ['approve', 'APPROVED'],
+  ['reject', 'REJECTED'],
+])('only the last needed vote to %s is deciding', async (verb, state) => {
+  const { as } = committee({ approvals: 2 });
+  const vote = async (org: string): Promise<unknown> =>
+    JSON.parse((await as(`ann of ${org}`, verb, '1', '--yes', '-o=json')).out);
+  expect(await vote('beta')).toMatchObject({ state: 'OPEN', deciding: false });
+  expect(await vote('gamma')).toMatchObject({ state, deciding: true });
+});
+
+test('a vote after the approval decides nothing, and one that revokes it says so', async () => {
+  const { as, chain } = committee({ approvals: 1 });
+  chain.vote('beta', 1);
+  expect((await as('bob of beta', 'approve', '1', '--yes')).err).toContain('\nproposal/1 is approved until');
+  expect((await as('bob of beta', 'reject', '1', '--yes')).err).toContain('\nproposal/1 has lost its approval');
+});
+
+test.each([
+  [['--timeout=1m'], '--timeout needs --apply'],
+  [['--apply', '--timeout=soon'], '--timeout soon: must be'],
+  [['--apply', '--applied-by=helm/web'], '--apply applies with kubectl'],
+])('propose change refuses %j', async (flags, problem) => {
+  expect((await newWorld().run('propose', 'change', '-f', 'web.yaml', ...flags)).err).toContain(problem);
+});
