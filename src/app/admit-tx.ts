@@ -1,3 +1,4 @@
+import { SINCE_VERSION } from '../types/rules.ts';
 import type { Validator } from '../types/chain.ts';
 import type { Payload } from '../types/transaction.ts';
 import { ChainError } from '../errors/chain-error.ts';
@@ -24,7 +25,10 @@ export const EXPIRED_RECORDED_MS = 60_000;
 /** Throws LEDGER_RULES for a transaction that programs which know only the rules in force cannot read. */
 export function checkRules({ appVersion, chain }: Execution, payload: Payload): void {
   const { since } = kindOf(payload);
-  const needed = typeof since === 'number' ? since : since(payload, chain.configKinds);
+  const needed = Math.max(
+    typeof since === 'number' ? since : since(payload, chain.configKinds),
+    payload.alg === 'sshsig' ? SINCE_VERSION.sshSignatures : 1,
+  );
   if (needed > appVersion) throw new ChainError('LEDGER_RULES', { needed, appVersion });
 }
 

@@ -103,6 +103,7 @@ class StateMachine {
       origin: originOf(genesis.chainName, genesisHashOf(genesis, backend.sha256)),
       sha256: backend.sha256,
       verifyEd25519: backend.verifyEd25519,
+      verifySshsig: backend.verifySshsig,
       verifyZip215: backend.verifyZip215,
       isRegistrableKey: (key) => backend.isRegistrableKey(key),
       verifyTx: (tx, key) => this.cache.verify(tx, key),
@@ -182,7 +183,8 @@ class StateMachine {
 
   signatureOf(bytes: Uint8Array): SignedBytes | null {
     const tx = this.#decodedOrNone(bytes);
-    if (tx === undefined) return null;
+    // The thread that verifies ahead knows only plain Ed25519.
+    if (tx?.payload.alg !== 'ed25519') return null;
     try {
       const { key } = signerOf(this.#docs, this.#last.validators, tx.payload);
       return { publicKey: key, message: tx.signedBytes, signature: tx.signature };

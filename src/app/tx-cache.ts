@@ -1,5 +1,5 @@
 import type { Hash, PublicKeyHex } from '../types/brand.ts';
-import type { CryptoBackend } from '../ports/crypto.ts';
+import type { SignatureCrypto } from '../ledger/signature.ts';
 import {
   decodeTransaction,
   transactionHash,
@@ -24,7 +24,7 @@ interface Entry {
 
 /** Decodes each transaction once and verifies each signature once, even if it is checked, proposed and executed. */
 export class TxCache {
-  readonly #crypto: Pick<CryptoBackend, 'sha256' | 'verifyEd25519'>;
+  readonly #crypto: SignatureCrypto;
   /** Oldest first. */
   readonly #entries = new Map<string, Entry>();
   readonly #bytesMax: number;
@@ -32,7 +32,7 @@ export class TxCache {
   /** Transactions of the last committed blocks. */
   readonly #committed: (readonly Hash[])[] = [];
 
-  constructor(crypto: Pick<CryptoBackend, 'sha256' | 'verifyEd25519'>, bytesMax = BYTES_MAX) {
+  constructor(crypto: SignatureCrypto, bytesMax = BYTES_MAX) {
     this.#crypto = crypto;
     this.#bytesMax = bytesMax;
   }
@@ -72,7 +72,7 @@ export class TxCache {
   verify(decoded: DecodedTransaction, key: PublicKeyHex): void {
     const entry = this.#entries.get(decoded.hash);
     if (entry?.verified === key) return;
-    verifyTransaction(decoded, key, this.#crypto.verifyEd25519, this.#crypto.sha256);
+    verifyTransaction(decoded, key, this.#crypto);
     if (entry !== undefined) entry.verified = key;
   }
 }

@@ -1,3 +1,5 @@
+import { sshKeyOf, sshKeyText, type SshKey } from '../codec/ssh-key.ts';
+import { SSHSIG_NAMESPACE } from '../codec/sshsig.ts';
 import { verifyBody, type VerifiedBody } from '../change/index.ts';
 import { bytesEqual, canonicalJson, fromHex, parseJson, utf8Decode, utf8Encode } from '../codec/index.ts';
 import { nativeBackend, publicKeyObject } from '../crypto/index.ts';
@@ -50,6 +52,7 @@ export const BUNDLE = {
   entries: 'state.json',
   statement: 'statement.json',
   signer: 'signer.pem',
+  sshSigner: 'allowed_signers',
   body: 'body.json',
   settlement: 'settlement.json',
 } as const;
@@ -107,7 +110,7 @@ export interface ValidatorSet {
 export function verifyBundle(files: BundleFiles, trusted: Hash): Proven {
   const proven = proofsIn(files, trusted);
   const derived = derivedFiles(proven);
-  for (const name of [BUNDLE.policy, BUNDLE.statement, BUNDLE.signer, BUNDLE.settlement]) {
+  for (const name of [BUNDLE.policy, BUNDLE.statement, BUNDLE.signer, BUNDLE.sshSigner, BUNDLE.settlement]) {
     const [given, expected] = [files.get(name), derived.get(name)];
     if (given === undefined && expected !== undefined) throw wrong(name, 'it is missing');
     if (given !== undefined && (expected === undefined || !bytesEqual(given, expected)))
@@ -122,7 +125,9 @@ export function derivedFiles({ genesis, validators, record, settlement }: Proven
   if (settlement !== undefined) derived.set(BUNDLE.settlement, canonicalJson(settlement));
   if (record === undefined) return derived;
   derived.set(BUNDLE.statement, record.transaction.bytes);
-  if (record.signer !== null) derived.set(BUNDLE.signer, pemOf(record.signer));
+  if (record.signer === null) return derived;
+  if (record.transaction.payload.alg === 'sshsig') derived.set(BUNDLE.sshSigner, allowedSignersOf(record.signer));
+  else derived.set(BUNDLE.signer, pemOf(record.signer));
   return derived;
 }
 
@@ -137,7 +142,9 @@ export function proofsIn(files: BundleFiles, trusted: Hash): Proven {
   const state = proofIn(files, BUNDLE.state, genesis, validators);
   const { atMs, values } = at(BUNDLE.entries, () => stateIn(files, state, sets));
   if (!files.has(BUNDLE.record)) {
-    const extra = [BUNDLE.block, BUNDLE.statement, BUNDLE.signer, BUNDLE.body].find((name) => files.has(name));
+    const extra = [BUNDLE.block, BUNDLE.statement, BUNDLE.signer, BUNDLE.sshSigner, BUNDLE.body].find((name) =>
+      files.has(name),
+    );
     const settlement = extra === undefined ? settlementIn(values) : undefined;
     if (settlement !== undefined)
       return { genesis, validators, record: undefined, values, atMs, log: state, body: undefined, settlement };
@@ -289,7 +296,7 @@ function recordIn(
           name === payload.org ? members.flatMap((member) => (member.name === payload.member ? [member.key] : [])) : [],
         );
   const signer = candidates.find((key) => keyIdOfPublicKey(key, sha256) === keyId) ?? null;
-  if (signer !== null) verifyTransaction(transaction, signer, nativeBackend.verifyEd25519, sha256);
+  if (signer !== null) verifyTransaction(transaction, signer, nativeBackend);
   return { index, leaf, transaction, timeMs, signer };
 }
 
@@ -326,6 +333,11 @@ function policyOf({ genesis, hash }: LoadedGenesis, validators: readonly Validat
 
 function pemOf(key: PublicKeyHex): Uint8Array {
   return utf8Encode(String(publicKeyObject(fromHex(key)).export({ type: 'spki', format: 'pem' })));
+}
+
+/** For `ssh-keygen -Y verify -I signer`. */
+function allowedSignersOf(key: PublicKeyHex): Uint8Array {
+  return utf8Encode(`signer namespaces="${SSHSIG_NAMESPACE}" ${sshKeyText(sshKeyOf(key) as SshKey)}\n`);
 }
 
 function fileIn(files: BundleFiles, name: string): Uint8Array {

@@ -4,7 +4,7 @@ import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { openDescriptor, signDescriptor, type NodeDescriptor } from '../ledger/descriptor.ts';
 import { memberSchema, rolesSchema } from '../schema/chain.ts';
-import { orgId } from '../schema/scalars.ts';
+import { memberAlgorithm, orgId } from '../schema/scalars.ts';
 import { openSelfSigned, signByEach } from '../ledger/self-signed.ts';
 import type { Signer } from '../ports/crypto.ts';
 import type { OrgId } from '../types/brand.ts';
@@ -21,7 +21,7 @@ export interface MemberDescriptor {
 
 const schema = z.strictObject({
   v: z.literal(1),
-  alg: z.literal('ed25519'),
+  alg: memberAlgorithm,
   kind: z.literal('member-descriptor'),
   org: orgId,
   member: memberSchema,
@@ -30,10 +30,11 @@ const form = {
   payloadType: memberDescriptorType,
   schema,
   keysOf: ({ member }: z.infer<typeof schema>) => [member.key],
+  algorithmOf: ({ alg }: z.infer<typeof schema>) => alg,
 };
 
 export function signMemberDescriptor(descriptor: MemberDescriptor, signer: Signer): Uint8Array {
-  const content = { v: 1, alg: 'ed25519', kind: 'member-descriptor', ...descriptor };
+  const content = { v: 1, alg: signer.algorithm ?? 'ed25519', kind: 'member-descriptor', ...descriptor };
   return signByEach(memberDescriptorType, content, [signer], nativeBackend.sha256);
 }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { SIGNATURE_BYTES } from '../codec/sshsig.ts';
 import {
   canonicalJson,
   decodeEnvelope,
@@ -12,10 +13,11 @@ import { ChainError } from '../errors/chain-error.ts';
 import { detailsSchema } from '../schema/change.ts';
 import { clusterId, hash, name, orgId, positive } from '../schema/scalars.ts';
 import type { Signer } from '../ports/crypto.ts';
-import type { ClusterId, Hash, OrgId } from '../types/brand.ts';
+import type { ClusterId, Hash, OrgId, PublicKeyHex } from '../types/brand.ts';
 import type { Member } from '../types/chain.ts';
 import type { ProposalDetails } from '../modules/proposals/types.ts';
 import type { Json } from '../types/json.ts';
+import { SESSION_LIFE_MS, sessionEndOf } from './session-key.ts';
 
 /** A signed request expires soon, so that nobody can use a copy of it later. */
 export const requestLifeMs = 60_000;
@@ -54,6 +56,7 @@ type Content = BodyRequest | CommandRequest | CanonicalizeRequest | DetailsReque
 export interface RequestSigner {
   readonly org: OrgId;
   readonly member: string;
+  /** The Ed25519 key of the member, or a session key. */
   readonly signer: Signer;
 }
 
@@ -109,6 +112,23 @@ export function signRequest(
   return encodeEnvelope({ payloadType, payload, signatures: [{ keyid: keyIdOf(signer.publicKey), sig }] });
 }
 
+/** Whether this key signed, or a session key that it certified. Throws API_UNAUTHORIZED if that session is not valid now. */
+export function isRequestSigned(
+  { chain, nowMs }: { readonly chain: Hash; readonly nowMs: number },
+  key: PublicKeyHex,
+  message: Uint8Array,
+  signature: Uint8Array,
+): boolean {
+  if (signature.length === SIGNATURE_BYTES) return nativeBackend.verifyEd25519(key, message, signature);
+  const endMs = sessionEndOf(chain, key, message, signature);
+  if (endMs === undefined) return false;
+  if (endMs < nowMs - clockSlackMs) throw refuse('the session key has expired');
+  if (endMs > nowMs + SESSION_LIFE_MS + clockSlackMs) throw refuse('the session key is valid for too long');
+  return true;
+}
+
+const refuse = (reason: string): ChainError => new ChainError('API_UNAUTHORIZED', { reason });
+
 export interface OpenedRequest<K extends Content['kind']> {
   readonly org: OrgId;
   readonly member: Member;
@@ -127,7 +147,6 @@ export function openRequest<K extends Content['kind']>(
     readonly member: (org: OrgId, name: string) => Member | undefined;
   },
 ): OpenedRequest<K> {
-  const refuse = (reason: string): ChainError => new ChainError('API_UNAUTHORIZED', { reason });
   const envelope = decodeEnvelope(envelopeLine, { bytesMax: requestBytesMax });
   if (envelope.payloadType !== typeOf(kind)) throw refuse(`wrong payload type ${envelope.payloadType.slice(0, 100)}`);
   const payload = decodeWith(
@@ -146,7 +165,7 @@ export function openRequest<K extends Content['kind']>(
     throw refuse(`${payload.member} is not a member of ${payload.org}`);
   const isSigned =
     signature.keyid === keyIdOf(member.key) &&
-    nativeBackend.verifyEd25519(member.key, preAuthEncoding(envelope.payloadType, envelope.payload), signature.sig);
+    isRequestSigned(trust, member.key, preAuthEncoding(envelope.payloadType, envelope.payload), signature.sig);
   if (!isSigned) throw refuse(`the request is not signed by the key of ${payload.member} of ${payload.org}`);
   if (member.frozen === true) throw refuse(`the key of ${payload.org}/${payload.member} is frozen`);
   const {

@@ -9,7 +9,7 @@ export const TICKET_REQUEST = 'kubectl-chain-ticket';
 /** Of a ConfigMap. */
 export const REQUEST_NAME_MAX = 253;
 
-const SIGNED = /^(\d{1,15})\.(\d{1,2})\.(\d{1,15})\.([a-z0-9.-]+)\.([0-9a-f]{128})$/;
+const SIGNED = /^(\d{1,15})\.(\d{1,2})\.(\d{1,15})\.([a-z0-9.-]+)\.([0-9a-f]{128}|[0-9a-f]{138})$/;
 
 export function ticketRequest({ id, number, timeMs, orgs, signature }: TicketUse): string {
   return [TICKET_REQUEST, id, number, timeMs, ...orgs, signature].join('.');

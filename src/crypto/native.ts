@@ -4,6 +4,7 @@ import type { CryptoBackend, VerifyEd25519 } from '../ports/crypto.ts';
 import { publicKeyBytes, publicKeyObject } from './public-key.ts';
 import { isRegistrableKey } from './registrable-key.ts';
 import { spellsSmallOrder } from './small-order.ts';
+import { sshsigVerifier } from './sshsig.ts';
 
 const SIGNATURE_BYTES = 64;
 
@@ -98,5 +99,6 @@ export const nativeBackend: CryptoBackend = {
   hmacSha256,
   verifyEd25519,
   verifyZip215,
+  verifySshsig: sshsigVerifier(verifyEd25519),
   isRegistrableKey,
 };

@@ -1,4 +1,5 @@
 import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
+import { sshKeyOf } from '../codec/ssh-key.ts';
 import type { KeyId, PublicKeyHex } from '../types/brand.ts';
 import { ChainError } from '../errors/chain-error.ts';
 
@@ -31,9 +32,9 @@ export function rawPublicKeyOf(key: KeyObject): PublicKeyHex | undefined {
   return publicKeyHex(key.export({ format: 'der', type: 'spki' }).subarray(SPKI_PREFIX.length));
 }
 
-/** The `keyid` of a DSSE signature: SHA-256 of the raw public key. CRYPTO_PUBLIC_KEY if it is not 64 hex digits. */
+/** The `keyid` of a DSSE signature: SHA-256 of the bytes of the public key. CRYPTO_PUBLIC_KEY if it is malformed. */
 export function keyIdOf(publicKey: PublicKeyHex): KeyId {
-  const raw = publicKeyBytes(publicKey);
+  const raw = publicKeyBytes(publicKey) ?? sshKeyOf(publicKey)?.blob;
   if (raw === undefined) throw new ChainError('CRYPTO_PUBLIC_KEY', { key: String(publicKey).slice(0, 100) });
   return createHash('sha256').update(raw).digest('hex') as KeyId;
 }

@@ -1,3 +1,4 @@
+import { keyMaterialOf, needsSshsig } from '../codec/ssh-key.ts';
 import type { ClusterRecord, Genesis, Organisation, StoreDefinition, Validator } from '../types/chain.ts';
 import type { PublicKeyHex } from '../types/brand.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
@@ -135,13 +136,15 @@ export function addressProblem({
   return apiUrl !== '' && !API_URL.test(apiUrl) ? { field: 'apiUrl', value: apiUrl } : undefined;
 }
 
-function checkKeys({ validators, orgs }: Genesis, isRegistrableKey: IsRegistrableKey): void {
-  const first = new Map<PublicKeyHex, string>();
+function checkKeys({ appVersion, validators, orgs }: Genesis, isRegistrableKey: IsRegistrableKey): void {
+  const first = new Map<string, string>();
   const check = (path: string, key: PublicKeyHex): void => {
     if (!isRegistrableKey(key)) throw new ChainError('LEDGER_GENESIS_KEY_WEAK', { path });
-    const before = first.get(key);
+    if (needsSshsig(key) && appVersion < SINCE_VERSION.sshSignatures)
+      throw new ChainError('LEDGER_GENESIS_KEY_TYPE', { path, appVersion });
+    const before = first.get(keyMaterialOf(key));
     if (before !== undefined) throw new ChainError('LEDGER_GENESIS_KEY_REUSED', { path, first: before });
-    first.set(key, path);
+    first.set(keyMaterialOf(key), path);
   };
   validators.forEach((validator, i) => {
     for (const purpose of ['voteKey', 'txKey', 'tlsKey', 'checkpointKey'] as const) {

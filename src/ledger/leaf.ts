@@ -14,7 +14,17 @@ import {
   VALIDATORS_MAX,
 } from '../schema/limits.ts';
 import { chainSchemas } from '../schema/chain.ts';
-import { base64, count, hash, keyId, leafIndex, ms, positive, signatureText, validatorId } from '../schema/scalars.ts';
+import {
+  base64,
+  count,
+  hash,
+  keyId,
+  leafIndex,
+  ms,
+  positive,
+  memberSignatureText,
+  validatorId,
+} from '../schema/scalars.ts';
 import { changesBetween } from './validator-changes.ts';
 
 /**
@@ -53,7 +63,7 @@ const leafSchema: z.ZodType<Leaf> = z.strictObject({
   tx: z.strictObject({
     payload: base64(TX_BYTES_MAX),
     payloadType: z.string().max(255),
-    signatures: z.array(z.strictObject({ keyid: keyId, sig: signatureText })).length(1),
+    signatures: z.array(z.strictObject({ keyid: keyId, sig: memberSignatureText })).length(1),
   }),
 });
 

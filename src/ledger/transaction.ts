@@ -1,6 +1,7 @@
+import { algorithmOf, SIGNATURE_BYTES } from '../codec/sshsig.ts';
 import type { Payload } from '../types/transaction.ts';
 import type { Hash, KeyId, PublicKeyHex } from '../types/brand.ts';
-import type { Sha256, Signer, VerifyEd25519 } from '../ports/crypto.ts';
+import type { Sha256, Signer } from '../ports/crypto.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import {
   canonicalJson,
@@ -14,15 +15,16 @@ import {
 } from '../codec/index.ts';
 import { canonicalJsonOf, checkCanonical, checkVersion, memberOf, shown } from './canonical-structure.ts';
 import { domainHashHex } from './domain-hash.ts';
-import { TX_BYTES_MAX } from '../schema/limits.ts';
+import { SSHSIG_BYTES_MAX, TX_BYTES_MAX } from '../schema/limits.ts';
 import { HASH_PATTERN } from '../schema/scalars.ts';
 import { STATEMENT_PAYLOAD_TYPE, decodeStatement, isStated, statementOf, type StatedPayload } from './statement.ts';
+import { verifierOf, type SignatureCrypto } from './signature.ts';
 import { formatOf, transactionFormats } from './payload-schemas.ts';
 
 /**
  * A transaction is one line, a DSSE v1 envelope (github.com/secure-systems-lab/dsse):
  *   {"payload":"<base64>","payloadType":"<type>","signatures":[{"keyid":"<hex>","sig":"<base64>"}]}
- * without spaces or newline, one signature, Ed25519 over the pre-authentication encoding
+ * without spaces or newline, one signature, Ed25519 or SSHSIG as the payload's `alg` says, over the pre-authentication encoding
  *   "DSSEv1" SP len(type) SP type SP len(payload) SP payload.
  * The payload is RFC 8785 JSON: for a mutation or notarisation an in-toto Statement (statement.ts), else the payload itself under
  * application/vnd.kubectl-chain.<kind>.v1+json. Its hash is SHA-256("kubectl-chain/tx/v1" 0x00 line).
@@ -33,13 +35,11 @@ export interface DecodedTransaction {
   readonly bytes: Uint8Array;
   readonly payload: Payload;
   readonly keyId: KeyId;
-  /** 64 bytes. */
+  /** 64 bytes, or an SSHSIG. */
   readonly signature: Uint8Array;
   /** What the signature covers. */
   readonly signedBytes: Uint8Array;
 }
-
-const SIGNATURE_BYTES = 64;
 
 /** DSSE payload type of a kind. */
 export function payloadTypeOf(kind: Payload['kind']): string {
@@ -51,7 +51,7 @@ export function payloadBytesOf(payload: Payload): Uint8Array {
   return canonicalJson(isStated(payload) ? statementOf(payload) : payload);
 }
 
-/** SHA-256 of the 32 raw bytes of the key, hexadecimal. */
+/** SHA-256 of the bytes of the key, hexadecimal. */
 export function keyIdOfPublicKey(publicKey: PublicKeyHex, sha256: Sha256): KeyId {
   return toHex(sha256(fromHex(publicKey))) as KeyId;
 }
@@ -98,8 +98,10 @@ export function decodeTransaction(bytes: Uint8Array, sha256: Sha256, hash?: Hash
     throw new ChainError('LEDGER_TX_SIGNATURES', { count: signatures.length });
   }
   if (!HASH_PATTERN.test(only.keyid)) throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'keyid' });
-  if (only.sig.length !== SIGNATURE_BYTES) throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'sig' });
+  if (only.sig.length < SIGNATURE_BYTES || only.sig.length > SSHSIG_BYTES_MAX)
+    throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'sig' });
   const payload = decodePayload(payloadType, payloadBytes);
+  if (payload.alg !== algorithmOf(only.sig)) throw new ChainError('LEDGER_TX_SIGNATURE_FORM', { field: 'sig' });
   const keyId = only.keyid as KeyId;
   return {
     hash: hash ?? transactionHash(bytes, sha256),
@@ -115,15 +117,10 @@ export function decodeTransaction(bytes: Uint8Array, sha256: Sha256, hash?: Hash
  * Throws unless the envelope names exactly this key and its signature is valid. DSSE does not sign the key's id, so it is compared here: otherwise
  * somebody could change it on the way, and the same transaction would have another hash.
  */
-export function verifyTransaction(
-  decoded: DecodedTransaction,
-  publicKey: PublicKeyHex,
-  verify: VerifyEd25519,
-  sha256: Sha256,
-): void {
-  if (keyIdOfPublicKey(publicKey, sha256) !== decoded.keyId)
+export function verifyTransaction(decoded: DecodedTransaction, publicKey: PublicKeyHex, crypto: SignatureCrypto): void {
+  if (keyIdOfPublicKey(publicKey, crypto.sha256) !== decoded.keyId)
     throw new ChainError('LEDGER_TX_KEY', { keyId: decoded.keyId });
-  if (!verify(publicKey, decoded.signedBytes, decoded.signature)) {
+  if (!verifierOf(crypto, decoded.payload.alg)(publicKey, decoded.signedBytes, decoded.signature)) {
     throw new ChainError('LEDGER_TX_SIGNATURE', { keyId: decoded.keyId });
   }
 }

@@ -1,6 +1,6 @@
 import type { Hash, PublicKeyHex, OrgId, ValidatorId } from '../types/brand.ts';
 import type { Validator, AppState } from '../types/chain.ts';
-import type { Sha256, VerifyEd25519 } from '../ports/crypto.ts';
+import type { CryptoBackend, Sha256, VerifyEd25519 } from '../ports/crypto.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
 import type { Policy } from '../governance/policy.ts';
 import type { Leaf } from '../types/leaf.ts';
@@ -17,6 +17,7 @@ export interface Chain {
   readonly origin: string;
   readonly sha256: Sha256;
   readonly verifyEd25519: VerifyEd25519;
+  readonly verifySshsig: CryptoBackend['verifySshsig'];
   readonly verifyZip215: VerifyEd25519;
   readonly isRegistrableKey: (key: PublicKeyHex) => boolean;
   /** Throws unless the envelope is signed with this key; each signature is computed once. */

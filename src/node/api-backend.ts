@@ -341,7 +341,7 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   #checkLong(envelope: Uint8Array): void {
-    checkLongRequest(envelope, this.#deps.reader.organisation(this.#deps.org)?.members ?? []);
+    checkLongRequest(envelope, this.#deps.reader.organisation(this.#deps.org)?.members ?? [], this.#trust());
   }
 
   #trust(): Parameters<typeof openRequest>[2] {

@@ -1,3 +1,4 @@
+import type { SignatureAlgorithm } from '../types/payload-base.ts';
 import type { PublicKeyHex } from '../types/brand.ts';
 
 /** SHA-256 of the concatenation of the parts; 32 bytes. A text counts as its UTF-8, and must be well-formed. */
@@ -22,6 +23,8 @@ export interface BatchVerifier {
 
 export interface Signer {
   readonly publicKey: PublicKeyHex;
+  /** Default: ed25519. */
+  readonly algorithm?: SignatureAlgorithm;
   sign(message: Uint8Array): Uint8Array;
 }
 
@@ -31,6 +34,8 @@ export interface CryptoBackend {
   readonly verifyEd25519: VerifyEd25519;
   /** CometBFT's rule, which accepts more. It is slow: ask it only about a vote of CometBFT that `verifyEd25519` refuses. */
   readonly verifyZip215: VerifyEd25519;
+  /** An SSHSIG in its one valid encoding, by any key of a member; a FIDO key must state user presence. Never throws. */
+  readonly verifySshsig: (publicKey: PublicKeyHex, message: Uint8Array, sshsig: Uint8Array) => boolean;
   /** Canonical encoding, not small-order, torsion-free: only such keys can be registered. */
   isRegistrableKey(publicKey: PublicKeyHex): boolean;
 }

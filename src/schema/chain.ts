@@ -37,6 +37,7 @@ import {
   name,
   orgId,
   positive,
+  memberPublicKey,
   publicKey,
   text,
   validatorId,
@@ -55,7 +56,7 @@ export const rolesSchema = z
   .max(5)
   .refine((list) => new Set(list).size === list.length, 'each role once');
 
-export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: publicKey, roles: rolesSchema });
+export const memberSchema: z.ZodType<Member> = z.strictObject({ name, key: memberPublicKey, roles: rolesSchema });
 
 export const paramsSchema: z.ZodType<ChainParams> = z.strictObject({
   timeoutProposeMs: ms,

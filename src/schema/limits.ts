@@ -4,6 +4,8 @@
 export const LEAF_BYTES_MAX = 65_535;
 /** Leaves room in the leaf for index, result and predecessors. */
 export const TX_BYTES_MAX = 60_000;
+/** The longest, of a FIDO key on P-256 with the longest application, has 420 bytes. */
+export const SSHSIG_BYTES_MAX = 420;
 /** On CometBFT. A handover, with two notes of 43 lines, then takes half of a transaction. */
 export const VALIDATORS_MAX = 64;
 /**

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { sshKeyOf } from '../codec/ssh-key.ts';
 import type {
   ClusterId,
   Hash,
@@ -10,7 +11,7 @@ import type {
   Round,
   ValidatorId,
 } from '../types/brand.ts';
-import { EVIDENCE_BYTES_TEXT_MAX, LABEL_MAX, NAME_MAX } from './limits.ts';
+import { EVIDENCE_BYTES_TEXT_MAX, LABEL_MAX, NAME_MAX, SSHSIG_BYTES_MAX } from './limits.ts';
 
 /** Scalars of every signed or hashed structure. Only this file gives values a branded type, after the check. */
 const branded = <T>(schema: z.ZodType<string> | z.ZodType<number>): z.ZodType<T> => schema as unknown as z.ZodType<T>;
@@ -28,6 +29,10 @@ export const ms = count;
 const hashText = z.string().regex(HASH_PATTERN, '64 lowercase hexadecimal digits');
 export const hash = branded<Hash>(hashText);
 export const publicKey = branded<PublicKeyHex>(hashText);
+/** Nodes have only Ed25519 keys. */
+export const memberPublicKey = branded<PublicKeyHex>(
+  z.string().refine((key) => sshKeyOf(key) !== undefined, '64 lowercase hexadecimal digits, or a FIDO or P-256 key'),
+);
 export const keyId = branded<KeyId>(hashText);
 export const height = branded<Height>(count);
 /** A round is a u32 in the sign-bytes. */
@@ -51,4 +56,7 @@ export const base64 = (max: number) =>
     .regex(/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/, 'standard base64');
 /** 64 bytes. */
 export const signatureText = base64(88).length(88);
+/** The same, or an SSHSIG. */
+export const memberSignatureText = base64((SSHSIG_BYTES_MAX / 3) * 4).min(88);
+export const memberAlgorithm = z.enum(['ed25519', 'sshsig']);
 export const signedBytesText = base64(EVIDENCE_BYTES_TEXT_MAX).min(4);

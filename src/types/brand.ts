@@ -14,7 +14,7 @@ export type OrgId = Brand<string, 'OrgId'>;
 export type ValidatorId = Brand<string, 'ValidatorId'>;
 /** Registered name of a cluster (RFC 1123 label). */
 export type ClusterId = Brand<string, 'ClusterId'>;
-/** Raw Ed25519 public key as 64 lowercase hexadecimal digits. */
+/** Raw Ed25519 public key as 64 lowercase hexadecimal digits. The FIDO or P-256 key of a member is longer: see `codec/ssh-key.ts`. */
 export type PublicKeyHex = Brand<string, 'PublicKeyHex'>;
 /** SHA-256 of a raw public key, hexadecimal: the `keyid` of a DSSE signature. */
 export type KeyId = Brand<string, 'KeyId'>;

@@ -1,10 +1,13 @@
 import type { Hash, OrgId, ValidatorId } from './brand.ts';
 
+/** Plain Ed25519, or OpenSSH's SSHSIG, which only members may use. */
+export type SignatureAlgorithm = 'ed25519' | 'sshsig';
+
 /** Fields that every payload has. */
 export interface PayloadHead {
   readonly v: 1;
   /** Signature algorithm of the envelope; unknown ones are refused. */
-  readonly alg: 'ed25519';
+  readonly alg: SignatureAlgorithm;
   readonly chain: Hash;
 }
 

@@ -42,6 +42,8 @@ export const SINCE_VERSION = {
   engines: 7,
   /** A gate can fail closed only for what policies can reach, and a vote can change what it covers. */
   zones: 8,
+  /** Members can sign in OpenSSH's SSHSIG form, also with FIDO and P-256 keys. */
+  sshSignatures: 8,
   /** Validators record the blocks that they gave up in a restore. */
   dataLosses: 8,
   /** Overtaken proposals close, and no refusal reopens a rejected change. */

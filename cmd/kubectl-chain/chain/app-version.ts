@@ -1,11 +1,15 @@
+import { needsSshsig } from '../../../src/codec/ssh-key.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { marks } from '../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
 import { nextAppVersion } from '../../../src/machine/active-config.ts';
 import { KEY, tombstoneKey } from '../../../src/machine/state-keys.ts';
 import { hasReceipts } from '../../../src/modules/receipts/epoch.ts';
 import { EPOCH_KEY } from '../../../src/modules/receipts/state-keys.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
+import type { Member } from '../../../src/types/chain.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { documentOf } from './state-documents.ts';
 
 /** The rules of a chain, proven. */
@@ -42,4 +46,17 @@ export async function rulesOf(reader: Pick<ChainReader, 'state'>): Promise<Rules
 /** The current version of the chain's rules, proven. */
 export async function appVersionInForce(reader: Pick<ChainReader, 'state'>): Promise<number> {
   return (await rulesOf(reader)).version;
+}
+
+export async function acceptsSshsig(reader: Pick<ChainReader, 'state'>): Promise<boolean> {
+  return (await appVersionInForce(reader)) >= SINCE_VERSION.sshSignatures;
+}
+
+/** Throws CLI_USAGE if the rules in force cannot register one of these keys. A node of an earlier release would only call it malformed. */
+export async function checkKeyTypes(reader: Pick<ChainReader, 'state'>, members: readonly Member[]): Promise<void> {
+  const member = members.find(({ key }) => needsSshsig(key));
+  if (member !== undefined && !(await acceptsSshsig(reader)))
+    throw new ChainError('CLI_USAGE', {
+      problem: `this chain cannot register the FIDO or P-256 key of ${member.name}: run \`kubectl chain propose upgrade\` first`,
+    });
 }

@@ -13,10 +13,13 @@ import { signTransaction } from '../../../src/ledger/index.ts';
 import { KEY, orgKey } from '../../../src/machine/state-keys.ts';
 import type { FormerKeys } from '../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../src/modules/committee/state-keys.ts';
+import type { Signer } from '../../../src/ports/crypto.ts';
 import type { Hash, OrgId } from '../../../src/types/brand.ts';
 import type { Member, Organisation } from '../../../src/types/chain.ts';
 import type { PayloadBase } from '../../../src/types/payload-base.ts';
 import type { Payload, TxResult } from '../../../src/types/transaction.ts';
+import { acceptsSshsig } from './app-version.ts';
+import { sessionKeyFor } from './session-keys.ts';
 import type { Session } from './session.ts';
 import { hasKey, signedWith, signingKey, type SigningKey } from './signing-key.ts';
 import { documentOf, listedDocuments } from './state-documents.ts';
@@ -86,14 +89,18 @@ export async function signAndSubmit(
   const { reader, terminal, chain } = session;
   const payload = {
     v: 1,
-    alg: 'ed25519',
     chain: chain.genesisHash,
     notAfterMs: terminal.nowMs() + transactionLifeMs,
     org: identity.org,
     member: identity.member.name,
     ...content,
-  } as MemberPayload;
-  const envelope = await signedWith(identity.key, (signer) => signTransaction(payload, signer, nativeBackend.sha256));
+  };
+  const envelope = await signedWith(
+    identity.key,
+    `sign the ${content.kind} transaction`,
+    (signer) => signTransaction({ ...payload, alg: signer.algorithm } as MemberPayload, signer, nativeBackend.sha256),
+    () => acceptsSshsig(reader),
+  );
   const { index, result } = await reader.submit(envelope);
   const { decision, code } = result;
   if (decision !== 'DONE') {
@@ -104,16 +111,17 @@ export async function signAndSubmit(
 }
 
 /** A request that only a member may make, valid for a minute, for the node with this certificate. */
-export function signedRequest(
+export async function signedRequest(
   session: Session,
   { org, member, key }: Identity,
   content: BodyRequest | CommandRequest | CanonicalizeRequest | DetailsRequest,
   audience: Hash,
 ): Promise<Uint8Array> {
+  const sessionKey = await sessionKeyFor(session, key);
   const now = session.terminal.nowMs();
-  return signedWith(key, (signer) =>
-    signRequest(content, session.chain.genesisHash, { org, member: member.name, signer }, now, audience),
-  );
+  const build = (signer: Signer): Uint8Array =>
+    signRequest(content, session.chain.genesisHash, { org, member: member.name, signer }, now, audience);
+  return sessionKey === undefined ? signedWith(key, 'sign a request', build, () => false) : build(sessionKey);
 }
 
 export const freshNonce = (): string => randomUUID();

@@ -1,20 +1,21 @@
 import { connect } from 'node:net';
-import { publicKeyHex } from '../../../src/crypto/index.ts';
+import {
+  decodeSshKey,
+  readSshString,
+  readWhole,
+  SSH_KEY_TYPES,
+  sshKeyText,
+  sshStrings,
+  type SshKey,
+} from '../../../src/codec/ssh-key.ts';
+import { bareSignatureOf } from '../../../src/codec/sshsig.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import type { PublicKeyHex } from '../../../src/types/brand.ts';
 import { readText } from '../terminal/files.ts';
 
-/** An Ed25519 key that an agent holds. */
-export interface AgentKey {
-  readonly publicKey: PublicKeyHex;
-  readonly comment: string;
-  /** In the agent's format: string "ssh-ed25519", string 32 bytes. */
-  readonly blob: Buffer;
-}
+export type AgentKey = SshKey & { readonly comment: string };
 
 /** draft-ietf-sshm-ssh-agent, section 6.1. */
 const message = { failure: 5, requestIdentities: 11, identities: 12, signRequest: 13, signResponse: 14 } as const;
-const ed25519 = 'ssh-ed25519';
 const answerBytesMax = 1024 * 1024;
 const timeoutMs = 60_000;
 /** OpenSSH closes the connection after a longer request. */
@@ -28,57 +29,51 @@ export function readPublicKey(file: string): AgentKey {
   const [, type, encoded = '', comment = ''] =
     /^((?:ssh|sk|ecdsa)-\S{1,60})\s+([\w+/=]+)(?:[ \t]+(.*))?$/.exec(text) ?? [];
   if (type === undefined) throw refuse('it must have one line, of the form `ssh-ed25519 AAAA... COMMENT`');
-  if (type.startsWith('sk-'))
-    throw refuse(`a FIDO key (${type}) signs a counter with each message, which the chain cannot verify`);
-  if (type !== ed25519) throw refuse(`the chain verifies only ${ed25519}, not ${type}`);
-  const blob = Buffer.from(encoded, 'base64');
-  const key = blob.subarray(-32);
-  if (key.length < 32 || !blob.equals(Buffer.concat([field(Buffer.from(ed25519)), field(key)])))
-    throw refuse('the key is damaged');
-  return { publicKey: publicKeyHex(key), comment, blob };
+  const types: readonly string[] = SSH_KEY_TYPES.map((known) => known.type);
+  if (!types.includes(type)) throw refuse(`the chain verifies only ${types.join(', ')}, not ${type}`);
+  const key = decodeSshKey(Buffer.from(encoded, 'base64'));
+  if (key?.type === type) return { ...key, comment };
+  const orApplication = type.startsWith('sk-') ? ', or its application is not `ssh:` with up to 124 more bytes' : '';
+  throw refuse(`the key is damaged${orApplication}`);
 }
 
-export const publicKeyLine = ({ blob, comment }: AgentKey): string =>
-  `${`${ed25519} ${blob.toString('base64')} ${comment}`.trimEnd()}\n`;
+export const publicKeyLine = (key: AgentKey): string => `${`${sshKeyText(key)} ${key.comment}`.trimEnd()}\n`;
 
-/** The agent's Ed25519 keys, without other types. Throws CLI_AGENT. */
+/** The agent's keys of the types that a member can have. Throws CLI_AGENT. */
 export async function agentKeys(socketPath: string | undefined): Promise<readonly AgentKey[]> {
-  const answer = await ask(socketPath, Buffer.from([message.requestIdentities]));
-  const reader = new Fields(answer);
-  if (reader.byte() !== message.identities) throw failure('cannot list the keys');
-  const keys: AgentKey[] = [];
-  for (let left = reader.uint32(); left > 0; left -= 1) {
-    const blob = reader.string();
-    const comment = reader.string().toString('utf8');
-    const key = new Fields(blob);
-    if (key.string().toString('latin1') === ed25519)
-      keys.push({ publicKey: publicKeyHex(key.string()), comment, blob });
-  }
+  const keys = readWhole(await ask(socketPath, Buffer.from([message.requestIdentities])), (reader) => {
+    if (reader.u8() !== message.identities) return undefined;
+    const found: AgentKey[] = [];
+    for (let left = reader.u32(); left > 0; left -= 1) {
+      const key = decodeSshKey(readSshString(reader));
+      const comment = Buffer.from(readSshString(reader)).toString();
+      if (key !== undefined) found.push({ ...key, comment });
+    }
+    return found;
+  });
+  if (keys === undefined) throw failure('cannot list the keys');
   return keys;
 }
 
-/** 64 bytes of plain Ed25519 over `data`: for this type of key, an agent adds nothing to the data. Throws CLI_AGENT. */
+/** The bare signature of `data`, not verified. Throws CLI_AGENT, with `isRefusal` if shorter data may be signed. */
 export async function agentSign(socketPath: string | undefined, key: AgentKey, data: Uint8Array): Promise<Uint8Array> {
   const flags = Buffer.alloc(4);
-  const request = Buffer.concat([Buffer.from([message.signRequest]), field(key.blob), field(data), flags]);
+  const request = Buffer.concat([Buffer.from([message.signRequest]), sshStrings(key.blob, data), flags]);
   const answer = await ask(socketPath, request).catch((error: unknown) => {
     if (request.length <= opensshRequestBytesMax) throw error;
-    throw new ChainError('CLI_AGENT', {
-      reason: `it signs at most 256 KiB, and this request has ${Math.ceil(request.length / 1024)} KiB`,
-      remedy: 'Send so large an object with kubectl, and claim the proposal that its refusal opens; or use a key file.',
-    });
+    const reason = `it signs at most 256 KiB, and this request has ${Math.ceil(request.length / 1024)} KiB`;
+    throw new ChainError('CLI_AGENT', { reason, isRefusal: true });
   });
-  const reader = new Fields(answer);
-  if (reader.byte() !== message.signResponse) throw failure('the agent refused to sign');
-  const signature = new Fields(reader.string());
-  if (signature.string().toString('latin1') !== ed25519) throw failure('the signature is not of an Ed25519 key');
-  return new Uint8Array(signature.string());
-}
-
-function field(bytes: Uint8Array): Buffer {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(bytes.length);
-  return Buffer.concat([length, bytes]);
+  if (answer[0] !== message.signResponse)
+    throw new ChainError('CLI_AGENT', {
+      reason: 'the agent refused to sign',
+      remedy:
+        'Connect and unlock the token, and confirm in time. To ask for a PIN or a confirmation, the agent needs SSH_ASKPASS.',
+      isRefusal: true,
+    });
+  const bare = readWhole(answer.subarray(1), (reader) => bareSignatureOf(key, readSshString(reader)));
+  if (bare === undefined) throw failure(`the answer is no signature of the type ${key.type}`);
+  return bare;
 }
 
 function ask(socketPath: string | undefined, request: Buffer): Promise<Buffer> {
@@ -101,37 +96,10 @@ function ask(socketPath: string | undefined, request: Buffer): Promise<Buffer> {
       socket.removeAllListeners('close').end();
       resolve(received.subarray(4, 4 + length));
     });
-    socket.write(field(request));
+    socket.write(sshStrings(request));
   });
 }
 
 function failure(reason: string): ChainError {
   return new ChainError('CLI_AGENT', { reason });
-}
-
-class Fields {
-  readonly #bytes: Buffer;
-  #at = 0;
-
-  constructor(bytes: Buffer) {
-    this.#bytes = bytes;
-  }
-
-  byte(): number {
-    return this.#take(1).readUInt8(0);
-  }
-
-  uint32(): number {
-    return this.#take(4).readUInt32BE(0);
-  }
-
-  string(): Buffer {
-    return this.#take(this.uint32());
-  }
-
-  #take(length: number): Buffer {
-    if (this.#at + length > this.#bytes.length) throw failure('the answer is incomplete');
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
-  }
 }

@@ -11,7 +11,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import type { Member, Organisation } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { appVersionInForce } from '../chain/app-version.ts';
+import { appVersionInForce, checkKeyTypes } from '../chain/app-version.ts';
 import { organisations } from '../chain/identity.ts';
 import { proposeConfig, putIfChanged, requireVersion, type FileOptions } from '../config/propose-config.ts';
 import { apiVersion } from '../output/print.ts';
@@ -53,6 +53,10 @@ export async function proposeMember(terminal: Terminal, options: MemberOptions):
     const memberOf = (org: string, name: string): Member | undefined =>
       orgs.find((one) => one.name === org)?.members.find((member) => member.name === name);
     const added = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
+    await checkKeyTypes(
+      session.reader,
+      added.map(({ member }) => member),
+    );
     const puts = added.flatMap(({ org, member }) =>
       putIfChanged(memberOf(org, member.name), member, (replaces): ConfigChange => ({
         type: 'member-put',

@@ -1,3 +1,4 @@
+import { descriptorIn } from '../../../src/client/config-title.ts';
 import { openNodeDescriptor } from '../../../src/client/descriptor.ts';
 import { canonicalText, utf8Encode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
@@ -10,6 +11,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import type { Joiner, Validator } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { Json } from '../../../src/types/json.ts';
+import { checkKeyTypes } from '../chain/app-version.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { proposeConfig, requireVersion } from '../config/propose-config.ts';
 import type { SigningOptions } from '../output/options.ts';
@@ -46,6 +48,8 @@ export function proposeValidator(terminal: Terminal, options: ValidatorOptions):
       if (replaces === null) return [{ type: 'validator-join', descriptor, replaces }];
       return replaces === versionOf(validator) ? [] : [{ type: 'validator-replace', descriptor, replaces }];
     });
+    for (const put of puts)
+      if ('descriptor' in put) await checkKeyTypes(reader, descriptorIn(put.descriptor)?.members ?? []);
     const removals = remove.map((org): ConfigChange => {
       const leaving = of(org) ?? documentOf<Joiner>(values, joinerKey(org))?.validator;
       return {

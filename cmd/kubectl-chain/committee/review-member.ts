@@ -1,3 +1,4 @@
+import { needsSshsig, sshKeyOf, sshKeyText } from '../../../src/codec/ssh-key.ts';
 import { descriptorIn } from '../../../src/client/config-title.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { orgKey } from '../../../src/machine/state-keys.ts';
@@ -20,8 +21,11 @@ export const POWERS: Readonly<Record<MemberRole, string>> = {
   emergency: 'changes objects without votes',
 };
 
-/** `keys` and `members` list a key by its id. */
-export const memberDocument = (member: Member): unknown => ({ ...member, keyId: keyIdOf(member.key) });
+/** `keys` and `members` list a key by its id. Voters can compare a FIDO or P-256 key with its `.pub` file. */
+export function memberDocument(member: Member): unknown {
+  const ssh = needsSshsig(member.key) ? sshKeyOf(member.key) : undefined;
+  return { ...member, ...(ssh && { key: sshKeyText(ssh) }), keyId: keyIdOf(member.key) };
+}
 
 export async function reviewMember(
   context: ReviewContext,

@@ -1,3 +1,5 @@
+import { sshKeyOf, type SshKey } from '../../../src/codec/ssh-key.ts';
+import { decodeSshsig } from '../../../src/codec/sshsig.ts';
 import { toHex } from '../../../src/codec/index.ts';
 import {
   readTicketReply,
@@ -13,7 +15,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { identityOf } from '../chain/identity.ts';
 import { clusterOf, durationOption, withSession } from '../chain/session.ts';
-import { signingKey } from '../chain/signing-key.ts';
+import { signingKey, type SigningKey } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { scopesOf } from '../cluster/scope.ts';
 import { proposeConfig } from '../config/propose-config.ts';
@@ -92,13 +94,22 @@ export async function useTicket(
     const key = await signingKey(terminal, home, config.defaultKey, options);
     // By the clock of the nodes, after the passphrase.
     const timeMs = Math.max(...offers.map((offer) => offer.timeMs)) + terminal.nowMs() - offeredMs;
-    const signature = toHex(await key.sign(ticketBytes(chain.genesisHash, { id, number, orgs, timeMs })));
+    const signature = toHex(await bareSignature(key, ticketBytes(chain.genesisHash, { id, number, orgs, timeMs })));
     const name = ticketRequest({ id, number, orgs, timeMs, signature });
     if (name.length > REQUEST_NAME_MAX) throw refuse('the names of the organisations are too long');
     await ask(name);
     terminal.stderr('now make your change; this ticket admits one, within a minute\n');
     await printOutcome(terminal, options, `ticket/${ticket}`, 'ready', { ticket, orgs });
   });
+}
+
+/** The type of the key decides the algorithm: without a quorum the version of the rules is unknown, and a ticket is short enough for a card. */
+async function bareSignature(
+  { sign, publicKey, algorithms: [algorithm] }: SigningKey,
+  message: Uint8Array,
+): Promise<Uint8Array> {
+  const signature = await sign(message, algorithm, 'use the ticket');
+  return algorithm === 'sshsig' ? (decodeSshsig(sshKeyOf(publicKey) as SshKey, signature) as Uint8Array) : signature;
 }
 
 const refuse = (reason: string): ChainError => new ChainError('CLI_TICKET', { reason });

@@ -153,7 +153,7 @@ async function checkSignature(session: Session, { index, transaction }: Verified
       `note: ${signer} is no longer registered; its signature was checked when it was recorded\n`,
     );
   try {
-    verifyTransaction(transaction, key, nativeBackend.verifyEd25519, nativeBackend.sha256);
+    verifyTransaction(transaction, key, nativeBackend);
   } catch (cause) {
     if (isChainError(cause, 'LEDGER_TX_KEY'))
       return session.terminal.stderr(

@@ -35,7 +35,7 @@ export const keyCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'keys import <name>',
-    description: 'use an Ed25519 key in ssh-agent, and write the descriptor that registers it',
+    description: 'use a key in ssh-agent (Ed25519, P-256 or FIDO), and write the descriptor that registers it',
     examples: [
       ['Sign as alice of alpha with a key in ssh-agent', 'keys import alice --org alpha --ssh id_ed25519.pub'],
     ],
@@ -50,8 +50,15 @@ export const keyCommands: readonly CommandDefinition[] = [
   {
     usage: 'keys rotate',
     description: 'replace your own key; needs no vote',
-    examples: [['Replace your default key', 'keys rotate']],
-    flags: signingFlags,
+    examples: [
+      ['Replace your default key', 'keys rotate'],
+      ['Move to a key on a FIDO token', 'keys rotate --ssh id_ed25519_sk.pub'],
+    ],
+    flags: (command) =>
+      signingFlags(command).option(
+        '--ssh <file>',
+        'public key (.pub) of the new key, which is in ssh-agent (default: generate a key file)',
+      ),
     run: async (terminal, _words, options) => (await import('./rotate-key.ts')).rotateKey(terminal, options),
   },
   {

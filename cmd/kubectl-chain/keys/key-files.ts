@@ -47,7 +47,7 @@ export async function importKey(
   const keyFile = unusedKeyFile(terminal, `${name}.pub`, options);
   const key = await keyOfPublicFile(terminal, options.ssh);
   const described = { org: options.org as OrgId, member: { name, key: key.publicKey, roles: wanted } };
-  const descriptor = await signedWith(key, (signer) => signMemberDescriptor(described, signer));
+  const descriptor = await signedWith(key, 'sign the descriptor', (signer) => signMemberDescriptor(described, signer));
   writeNew(keyFile, publicKeyLine(readPublicKey(options.ssh)), 0o644);
   writeNew(descriptorOfKey(keyFile), Buffer.concat([descriptor, Buffer.from('\n')]), 0o644);
   await reportNewKey(terminal, options, 'imported', { name, keyFile, publicKey: key.publicKey });
@@ -101,7 +101,7 @@ async function reportNewKey(
   });
 }
 
-const descriptorOfKey = (keyFile: string): string => `${keyFile.replace(/\.(pem|pub)$/, '')}.descriptor.json`;
+export const descriptorOfKey = (keyFile: string): string => `${keyFile.replace(/\.(pem|pub)$/, '')}.descriptor.json`;
 
 /** Writes a new key, and the descriptor for it. Throws CLI_FILE if the key exists. */
 export function writeMemberKey(

@@ -1,72 +1,140 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { toBase64 } from '../../../src/codec/index.ts';
 import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../../src/files/durable-file.ts';
 import { rotationBytes } from '../../../src/modules/committee/key-rotation.ts';
-import { memberWithKey, signAndSubmit } from '../chain/identity.ts';
-import { withSession } from '../chain/session.ts';
-import { signedWith, signingKey, type SigningKey } from '../chain/signing-key.ts';
-import { newPassphrase } from './key-files.ts';
+import { acceptsSshsig, checkKeyTypes } from '../chain/app-version.ts';
+import { memberWithKey, signAndSubmit, type Identity } from '../chain/identity.ts';
+import { withSession, type Session } from '../chain/session.ts';
+import { keyOfPublicFile, keyOfSigner, signedWith, signingKey, type SigningKey } from '../chain/signing-key.ts';
+import { publicKeyLine, readPublicKey } from '../chain/ssh-agent.ts';
+import { descriptorOfKey, newPassphrase } from './key-files.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { confirm } from '../terminal/confirm.ts';
+import { keysFolder } from '../terminal/home.ts';
+import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
-/**
- * Replaces a key. Both keys sign the change; it needs no vote and takes effect immediately. The new key is on disk before the chain gets it, and the
- * old one stays beside it as `.previous`. After an interruption the chain may have the new key or not, so the next attempt continues with the same one.
- */
-export async function rotateKey(terminal: Terminal, options: SigningOptions): Promise<void> {
+interface RotateOptions extends SigningOptions {
+  readonly ssh?: string;
+}
+
+/** The new key of a rotation. */
+interface Successor {
+  /** The key, if it exists already. After an interruption the chain may have it or not. */
+  readonly existing: SigningKey | undefined;
+  readonly obtain: () => Promise<SigningKey>;
+  /** Puts it in the place of the old key, which stays as `.previous`. Returns its file. */
+  readonly install: (descriptor: string) => string;
+}
+
+/** Replaces a key. Both keys sign the change; it needs no vote and takes effect immediately. After an interruption, another attempt continues. */
+export async function rotateKey(terminal: Terminal, options: RotateOptions): Promise<void> {
   await withSession(terminal, options, async (session) => {
-    const { home, config, chain } = session;
-    const key = await signingKey(terminal, home, config.defaultKey, options);
-    const file = key.origin;
-    if (!existsSync(file))
-      throw new ChainError('CLI_USAGE', {
-        problem: `${file} is not a file; to replace a key in ssh-agent, use \`kubectl chain propose member\` with the descriptor of \`keys import\``,
-      });
-    const nextFile = `${file}.next`;
-    const begun = existsSync(nextFile)
-      ? await signingKey(terminal, home, '', { ...options, key: nextFile })
-      : undefined;
-    const identity = await memberWithKey(session, key, begun);
+    const key = await signingKey(terminal, session.home, session.config.defaultKey, options);
+    const { existing, obtain, install } =
+      options.ssh === undefined ? await inFile(session, key, options) : await inAgent(session, key, options.ssh);
+    const identity = await memberWithKey(session, key, existing);
     const { org, member } = identity;
     const owner = `${org}/${member.name}`;
+    if (existing !== undefined) await checkKeyTypes(session.reader, [{ ...member, key: existing.publicKey }]);
     if (options.dryRun === true) return printOutcome(terminal, options, `key/${owner}`, 'would be replaced (dry run)');
     await confirm(terminal, options, `replace the key of ${owner}`);
-    const next = begun ?? (await newKey(terminal, options, nextFile));
-    let record: number | undefined;
-    if (member.key !== next.publicKey) {
-      terminal.stderr(`The new key is in ${nextFile}. If this command does not finish, run it again.\n`);
-      const rotation = {
-        chain: chain.genesisHash,
-        owner,
-        purpose: 'member',
-        from: member.key,
-        to: next.publicKey,
-      } as const;
-      const proof = toBase64(await next.sign(rotationBytes(rotation)));
-      record = (await signAndSubmit(session, identity, { kind: 'member-key', to: next.publicKey, proof })).index;
-    }
-    replaceDurableFile(`${file}.previous`, readFileSync(file), 0o600);
+    const next = await obtain();
     const described = { org, member: { ...member, key: next.publicKey } };
-    const descriptor = await signedWith(next, (signer) => signMemberDescriptor(described, signer));
-    writeFileSync(`${file.replace(/\.pem$/, '')}.descriptor.json`, `${Buffer.from(descriptor).toString()}\n`);
-    // Last: as long as this file is there, another attempt continues here.
-    renameDurably(nextFile, file);
+    const descriptor = await signedWith(next, 'sign the descriptor of the new key', (signer) =>
+      signMemberDescriptor(described, signer),
+    );
+    const record = member.key === next.publicKey ? undefined : await register(session, identity, next);
+    const keyFile = install(`${Buffer.from(descriptor).toString()}\n`);
     await printOutcome(terminal, options, `key/${owner}`, 'rotated', {
-      keyFile: file,
+      keyFile,
       keyId: keyIdOf(next.publicKey),
       record,
     });
   });
 }
 
-async function newKey(terminal: Terminal, options: SigningOptions, file: string): Promise<SigningKey> {
-  const seed = generateSeed();
-  const signer = signerFromSeed(seed);
-  createDurableFile(file, encodePrivateKeyPem(seed, await newPassphrase(terminal, options)), 0o600);
-  return { publicKey: signer.publicKey, origin: file, sign: async (message) => signer.sign(message) };
+/** Returns the index of the record. */
+async function register(session: Session, identity: Identity, next: SigningKey): Promise<number> {
+  const { terminal, chain, reader } = session;
+  const { org, member } = identity;
+  const { publicKey: to } = next;
+  terminal.stderr(`The new key is in ${printable(next.origin)}. If this command does not finish, run it again.\n`);
+  const bytes = rotationBytes({
+    chain: chain.genesisHash,
+    owner: `${org}/${member.name}`,
+    purpose: 'member',
+    from: member.key,
+    to,
+  });
+  const proof = await signedWith(
+    next,
+    'prove that you have the new key',
+    (signer) => toBase64(signer.sign(bytes)),
+    () => acceptsSshsig(reader),
+  );
+  return (await signAndSubmit(session, identity, { kind: 'member-key', to, proof })).index;
+}
+
+/** A generated key, which is on disk before the chain gets it. */
+async function inFile(
+  { terminal, home }: Session,
+  { origin: file }: SigningKey,
+  options: SigningOptions,
+): Promise<Successor> {
+  if (!existsSync(file))
+    throw new ChainError('CLI_USAGE', {
+      problem: `${file} is not a file; to replace a key in ssh-agent, add the new one to the agent, and give --ssh NEW.pub`,
+    });
+  const nextFile = `${file}.next`;
+  const existing = existsSync(nextFile)
+    ? await signingKey(terminal, home, '', { ...options, key: nextFile })
+    : undefined;
+  return {
+    existing,
+    async obtain() {
+      if (existing !== undefined) return existing;
+      const seed = generateSeed();
+      createDurableFile(nextFile, encodePrivateKeyPem(seed, await newPassphrase(terminal, options)), 0o600);
+      return keyOfSigner(signerFromSeed(seed), nextFile);
+    },
+    install(descriptor) {
+      replaceDurableFile(`${file}.previous`, readFileSync(file), 0o600);
+      writeFileSync(descriptorOfKey(file), descriptor);
+      // Last: as long as this file is there, another attempt continues here.
+      renameDurably(nextFile, file);
+      return file;
+    },
+  };
+}
+
+/** A key in ssh-agent. It takes the name that the old key has in the keys folder; files elsewhere, such as in ~/.ssh, stay as they are. */
+async function inAgent({ terminal, home }: Session, old: SigningKey, publicFile: string): Promise<Successor> {
+  const existing = await keyOfPublicFile(terminal, publicFile);
+  if (existing.publicKey === old.publicKey)
+    throw new ChainError('CLI_NOTHING', { what: `you already sign with the key of ${publicFile}` });
+  const line = publicKeyLine(readPublicKey(publicFile));
+  return {
+    existing,
+    obtain: async () => existing,
+    install(descriptor) {
+      const { file: oldFile } = old;
+      if (oldFile === undefined || resolve(dirname(oldFile)) !== resolve(keysFolder(home))) {
+        terminal.stderr(`From now on, sign with --key ${publicFile}\n`);
+        return publicFile;
+      }
+      const file = `${oldFile.replace(/\.(pem|pub)$/, '')}.pub`;
+      replaceDurableFile(`${oldFile}.previous`, readFileSync(oldFile), 0o600);
+      writeFileSync(descriptorOfKey(file), descriptor);
+      replaceDurableFile(file, line, 0o644);
+      if (oldFile !== file) rmSync(oldFile);
+      terminal.stderr(`Your key is now ${file}\n`);
+      return file;
+    },
+  };
 }

@@ -11,13 +11,13 @@ import {
   verifyTransaction,
   type DecodedLeaf,
 } from '../../ledger/index.ts';
-import { count, hash } from '../../schema/scalars.ts';
+import { count, hash, memberPublicKey } from '../../schema/scalars.ts';
 import type { Hash, PublicKeyHex } from '../../types/brand.ts';
 import type { Json } from '../../types/json.ts';
 import { wrong } from '../bundle.ts';
 import type { LoggedRecord } from '../log-range.ts';
 
-const { sha256, verifyEd25519 } = nativeBackend;
+const { sha256 } = nativeBackend;
 /** The body of a proposal in base64, and the ballots of all members. */
 const fileBytesMax = 64 * 1024 * 1024;
 
@@ -59,7 +59,7 @@ export function verifyProvenLeaf({ index, leaf, proof }: z.infer<typeof provenLe
 const fileSchema = z.strictObject({
   v: z.literal(1),
   details: z.string().nullable(),
-  keys: z.array(hash),
+  keys: z.array(memberPublicKey),
   leaves: z.array(provenLeafSchema),
   policies: z.array(z.strictObject({ name: z.string(), spec: z.unknown() })),
   states: z.array(z.unknown()).min(1),
@@ -103,15 +103,13 @@ export function openApprovalFile(name: string, bytes: Uint8Array, log: SignedLog
       entries.set(key, { value: values.get(key), leaf: state.leaf, timeMs: block.leaf.block.timeMs });
     }
   }
-  const keys = new Map(
-    (file.keys as readonly string[] as PublicKeyHex[]).map((key) => [keyIdOfPublicKey(key, sha256), key]),
-  );
+  const keys = new Map(file.keys.map((key) => [keyIdOfPublicKey(key, sha256), key]));
   const records = [...leaves].flatMap(([index, decoded]) => {
     if (decoded.kind === 'block') return [];
     const transaction = decodeTransaction(decoded.tx, sha256);
     const key = keys.get(transaction.keyId);
     if (key === undefined) throw wrong(name, `the key that signed record ${index} is missing`);
-    verifyTransaction(transaction, key, verifyEd25519, sha256);
+    verifyTransaction(transaction, key, nativeBackend);
     return [{ index, leaf: decoded.leaf, transaction, key }];
   });
   if (new Set(records.map(({ key }) => key)).size !== file.keys.length)

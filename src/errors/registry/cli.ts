@@ -88,12 +88,12 @@ export const cliErrors = {
   CLI_SSH_KEY: entry<{ file: string; reason: string; remedy?: string }>(
     400,
     (p) => `${p.file}: ${p.reason}`,
-    'Use the .pub file of an Ed25519 key. To make one: ssh-keygen -t ed25519, then ssh-add.',
+    'Use the .pub file of an Ed25519, P-256 or FIDO key. To make one: ssh-keygen -t ed25519 (on a token: -t ed25519-sk), then ssh-add.',
   ),
-  CLI_AGENT: entry<{ reason: string; remedy?: string }>(
+  CLI_AGENT: entry<{ reason: string; remedy?: string; isRefusal?: true }>(
     502,
     (p) => `ssh-agent: ${p.reason}`,
-    'Start ssh-agent, add the Ed25519 key with ssh-add, and check SSH_AUTH_SOCK.',
+    'Start ssh-agent, add the key with ssh-add, and check SSH_AUTH_SOCK.',
   ),
   CLI_PASSPHRASE: entry<{ file: string }>(
     400,

@@ -46,8 +46,13 @@ export const genesisErrors = {
   ),
   LEDGER_GENESIS_KEY_WEAK: entry<At>(
     400,
-    (p) => `${p.path}: weak or invalid Ed25519 key (not canonical, of small order, or not torsion-free)`,
+    (p) => `${p.path}: weak or invalid key (not canonical, of small order, or not torsion-free)`,
     'Generate a new key with chain-node keygen or kubectl chain keys generate.',
+  ),
+  LEDGER_GENESIS_KEY_TYPE: entry<At & { appVersion: number }>(
+    400,
+    (p) => `${p.path}: a FIDO or P-256 key needs appVersion 8, but the plan has ${p.appVersion}`,
+    FIX_GENESIS,
   ),
   LEDGER_GENESIS_KEY_REUSED: entry<At & { first: string }>(
     400,

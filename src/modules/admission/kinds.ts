@@ -1,3 +1,4 @@
+import { SIGNATURE_BYTES } from '../../codec/sshsig.ts';
 import { byAttestingNode } from '../receipts/time-limit.ts';
 import { isHeightBound } from '../receipts/height-bound.ts';
 import { checkAttestation, executeMutation } from './mutation.ts';
@@ -76,6 +77,7 @@ const hasTraits = ({ secretType, trait, owner, scaleTo }: ChangeAttributes): boo
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;
   if (hasTraits(attributes)) return SINCE_VERSION.governedNamespaces;
+  if (ticket !== undefined && ticket.signature.length > 2 * SIGNATURE_BYTES) return SINCE_VERSION.sshSignatures;
   if (commitment.base !== undefined) return SINCE_VERSION.reviewedBases;
   if (height !== undefined) return SINCE_VERSION.epochs;
   if (ticket !== undefined) return SINCE_VERSION.tickets;

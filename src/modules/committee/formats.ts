@@ -11,6 +11,8 @@ import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import {
   clusterId,
   hash,
+  memberPublicKey,
+  memberSignatureText,
   name,
   publicKey,
   signatureText,
@@ -35,14 +37,14 @@ const keyRotation: z.ZodType<KeyRotationPayload> = z.strictObject({
 
 const memberKey: z.ZodType<MemberKeyPayload> = z.strictObject({
   ...ofMember('member-key'),
-  to: publicKey,
-  proof: signatureText,
+  to: memberPublicKey,
+  proof: memberSignatureText,
 });
 
 const keyFreeze: z.ZodType<KeyFreezePayload> = z.strictObject({
   ...ofMember('key-freeze'),
   who: name,
-  key: publicKey,
+  key: memberPublicKey,
 });
 
 const signedStatement = z.strictObject({ bytes: signedBytesText, signature: signatureText });

@@ -1,3 +1,5 @@
+import { algorithmOf } from '../../codec/sshsig.ts';
+import { verifierOf } from '../../ledger/signature.ts';
 import type { PublicKeyHex } from '../../types/brand.ts';
 import type { Member, Validator } from '../../types/chain.ts';
 import type { KeyRotationPayload, MemberKeyPayload, NodeKeyPurpose } from './types.ts';
@@ -69,7 +71,8 @@ export function executeMemberKey(x: Execution, payload: MemberKeyPayload): Outco
   const member = memberOf(x.docs, name, who);
   checkNewKey(x, to, refuse);
   const bytes = rotationBytes({ chain: x.chain.hash, owner, purpose: 'member', from: member.key, to });
-  if (!x.chain.verifyEd25519(to, bytes, fromBase64(proof)))
+  const signature = fromBase64(proof);
+  if (!verifierOf(x.chain, algorithmOf(signature))(to, bytes, signature))
     throw refuse(`the signature of key ${to} is missing or invalid`);
   const org = organisation(x.docs, name);
   if (org === undefined) throw refuse('the organisation does not exist');

@@ -1,3 +1,4 @@
+import { needsSshsig } from '../../codec/ssh-key.ts';
 import { hasZoneFields } from '../../ledger/genesis-rules.ts';
 import type { SignerRule, MempoolCheck, Kinds } from '../../machine/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
@@ -28,6 +29,9 @@ import { deleteTeam, putTeam } from './teams.ts';
 const OLDER_NOTE_MAX = 8_192;
 const hasLongList = ({ hooks, observers }: ClusterRecord): boolean =>
   [observers, ...hooks.map(({ orgs }) => orgs)].some(({ length }) => length > EMBEDDED_VALIDATORS_MAX);
+
+/** 64 bytes in base64. */
+const PLAIN_PROOF_LENGTH = 88;
 
 const byFreezingMember: SignerRule<KeyFreezePayload> = {
   isMember: true,
@@ -63,7 +67,7 @@ export const transactions = {
     execute: executeKeyRotation,
   },
   'member-key': {
-    since: 1,
+    since: ({ to, proof }) => (needsSshsig(to) || proof.length > PLAIN_PROOF_LENGTH ? SINCE_VERSION.sshSignatures : 1),
     signer: byMember,
     lane: 'reserved',
     isSentByAllNodes: false,
@@ -72,7 +76,7 @@ export const transactions = {
     execute: executeMemberKey,
   },
   'key-freeze': {
-    since: SINCE_VERSION.emergencies,
+    since: ({ key }) => (needsSshsig(key) ? SINCE_VERSION.sshSignatures : SINCE_VERSION.emergencies),
     signer: byFreezingMember,
     lane: 'reserved',
     isSentByAllNodes: false,
@@ -165,7 +169,10 @@ export const configChanges = {
     apply: deleteUserBinding,
   },
   'member-put': {
-    since: ({ member }) => (isProposer(member) ? SINCE_VERSION.proposers : 1),
+    since: ({ member }) => {
+      if (needsSshsig(member.key)) return SINCE_VERSION.sshSignatures;
+      return isProposer(member) ? SINCE_VERSION.proposers : 1;
+    },
     comesIntoForce: 'after-delay',
     voters: 'all',
     requiredOrgs: (x, change) => (addsVoter(x, change) ? consentOfPayer(x.docs, change.org) : []),

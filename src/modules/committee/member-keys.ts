@@ -1,3 +1,4 @@
+import { keyMaterialOf } from '../../codec/ssh-key.ts';
 import type { Hash, OrgId, PublicKeyHex } from '../../types/brand.ts';
 import type { Member } from '../../types/chain.ts';
 import type { Proposal, Requirement } from '../proposals/types.ts';
@@ -121,7 +122,7 @@ export function demotes(x: Execution, config: readonly ConfigChange[], org: OrgI
 /** True if the member is frozen, and this key may be in the hands of the thief. */
 export function isCompromised(docs: ReadDocuments, org: OrgId, before: Member, key: PublicKeyHex): boolean {
   const { keys } = formerKeys(docs, org, before.name);
-  return before.frozen === true && [before, ...keys].some((known) => known.key === key);
+  return before.frozen === true && [before, ...keys].some((known) => keyMaterialOf(known.key) === keyMaterialOf(key));
 }
 
 /** Members that get another key, as they are now. */

@@ -1,3 +1,4 @@
+import { keyMaterialOf, needsSshsig } from '../../codec/ssh-key.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { UserBinding, Joiner, Organisation } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
@@ -153,17 +154,18 @@ function supersedeOpen(x: Execution): void {
 }
 
 function open(x: Execution, descriptor: string): NodeDescriptor {
-  const { sha256, verifyEd25519, isRegistrableKey } = x.chain;
-  const opened = openDescriptor(utf8Encode(descriptor), { sha256, verifyEd25519, isRegistrableKey });
-  // With the code of earlier programs, whose schema does not have this role.
+  const opened = openDescriptor(utf8Encode(descriptor), x.chain);
+  // With the code of earlier programs, whose schema does not have this role, or these keys.
   if (x.appVersion < SINCE_VERSION.proposers && opened.members.some(isProposer))
     throw refusedDescriptor(`has the role proposer, which needs version ${SINCE_VERSION.proposers} of the rules`);
+  if (x.appVersion < SINCE_VERSION.sshSignatures && opened.members.some(({ key }) => needsSshsig(key)))
+    throw refusedDescriptor(`has a FIDO or P-256 key, which needs version ${SINCE_VERSION.sshSignatures} of the rules`);
   return opened;
 }
 
 function checkKeys(x: Execution, type: string, keys: readonly string[], own: ReadonlySet<string>): void {
   const used = keysInUse(x);
-  if (new Set(keys).size !== keys.length) throw invalidConfig(type, 'it uses a key twice');
+  if (new Set(keys.map(keyMaterialOf)).size !== keys.length) throw invalidConfig(type, 'it uses a key twice');
   const taken = keys.find((key) => used.has(key) && !own.has(key));
   if (taken !== undefined) throw invalidConfig(type, `key ${taken} is already in use`);
   const weak = keys.find((key) => !x.chain.isRegistrableKey(key as never));

@@ -58,7 +58,7 @@ export const ticketUse: z.ZodType<TicketUse> = z.strictObject({
   number: positive.max(BREAK_GLASS_USES_MAX),
   orgs: z.array(orgId).min(1).max(HOOKS_MAX),
   timeMs: ms,
-  signature: z.string().regex(/^[0-9a-f]{128}$/, '128 lowercase hexadecimal digits'),
+  signature: z.string().regex(/^[0-9a-f]{128}(?:[0-9a-f]{10})?$/, '128 or 138 lowercase hexadecimal digits'),
 });
 
 const brake: z.ZodType<BrakePayload> = z.strictObject({

@@ -1,3 +1,5 @@
+import { needsSshsig, sshKeyOf } from '../../codec/ssh-key.ts';
+import { encodeSshsig } from '../../codec/sshsig.ts';
 import type { Hash, LeafIndex, OrgId, PublicKeyHex } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
@@ -137,12 +139,18 @@ function invalidUseReason(
   if (use.timeMs >= issued.untilMs) return 'it has ended';
   if (!use.orgs.includes(org)) return `it was made ready for the nodes of ${use.orgs.join(' and ')}`;
   const bytes = ticketBytes(chain.hash, use);
-  if (!keys.some((key) => chain.verifyEd25519(key, bytes, fromHex(use.signature))))
+  if (!keys.some((key) => isSignedBy(chain, key, bytes, fromHex(use.signature))))
     return `${issued.org}/${issued.member} did not sign it`;
   if (change === undefined) return undefined;
   return change.cluster === issued.cluster && isPermitted(issued.match, change)
     ? undefined
     : 'it does not cover this change';
+}
+
+function isSignedBy(chain: Chain, publicKey: PublicKeyHex, bytes: Uint8Array, signature: Uint8Array): boolean {
+  if (!needsSshsig(publicKey)) return chain.verifyEd25519(publicKey, bytes, signature);
+  const key = sshKeyOf(publicKey);
+  return key !== undefined && chain.verifySshsig(publicKey, bytes, encodeSshsig(key, signature));
 }
 
 /** What else is wrong with it now: votes may change the owner of a user, and the nodes of a hook. */

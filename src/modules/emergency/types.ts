@@ -9,7 +9,7 @@ export interface TicketUse {
   /** One organisation of each hook: only their nodes may admit the change. */
   readonly orgs: readonly OrgId[];
   readonly timeMs: number;
-  /** Of the member over `ticketBytes`, hexadecimal. */
+  /** Of the member over `ticketBytes`, hexadecimal. Of a FIDO or P-256 key it is the bare SSHSIG: a whole one does not fit into the name of a ConfigMap. */
   readonly signature: string;
 }
 

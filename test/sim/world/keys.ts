@@ -32,6 +32,7 @@ export class SimKeys {
       const secret = this.#secrets.get(publicKey);
       return secret !== undefined && signed(secret, message).equals(signature);
     },
+    verifySshsig: () => false,
     verifyZip215: () => false,
     isRegistrableKey: () => true,
   };

@@ -258,7 +258,7 @@ export class TestChain {
   sign(payload: Unsigned, signer?: Signer): Uint8Array {
     const full = {
       v: 1,
-      alg: 'ed25519',
+      alg: signer?.algorithm ?? 'ed25519',
       chain: this.app.genesisHash,
       ...(payload.kind === 'spooled-record' ? {} : { notAfterMs: this.nowMs + 8_000 }),
       ...payload,

@@ -18,7 +18,7 @@ function counting(bytesMax?: number) {
   let verified = 0;
   const cache = new TxCache(
     {
-      sha256: nativeBackend.sha256,
+      ...nativeBackend,
       verifyEd25519: (...given) => {
         verified += 1;
         return nativeBackend.verifyEd25519(...given);

@@ -1,6 +1,7 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
+import { sshsigVerifier } from '../../../src/crypto/sshsig.ts';
 import type { CryptoBackend, VerifyEd25519 } from '../../../src/ports/crypto.ts';
 import { publicKeyBytes } from '../../../src/crypto/public-key.ts';
 import { isRegistrableKey } from '../../../src/crypto/registrable-key.ts';
@@ -50,5 +51,6 @@ export const nobleBackend: CryptoBackend = {
   verifyZip215: (key, message, signature) => ed25519.verify(signature, message, Buffer.from(key, 'hex')),
   hmacSha256: (key, message) => hmac(sha256, key, message),
   verifyEd25519,
+  verifySshsig: sshsigVerifier(verifyEd25519),
   isRegistrableKey,
 };

@@ -48,7 +48,7 @@ describe('a transaction', () => {
       expect(decoded.bytes).toEqual(line);
       expect(decoded.keyId).toBe(keyIdOf(signer));
       expect(canonicalJson(parseJson(line))).toEqual(line);
-      expect(() => verifyTransaction(decoded, signer.publicKey, verifyEd25519, sha256)).not.toThrow();
+      expect(() => verifyTransaction(decoded, signer.publicKey, nativeBackend)).not.toThrow();
     },
   );
 
@@ -69,11 +69,9 @@ describe('a transaction', () => {
 
   test('is refused when another key claims it, also with a valid signature of that key', () => {
     const decoded = decodeTransaction(signTransaction(ballot, signer, sha256), sha256);
-    expect(codeOf(() => verifyTransaction(decoded, signerOf('other').publicKey, verifyEd25519, sha256))).toBe(
-      'LEDGER_TX_KEY',
-    );
+    expect(codeOf(() => verifyTransaction(decoded, signerOf('other').publicKey, nativeBackend))).toBe('LEDGER_TX_KEY');
     const renamed = { ...decoded, keyId: keyIdOf(signerOf('other')) };
-    expect(codeOf(() => verifyTransaction(renamed, signer.publicKey, verifyEd25519, sha256))).toBe('LEDGER_TX_KEY');
+    expect(codeOf(() => verifyTransaction(renamed, signer.publicKey, nativeBackend))).toBe('LEDGER_TX_KEY');
     expect(keyIdOfPublicKey(signer.publicKey, sha256)).toBe(keyIdOf(signer));
   });
 
@@ -81,7 +79,7 @@ describe('a transaction', () => {
     const decoded = decodeTransaction(signTransaction(ballot, signer, sha256), sha256);
     const signature = decoded.signature.slice();
     signature[10] = (signature[10] ?? 0) ^ 1;
-    expect(codeOf(() => verifyTransaction({ ...decoded, signature }, signer.publicKey, verifyEd25519, sha256))).toBe(
+    expect(codeOf(() => verifyTransaction({ ...decoded, signature }, signer.publicKey, nativeBackend))).toBe(
       'LEDGER_TX_SIGNATURE',
     );
   });

@@ -65,7 +65,7 @@ afterAll(() => {
 const terminal = { env: { SSH_AUTH_SOCK: socket } } as unknown as Terminal;
 
 describe('an ssh-agent', () => {
-  test('lists its Ed25519 keys only', async () => {
+  test('lists no keys of other types', async () => {
     const keys = await agentKeys(socket);
     expect(keys.map(({ comment }) => comment)).toEqual(names);
     expect(keys.map(({ publicKey }) => publicKey)).toEqual(names.map((name) => signerOf(name).publicKey));
@@ -83,17 +83,17 @@ describe('an ssh-agent', () => {
       key.publicKey,
     );
     const message = Buffer.from('what is signed');
-    const made = await signedWith(key, (signer) => signer.sign(message));
+    const made = await signedWith(key, 'test', (signer) => signer.sign(message));
     expect(nativeBackend.verifyEd25519(key.publicKey, message, made)).toBe(true);
     await expect(signingKey(terminal, folder, '', { key: 'ssh-agent' })).rejects.toThrow(
-      '2 of the 2 Ed25519 keys match',
+      '2 of the 2 usable keys match',
     );
   });
 
   test('with a signature for other data is detected before anything is sent', async () => {
     const key = await signingKey(terminal, folder, '', { key: 'ssh-agent:bob of beta' });
     lies = true;
-    await expect(signedWith(key, (signer) => signer.sign(Buffer.from('m')))).rejects.toMatchObject({
+    await expect(signedWith(key, 'test', (signer) => signer.sign(Buffer.from('m')))).rejects.toMatchObject({
       code: 'CLI_AGENT',
     });
     lies = false;

@@ -54,7 +54,7 @@ test('a key in the agent of OpenSSH becomes a member, and votes', async () => {
   refused(made, 'v1', 'v2');
   expect((await world.run('approve', '2', '--yes')).out).toBe('proposal/2 voted\n');
   expect(made.chain.proposal(2).votes).toMatchObject([{ org: 'beta', member: 'zoe' }]);
-  expect((await world.run('keys', 'rotate', '--yes')).err).toContain('keys import');
+  expect((await world.run('keys', 'rotate', '--yes')).err).toContain('--ssh NEW.pub');
 });
 
 writeFileSync(at('fido.pub'), 'sk-ssh-ed25519@openssh.com AAAAGnNr token\n');
@@ -62,8 +62,8 @@ writeFileSync(at('cut.pub'), readFileSync(at('zoe.pub'), 'utf8').slice(0, 60));
 writeFileSync(at('two.pub'), readFileSync(at('zoe.pub'), 'utf8').repeat(2));
 
 test.each([
-  ['rsa.pub', 'only ssh-ed25519, not ssh-rsa'],
-  ['fido.pub', 'a FIDO key'],
+  ['rsa.pub', ', not ssh-rsa'],
+  ['fido.pub', 'damaged'],
   ['other', 'this is a private key'],
   ['cut.pub', 'damaged'],
   ['two.pub', 'must have one line'],
@@ -84,6 +84,6 @@ test.each([undefined, at('ended')])('without an agent, it says how to start one:
 
 test('a request that is too long for OpenSSH is named as such', async () => {
   const key = await signingKey(terminalOf(world), world.home, '', { key: at('other.pub') });
-  await expect(key.sign(new Uint8Array(200_000))).resolves.toHaveLength(64);
-  await expect(key.sign(new Uint8Array(300_000))).rejects.toThrow('at most 256 KiB');
+  await expect(key.sign(new Uint8Array(200_000), 'ed25519', '')).resolves.toHaveLength(64);
+  await expect(key.sign(new Uint8Array(300_000), 'ed25519', '')).rejects.toThrow('at most 256 KiB');
 });
