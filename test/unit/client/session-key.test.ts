@@ -16,7 +16,13 @@ const other = sshSigner(FIDO_P256, 'bob');
 const session = ({ chain = trust.chain, lifeMs = SESSION_LIFE_MS, by = token } = {}): Promise<Signer> =>
   sessionSigner(chain, ann.key, START_MS + lifeMs, async (message) => by.sign(message));
 const request = (signer: Signer, text = ''): Uint8Array =>
-  signRequest({ kind: 'canonicalize-request', cluster: CLUSTER, request: text }, trust.chain, { org: 'alpha' as OrgId, member: 'ann', signer }, START_MS, hashOf('node'));
+  signRequest(
+    { kind: 'canonicalize-request', cluster: CLUSTER, request: text },
+    trust.chain,
+    { org: 'alpha' as OrgId, member: 'ann', signer },
+    START_MS,
+    hashOf('node'),
+  );
 const open = (signer: Signer, members: readonly Member[] = [ann]) =>
   openRequest(request(signer), 'canonicalize-request', { ...trust, member: () => members[0] });
 
@@ -25,7 +31,9 @@ test('a session key signs requests until its member is frozen, removed, or has a
   expect(open(signer).member).toBe(ann);
   expect(() => open(signer, [{ ...ann, frozen: true }])).toThrow('is frozen');
   expect(() => open(signer, [])).toThrow('not a member');
-  expect(() => open({ ...signer, publicKey: other.publicKey }, [{ ...ann, key: other.publicKey }])).toThrow('not signed');
+  expect(() => open({ ...signer, publicKey: other.publicKey }, [{ ...ann, key: other.publicKey }])).toThrow(
+    'not signed',
+  );
 });
 
 test.each([
@@ -42,7 +50,9 @@ test('a node that saw a certificate can neither sign with it nor change its time
   const signer = await session({ lifeMs: 0 });
   expect(() => open({ ...signer, sign: () => signer.sign(new Uint8Array()) })).toThrow('not signed');
   const lastByteOfTime = 64 + 32 + 7;
-  expect(() => open({ ...signer, sign: (message) => signer.sign(message).with(lastByteOfTime, 1) })).toThrow('not signed');
+  expect(() => open({ ...signer, sign: (message) => signer.sign(message).with(lastByteOfTime, 1) })).toThrow(
+    'not signed',
+  );
 });
 
 test('a long request is checked before it is parsed, also with the longest certificate', async () => {
@@ -54,7 +64,12 @@ test('a long request is checked before it is parsed, also with the longest certi
 test('a session key signs no transaction', async () => {
   const chain = alone({ appVersion: 8 });
   const card = sshSigner('ssh-ed25519', 'ann of alpha');
-  const signer = await sessionSigner(chain.app.genesisHash, card.publicKey, START_MS + SESSION_LIFE_MS, async (message) => card.sign(message));
+  const signer = await sessionSigner(
+    chain.app.genesisHash,
+    card.publicKey,
+    START_MS + SESSION_LIFE_MS,
+    async (message) => card.sign(message),
+  );
   const tx = chain.sign(chain.ballot('alpha', 1), { ...signer, algorithm: 'sshsig' });
   expect(chain.app.checkTx(tx, chain.nowMs)).toMatchObject({ code: 'LEDGER_TX_SIGNATURE' });
 });

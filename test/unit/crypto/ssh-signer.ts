@@ -13,7 +13,11 @@ export const P256 = 'ecdsa-sha2-nistp256';
 const sha256 = (data: string | Uint8Array): Buffer => hash('sha256', data, 'buffer');
 
 /** Deterministic, with the secret of `signerOf(name)`. `cmd/keys/tokens.slow.test.ts` has the signatures of real OpenSSH. */
-export function sshSigner(type: SshKey['type'], name: string, { application = 'ssh:', flags = 1 } = {}): Signer & { readonly key: SshKey } {
+export function sshSigner(
+  type: SshKey['type'],
+  name: string,
+  { application = 'ssh:', flags = 1 } = {},
+): Signer & { readonly key: SshKey } {
   const secret = sha256(`seed of ${name}`);
   const isP256 = type.includes('nistp256');
   const point = isP256 ? ['nistp256', p256.getPublicKey(secret, false)] : [ed25519.getPublicKey(secret)];

@@ -19,7 +19,9 @@ describe.each(SSH_KEY_TYPES)('$type', ({ type }) => {
   const valid = signer.sign(message);
 
   test('a signature is valid for one message, and one type of its key', () => {
-    const fitting = SSH_KEY_TYPES.filter((other) => verifySshsig(sshSigner(other.type, 'ann').publicKey, message, valid));
+    const fitting = SSH_KEY_TYPES.filter((other) =>
+      verifySshsig(sshSigner(other.type, 'ann').publicKey, message, valid),
+    );
     expect(fitting).toMatchObject([{ type }]);
     expect(verifySshsig(signer.publicKey, utf8Encode('a claim'), valid)).toBe(false);
   });
@@ -30,7 +32,9 @@ describe.each(SSH_KEY_TYPES)('$type', ({ type }) => {
       ...Array.from(valid, (byte, at) => valid.with(at, byte ^ 4)),
       ...Array.from({ length: 2_000 }, () => mutate(random, valid, telling)),
     ];
-    expect(changed.filter((one) => !bytesEqual(one, valid) && verifySshsig(signer.publicKey, message, one))).toEqual([]);
+    expect(changed.filter((one) => !bytesEqual(one, valid) && verifySshsig(signer.publicKey, message, one))).toEqual(
+      [],
+    );
   });
 
   test('every key that the parser accepts is in its one encoding', () => {
@@ -46,7 +50,10 @@ describe.each(SSH_KEY_TYPES)('$type', ({ type }) => {
 test('the higher s of ECDSA is refused in an SSHSIG, and lowered in the answer of an agent', () => {
   const signer = sshSigner(P256, 'ann');
   const low = decodeSshsig(signer.key, signer.sign(message))!;
-  const [r, s] = [low.subarray(0, 32), fromHex((p256.Point.Fn.ORDER - BigInt(`0x${toHex(low.subarray(32))}`)).toString(16))];
+  const [r, s] = [
+    low.subarray(0, 32),
+    fromHex((p256.Point.Fn.ORDER - BigInt(`0x${toHex(low.subarray(32))}`)).toString(16)),
+  ];
   expect(verifySshsig(signer.publicKey, message, encodeSshsig(signer.key, concatBytes(r, s)))).toBe(false);
   expect(bareSignatureOf(signer.key, sshStrings(P256, sshStrings(r, s)))).toEqual(low);
 });
@@ -62,7 +69,12 @@ test('short scalars are written without padding, and the longest signature fits 
 
 test.each([FIDO_ED25519, FIDO_P256] as const)('%s must state user presence, with or without a PIN', (type) => {
   const signers = [0, 4, 1, 5].map((flags) => sshSigner(type, 'ann', { flags }));
-  expect(signers.map((one) => verifySshsig(one.publicKey, message, one.sign(message)))).toEqual([false, false, true, true]);
+  expect(signers.map((one) => verifySshsig(one.publicKey, message, one.sign(message)))).toEqual([
+    false,
+    false,
+    true,
+    true,
+  ]);
 });
 
 const edwards = sshSigner('ssh-ed25519', 'ann').key.point;
@@ -83,7 +95,9 @@ test.each([
 });
 
 test('a point and its negation are the same key material, and upper case is no key', () => {
-  const keys = [point, point.negate(), point.double()].map((one) => toHex(sshStrings(P256, 'nistp256', one.toBytes(false))));
+  const keys = [point, point.negate(), point.double()].map((one) =>
+    toHex(sshStrings(P256, 'nistp256', one.toBytes(false))),
+  );
   const materials = keys.map(keyMaterialOf);
   expect(materials.map((one) => materials.indexOf(one))).toEqual([0, 0, 2]);
   expect(sshKeyOf(keys[0]!.toUpperCase())).toBeUndefined();

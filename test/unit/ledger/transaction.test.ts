@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { nativeBackend } from '../../../src/crypto/index.ts';
 import {
   canonicalJson,
   encodeEnvelope,
@@ -20,7 +21,7 @@ import {
   verifyTransaction,
 } from '../../../src/ledger/index.ts';
 import type { Payload } from '../../../src/types/transaction.ts';
-import { attributes, hashOf, keyIdOf, mutation, payloads, sha256, signerOf, verifyEd25519 } from './fixtures.ts';
+import { attributes, hashOf, keyIdOf, mutation, payloads, sha256, signerOf } from './fixtures.ts';
 import { codeOf } from './refusal.ts';
 
 const signer = signerOf('alpha tx');

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -251,7 +250,7 @@ func checkSignature(tx any, keys []any) {
 	signature, kind, payload := list(tx, "signatures")[0], text(tx, "payloadType"), decoded(text(tx, "payload"))
 	message := fmt.Sprintf("DSSEv1 %d %s %d %s", len(kind), kind, len(payload), payload)
 	must(slices.ContainsFunc(keys, func(key any) bool {
-		return hex.EncodeToString(digest(unhex(key))) == text(signature, "keyid") && ed25519.Verify(unhex(key), []byte(message), decoded(text(signature, "sig")))
+		return hex.EncodeToString(digest(unhex(key))) == text(signature, "keyid") && isSigned(unhex(key), message, decoded(text(signature, "sig")))
 	}), "no key has signed a ballot")
 }
 

@@ -513,7 +513,7 @@ func (b *bundle) signer(e envelope, by signer, height int64, entries map[string]
 			continue
 		}
 		message := fmt.Sprintf("DSSEv1 %d %s %d %s", len(e.PayloadType), e.PayloadType, len(e.Payload), e.Payload)
-		if !ed25519.Verify(key, []byte(message), e.Signatures[0].Sig) {
+		if !isSigned(key, message, e.Signatures[0].Sig) {
 			return "", errors.New("statement.json: the signature is invalid")
 		}
 		return text, nil

@@ -5,10 +5,8 @@ go 1.26.0
 
 require (
 	github.com/secure-systems-lab/go-securesystemslib v0.11.1
+	golang.org/x/crypto v0.55.0
 	golang.org/x/mod v0.32.0
 )
 
-require (
-	golang.org/x/crypto v0.55.0 // indirect
-	golang.org/x/sys v0.47.0 // indirect
-)
+require golang.org/x/sys v0.47.0 // indirect

@@ -1,3 +1,4 @@
+import { SSH_KEY_TYPES } from '../../../../src/codec/ssh-key.ts';
 import { toBase64 } from '../../../../src/codec/index.ts';
 import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
 import type { ClusterId, Hash, Height, OrgId, Round } from '../../../../src/types/brand.ts';
@@ -7,12 +8,14 @@ import {
   newKey,
   removal,
   rotate,
+  rotationTo,
   votesRequired,
   withRoles,
 } from '../../../unit/modules/committee/member-keys.ts';
 import { descriptorOf, handover, of, rotation } from '../../../unit/modules/committee/set-changes.ts';
 import { ONE_OF_EACH, team, teamRemoval } from '../../../unit/modules/committee/teams.ts';
 import { CLUSTER, hashOf, signerOf, validatorOf } from '../../../unit/app/test-chain.ts';
+import { sshSigner } from '../../../unit/crypto/ssh-signer.ts';
 import { HOUR_MS, MINUTE_MS, node, person, policyFor, versionOf, type Recorder, type Scene } from '../recorder.ts';
 
 /** A new voting member of beta. */
@@ -50,6 +53,19 @@ function frozenKeys(chain: Recorder): void {
   chain.vote('beta', proposal, { member: name, sequence: 2 });
   chain.request(change, 'REFUSED');
   chain.decide(newKey(chain, 'beta', name, chain.fresh('key')));
+}
+
+function tokens(chain: Recorder): void {
+  for (const { type, isFido } of SSH_KEY_TYPES) {
+    const [name, secret] = [addMember(chain), chain.fresh('token')];
+    chain.send(rotationTo(chain, 'beta', name, sshSigner(type, secret)));
+    const { proposal } = chain.request(chain.change());
+    const ballot = chain.held(proposal).ballot('beta', proposal, { member: name });
+    const vote = (flags: number) => chain.block(chain.sign(ballot, sshSigner(type, secret, { flags }))).txs;
+    if (isFido) chain.must(vote(0).length, 0);
+    chain.must(vote(1)[0]?.result.code, 'OK');
+    chain.decide(removal(chain, 'beta', name));
+  }
 }
 
 function thresholds(chain: Recorder): void {
@@ -178,6 +194,7 @@ export const COMMITTEE: readonly Scene[] = [
   { name: 'validators', since: 1, play: validators },
   { name: 'equivocation', since: 1, play: equivocation },
   { name: 'frozen keys', since: 4, play: frozenKeys },
+  { name: 'tokens', since: 8, play: tokens },
   { name: 'votes of an organisation', since: 7, play: thresholds },
   { name: 'the scope of a gate', since: 8, play: gateScope },
   { name: 'teams and named approvers', since: 8, play: teams },

@@ -11,12 +11,21 @@ const FAILURE = Uint8Array.of(0, 0, 0, 1, 5);
 
 /** The agent of OpenSSH with a FIDO token in software, behind a proxy that counts signatures and, like a card, refuses long messages. */
 export async function startToken(folder: string) {
-  ensurePackages({ '/usr/bin/ssh-agent': 'openssh-client', '/usr/bin/gcc': 'gcc', '/usr/include/stdlib.h': 'libc6-dev', '/usr/include/openssl/evp.h': 'libssl-dev', '/usr/bin/jq': 'jq' });
+  ensurePackages({
+    '/usr/bin/ssh-agent': 'openssh-client',
+    '/usr/bin/gcc': 'gcc',
+    '/usr/include/stdlib.h': 'libc6-dev',
+    '/usr/include/openssl/evp.h': 'libssl-dev',
+    '/usr/bin/jq': 'jq',
+  });
   const at = (name: string): string => join(realpathSync(folder), name);
   const env = { SSH_AUTH_SOCK: at('agent'), SSH_SK_PROVIDER: at('token.so') };
   const source = join(import.meta.dirname, 'software-token.c');
   execFileSync('/usr/bin/gcc', ['-shared', '-fPIC', '-o', env.SSH_SK_PROVIDER, source, '-lcrypto']);
-  const agent = spawn('/usr/bin/ssh-agent', ['-D', '-a', env.SSH_AUTH_SOCK, '-P', env.SSH_SK_PROVIDER], { env: {}, stdio: ['ignore', 'pipe', 'ignore'] });
+  const agent = spawn('/usr/bin/ssh-agent', ['-D', '-a', env.SSH_AUTH_SOCK, '-P', env.SSH_SK_PROVIDER], {
+    env: {},
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
   let keys = 0;
   const token = {
     socket: at('card'),

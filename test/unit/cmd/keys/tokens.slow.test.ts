@@ -48,7 +48,15 @@ function scene(options: Parameters<typeof newChain>[0] = { appVersion: 8 }) {
   };
   const proposeZoe = async (file: string) => {
     await run('keys', 'import', 'zoe', '--org=beta', '--ssh', file);
-    return world.run('propose', 'member', '-f', at('chain/keys/zoe.descriptor.json'), '--yes', '--key', keyFile(world, 'ann of beta'));
+    return world.run(
+      'propose',
+      'member',
+      '-f',
+      at('chain/keys/zoe.descriptor.json'),
+      '--yes',
+      '--key',
+      keyFile(world, 'ann of beta'),
+    );
   };
   const addZoe = async (file: string): Promise<void> => {
     expect(await proposeZoe(file)).toMatchObject({ code: 0 });
@@ -74,10 +82,16 @@ describe.each(['ed25519', 'ecdsa', 'ed25519-sk', 'ecdsa-sk'])('an %s key that si
       const { out } = await run('verify', '--bundle', bundle, '--offline', '-o=json');
       const other = execFileSync(verifier(), [chain.app.genesisHash, bundle]).toString();
       const approval = bundle === at('change') && { approval: { approvers: ['beta/zoe', 'gamma/ann'] } };
-      for (const found of [out, other]) expect(JSON.parse(found), found).toMatchObject({ outcome: 'MATCH', ...approval });
+      for (const found of [out, other])
+        expect(JSON.parse(found), found).toMatchObject({ outcome: 'MATCH', ...approval });
     }
 
-    const byManual = () => spawnSync('sh', ['-ec', recipe], { cwd: world.home, env: { PATH: '/usr/bin', BUNDLE: 'ballot' }, encoding: 'utf8' });
+    const byManual = () =>
+      spawnSync('sh', ['-ec', recipe], {
+        cwd: world.home,
+        env: { PATH: '/usr/bin', BUNDLE: 'ballot' },
+        encoding: 'utf8',
+      });
     expect(byManual().stdout).toContain('Good "kubectl-chain" signature');
     const statement = at('ballot/statement.json');
     writeFileSync(statement, readFileSync(statement, 'utf8').replace('.ballot.', '.ballet.'));
@@ -100,13 +114,18 @@ describe.each(['ed25519', 'ecdsa', 'ed25519-sk', 'ecdsa-sk'])('an %s key that si
     world.kubectl = (args) => {
       asked.push(readTicketRequest(args[args.indexOf('configmap') + 1] ?? ''));
       const reply = ticketReply({ org: 'alpha' as OrgId, timeMs: chain.nowMs, word: 'has', text: '1.1' });
-      return { code: 0, stdout: new Uint8Array(), stderr: reply };
+      return { code: 0, stdout: new Uint8Array(), stderr: `Warning: ${reply}\n` };
     };
     await run('breakglass', 'use', '--yes');
     world.kubectl = kubectl;
     const attestation = { ...fix(), keyId: chain.app.clusterKeyId(CLUSTER)!, admissionUid: 'review' };
     const record = (more: object): string =>
-      chain.verdict({ kind: 'mutation', node: 'alpha' as ValidatorId, attestation, ticket: { ...(asked[1] as TicketUse), ...more } });
+      chain.verdict({
+        kind: 'mutation',
+        node: 'alpha' as ValidatorId,
+        attestation,
+        ticket: { ...(asked[1] as TicketUse), ...more },
+      });
     expect([record({ number: 2 }), record({})]).toEqual(['GOVERNANCE_TICKET', 'ADMITTED GOVERNANCE_BREAK_GLASS']);
 
     await run('propose', 'member', '--delete', 'alpha/eve', '--yes');

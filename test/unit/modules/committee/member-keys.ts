@@ -1,3 +1,4 @@
+import type { Signer } from '../../../../src/ports/crypto.ts';
 import { toBase64 } from '../../../../src/codec/index.ts';
 import { rotationBytes } from '../../../../src/modules/committee/key-rotation.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
@@ -20,12 +21,16 @@ export function verdict(chain: TestChain, payload: Parameters<TestChain['sign']>
 export const freeze = (chain: TestChain, org: string, who: string, by = who, key = `${by} of ${org}`): string =>
   verdict(chain, { kind: 'key-freeze', org: org as OrgId, member: by, who, key: signerOf(key).publicKey }, key);
 
+/** With the proof of the next key; the current one has yet to sign it. */
+export function rotationTo(chain: TestChain, org: string, name: string, next: Signer) {
+  const [from, to] = [memberOf(chain, org, name).key, next.publicKey];
+  const bytes = rotationBytes({ chain: chain.app.genesisHash, owner: `${org}/${name}`, purpose: 'member', from, to });
+  return { kind: 'member-key' as const, org: org as OrgId, member: name, to, proof: toBase64(next.sign(bytes)) };
+}
+
 export function rotate(chain: TestChain, org: string, name: string, next: string): string {
   const { key: from } = memberOf(chain, org, name);
-  const { publicKey: to } = signerOf(next);
-  const owner = `${org}/${name}`;
-  const bytes = rotationBytes({ chain: chain.app.genesisHash, owner, purpose: 'member', from, to });
-  const payload = { kind: 'member-key' as const, org: org as OrgId, member: name, to, proof: toBase64(signerOf(next).sign(bytes)) }; // prettier-ignore
+  const payload = rotationTo(chain, org, name, signerOf(next));
   const result = chain.block(chain.sign(payload, signerByKey(from))).txs[0]?.result;
   return result === undefined ? 'DROPPED' : `${result.decision} ${result.code}`;
 }

@@ -15,17 +15,35 @@ import { decide } from './set-changes.ts';
 
 const token = sshSigner(FIDO_P256, 'zoe');
 const memberWith = ({ publicKey: key }: Signer, i = 0): Member => ({ name: `zoe-${i}`, key, roles: ['member'] });
-const put = (signer: Signer, i = 0): ConfigChange => ({ type: 'member-put', org: 'beta' as OrgId, member: memberWith(signer, i), replaces: null });
+const put = (signer: Signer, i = 0): ConfigChange => ({
+  type: 'member-put',
+  org: 'beta' as OrgId,
+  member: memberWith(signer, i),
+  replaces: null,
+});
 const INVALID = 'REFUSED GOVERNANCE_CONFIG_INVALID';
 
-function joining(signers: readonly Signer[], validator = validatorOf('epsilon'), by = keysOf(validator).map(signerByKey)): ConfigChange {
-  const content = { org: validator.org, validator, votesRequired: 1, members: signers.map(memberWith), apiCa: '', webhookCa: '' };
+function joining(
+  signers: readonly Signer[],
+  validator = validatorOf('epsilon'),
+  by = keysOf(validator).map(signerByKey),
+): ConfigChange {
+  const content = {
+    org: validator.org,
+    validator,
+    votesRequired: 1,
+    members: signers.map(memberWith),
+    apiCa: '',
+    webhookCa: '',
+  };
   return { type: 'validator-join', descriptor: utf8Decode(signDescriptor(content, by, sha256)), replaces: null };
 }
 
 function checkGenesis(appVersion: number, ...signers: readonly Signer[]): void {
   const genesis = genesisOf({ appVersion });
-  const orgs = genesis.orgs.map((org, i) => (i > 0 ? org : { ...org, members: [...org.members, ...signers.map(memberWith)] }));
+  const orgs = genesis.orgs.map((org, i) =>
+    i > 0 ? org : { ...org, members: [...org.members, ...signers.map(memberWith)] },
+  );
   validateGenesis({ ...genesis, orgs }, (key) => nativeBackend.isRegistrableKey(key));
 }
 
@@ -37,7 +55,12 @@ describe('P9: rules 7', () => {
       chain.sign(chain.ballot('beta', 1), sshSigner('ssh-ed25519', 'ann of beta')),
       chain.sign({ ...rotationTo(chain, 'beta', 'ann', signerOf('next')), to: token.publicKey }),
       chain.sign(rotationTo(chain, 'beta', 'ann', sshSigner('ssh-ed25519', 'next'))),
-      chain.sign({ kind: 'mutation', node: 'alpha' as ValidatorId, attestation, ticket: use(chain, { signature: '0'.repeat(138) }) }),
+      chain.sign({
+        kind: 'mutation',
+        node: 'alpha' as ValidatorId,
+        attestation,
+        ticket: use(chain, { signature: '0'.repeat(138) }),
+      }),
     ];
     for (const tx of txs) expect(chain.app.checkTx(tx, chain.nowMs)).toMatchObject({ code: 'LEDGER_RULES' });
     expect(chain.block(...txs).txs).toEqual([]);
@@ -79,7 +102,12 @@ test('a frozen key does not come back as a FIDO key', () => {
 
 test('nodes have only plain Ed25519 keys and signatures', () => {
   const chain = alone({ appVersion: 8 });
-  const payload = { kind: 'cluster-key', node: 'alpha' as ValidatorId, cluster: CLUSTER, keyId: hashOf('key') } as const;
+  const payload = {
+    kind: 'cluster-key',
+    node: 'alpha' as ValidatorId,
+    cluster: CLUSTER,
+    keyId: hashOf('key'),
+  } as const;
   const signer = sshSigner('ssh-ed25519', 'alpha tx');
   expect(() => chain.sign(payload, signer)).toThrow('alg');
   expect(() => chain.sign(payload, { ...signer, algorithm: 'ed25519' })).toThrow('sig of the signature is malformed');
