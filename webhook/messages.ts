@@ -157,8 +157,8 @@ export function admittedAnswer(
 /** Warnings of the policies in mode warn. */
 export function warningsOf(attributes: ChangeAttributes, warnedBy: readonly Warned[]): readonly string[] {
   return warnedBy.map(
-    ({ policy, approvals }) =>
-      `kubectl-chain: policy ${policy} is in mode warn; if enforced, it would refuse ${changeTitle(attributes)} without ${plural(approvals, 'approval')}`,
+    ({ policy, approvals, approvers }) =>
+      `kubectl-chain: policy ${policy} is in mode warn; if enforced, it would refuse ${changeTitle(attributes)} without ${plural(approvals, 'approval')}${approvers === undefined ? '' : ` (${approvers})`}`,
   );
 }
 

@@ -12,6 +12,7 @@ import type { StateTree } from '../ledger/state/state-tree.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import type { TxCache } from './tx-cache.ts';
 import { changeTitle } from '../codec/change-title.ts';
+import { approversText, fewestApprovals } from '../governance/approvers.ts';
 import { matchedPolicies, warningPolicies } from '../governance/match.ts';
 import { progressOf } from '../governance/progress/progress.ts';
 import { countRequirement, isAsked } from '../governance/tally.ts';
@@ -87,7 +88,8 @@ export function createReader(
     warnedBy: (attributes) =>
       warningPolicies(readPolicies(docs()), attributes).map(({ name, spec }) => ({
         policy: name,
-        approvals: spec.require.approvals,
+        approvals: fewestApprovals(spec.require),
+        ...(spec.require.approvers && { approvers: approversText(spec.require.approvers) }),
       })),
     refusedOpenProposal: (change) => {
       const found = status(change);
@@ -216,7 +218,7 @@ function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: 
   return {
     kind: 'needs-votes',
     policies: matched.map((policy) => policy.name),
-    approvals: Math.max(...matched.map((policy) => policy.spec.require.approvals)),
+    approvals: Math.max(...matched.map((policy) => fewestApprovals(policy.spec.require))),
     proposal: status.kind === 'pending' || status.kind === 'rejected' ? status.proposal : null,
   };
 }

@@ -55,6 +55,10 @@ export function countApprovers(
 export const seatsOf = (groups: readonly ApproverGroup[] = []): number =>
   groups.reduce((sum, { count }) => sum + count, 0);
 
+/** One ballot can count for a group and for its organisation. */
+export const fewestApprovals = ({ approvals, approvers }: Pick<Requirement, 'approvals' | 'approvers'>): number =>
+  Math.max(approvals, seatsOf(approvers));
+
 /** Whether all approvals that meet `asked` also meet `required`, whoever is in the teams. */
 export function impliesApprovers(
   asked: readonly ApproverGroup[] = [],

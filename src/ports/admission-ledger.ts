@@ -94,6 +94,8 @@ export type Evaluation =
 export interface Warned {
   readonly policy: string;
   readonly approvals: number;
+  /** Whom it names, in words. */
+  readonly approvers?: string;
 }
 
 /** The ledger, as the webhook uses it. */

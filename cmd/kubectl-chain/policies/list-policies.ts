@@ -13,7 +13,7 @@ import { isTable, printList, printOne, withoutKind, type View } from '../output/
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { baselineStatus } from './baseline-notes.ts';
-import { seatsOf } from '../../../src/governance/approvers.ts';
+import { fewestApprovals } from '../../../src/governance/approvers.ts';
 import { namesIn } from '../../../src/governance/teams/roster.ts';
 
 interface PolicyJson {
@@ -30,7 +30,7 @@ const policyView: View<PolicyJson> = {
   name: ({ name }) => `policy/${name}`,
   columns: [
     { header: 'NAME', cell: ({ name }) => name },
-    { header: 'APPROVALS', cell: ({ spec }) => String(spec.require.approvals || seatsOf(spec.require.approvers)) },
+    { header: 'APPROVALS', cell: ({ spec }) => String(fewestApprovals(spec.require)) },
     {
       header: 'REQUIRED',
       cell: ({ spec }) => [...spec.require.requiredOrgs, ...(spec.require.approvers ?? []).map(groupCell)].join(','),

@@ -5,6 +5,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { warningsOf } from '../../../../webhook/messages.ts';
 import { alone, changeOf, genesisOf, hashOf, sha256, signerOf } from '../../app/test-chain.ts';
 import { decisionOf, leading, SPEC } from '../admission/results/results.ts';
 import { decideByAll, freeze, newKey, removal, withRoles } from '../committee/member-keys.ts';
@@ -117,6 +118,23 @@ describe('P1 named approvers', () => {
     expect(decisionOf(chain, created('a'))).toBe('ADMITTED');
     expect(decide(requiring(chain, { approvers }))).toBe('EXECUTED');
     expect(decisionOf(chain, created('b'))).toBe(decision);
+  });
+
+  test('are counted in the warnings of a dry run, and of a policy that only warns', () => {
+    const { chain, decide } = scene();
+    decide({ type: 'policy-put', name: 'trial', spec: { ...SPEC, require: ONE_OF_EACH, mode: 'warn' }, replaces: null });
+    expect(chain.app.evaluate(change)).toMatchObject({ approvals: 2 });
+    expect(warningsOf(change.attributes, chain.app.warnedBy(change.attributes))[0]).toContain('without 2 approvals (1 of team database and 1 of team security)');
+  });
+
+  test('of a second policy join a proposal that gathers refusals', () => {
+    const genesis = genesisOf({ appVersion: 8, policies: [{ name: 'production', spec: SPEC }] });
+    const { chain, decide, held, votes } = scene({ approvals: 1 }, TEAMS, genesis);
+    decide({ type: 'policy-put', name: 'tables', spec: { ...SPEC, match: [{ names: ['db'] }], require: ONE_OF_EACH }, replaces: null });
+    const [id, joined] = ['web', 'db'].map((name) => chain.review(leading({ to: name }, { name })).result.proposal!);
+    expect(joined).toBe(id);
+    chain.claim('alpha', held(id!));
+    expect(votes(id!, 'beta/bob', 'gamma/bob')).toEqual(['OPEN', 'APPROVED']);
   });
 
   test('P9 do not exist under rules 7', () => {
