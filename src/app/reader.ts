@@ -13,6 +13,8 @@ import type { DecodedTransaction } from '../ledger/transaction.ts';
 import type { TxCache } from './tx-cache.ts';
 import { changeTitle } from '../codec/change-title.ts';
 import { approversText, fewestApprovals } from '../governance/approvers.ts';
+import { voters } from '../governance/electors.ts';
+import type { PolicySpec } from '../governance/policy.ts';
 import { matchedPolicies, warningPolicies } from '../governance/match.ts';
 import { progressOf } from '../governance/progress/progress.ts';
 import { countRequirement, isAsked } from '../governance/tally.ts';
@@ -22,7 +24,7 @@ import { gatheredDetails } from '../modules/admission/gathering.ts';
 import { decodeLeaf } from '../ledger/leaf.ts';
 import { breakGlassOf } from '../modules/emergency/break-glass.ts';
 import { brakesOf } from '../modules/emergency/brake.ts';
-import { clusterRecord, organisation, readPolicies } from '../machine/active-config.ts';
+import { clusterRecord, organisation, organisations, readPolicies } from '../machine/active-config.ts';
 import type { DocumentReader } from '../machine/documents.ts';
 import { dueList } from '../machine/due.ts';
 import { epochOf } from '../modules/receipts/epoch.ts';
@@ -88,7 +90,7 @@ export function createReader(
     warnedBy: (attributes) =>
       warningPolicies(readPolicies(docs()), attributes).map(({ name, spec }) => ({
         policy: name,
-        approvals: fewestApprovals(spec.require),
+        approvals: approvalsNeeded(docs(), spec),
         ...(spec.require.approvers && { approvers: approversText(spec.require.approvers) }),
       })),
     refusedOpenProposal: (change) => {
@@ -206,6 +208,14 @@ function askedSince(docs: DocumentReader, proposals: readonly Proposal[], org: O
   return found === undefined ? null : (found.deadlineVotingMs as number) - found.votingMs;
 }
 
+/** As in the progress of a vote, the approval of the only organisation is counted in people. */
+function approvalsNeeded(docs: DocumentReader, { require }: PolicySpec): number {
+  const [sole, other] = organisations(docs);
+  if (sole === undefined || other !== undefined || require.approvals === 0) return fewestApprovals(require);
+  const eligible = voters(sole).length - (require.excludeAuthor === 'person' ? 1 : 0);
+  return Math.max(fewestApprovals(require), Math.min(sole.votesRequired, eligible));
+}
+
 function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: Permission): Evaluation {
   if (status.kind === 'unmatched') return { kind: 'unmatched' };
   if (status.kind === 'valid-result')
@@ -218,7 +228,7 @@ function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: 
   return {
     kind: 'needs-votes',
     policies: matched.map((policy) => policy.name),
-    approvals: Math.max(...matched.map((policy) => fewestApprovals(policy.spec.require))),
+    approvals: Math.max(...matched.map((policy) => approvalsNeeded(docs, policy.spec))),
     proposal: status.kind === 'pending' || status.kind === 'rejected' ? status.proposal : null,
   };
 }

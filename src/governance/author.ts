@@ -129,13 +129,21 @@ export function isBallotExcluded(proposal: Authored, requirement: Requirement, v
 }
 
 /** Unlike `exclusionOf`, this never lets an author approve: with a sole elector, `org` excludes the person. */
+export function approverExclusionOf(
+  { electors }: Pick<Proposal, 'electors'>,
+  { excludeAuthor }: Pick<Requirement, 'excludeAuthor'>,
+): Requirement['excludeAuthor'] {
+  return excludeAuthor === 'org' && electors.length === 1 ? 'person' : excludeAuthor;
+}
+
 export function isApproverExcluded(
   proposal: Pick<Proposal, 'requester' | 'claims' | 'electors'>,
-  { excludeAuthor }: Pick<Requirement, 'excludeAuthor'>,
+  requirement: Pick<Requirement, 'excludeAuthor'>,
   person: Person,
 ): boolean {
-  if (excludeAuthor === 'org' && proposal.electors.length > 1) return authorOrgs(proposal).has(person.org);
-  return excludeAuthor !== 'none' && isAuthor(proposal, person);
+  const exclusion = approverExclusionOf(proposal, requirement);
+  if (exclusion === 'org') return authorOrgs(proposal).has(person.org);
+  return exclusion === 'person' && isAuthor(proposal, person);
 }
 
 /** Whether the requirement names this member, directly or by a team, and does not exclude it. */

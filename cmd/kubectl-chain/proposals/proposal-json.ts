@@ -1,6 +1,12 @@
 import { boundDigest } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { awaitsClaim, exclusionOf, isSamePerson, signedAuthors } from '../../../src/governance/author.ts';
+import {
+  awaitsClaim,
+  approverExclusionOf,
+  exclusionOf,
+  isSamePerson,
+  signedAuthors,
+} from '../../../src/governance/author.ts';
 import { awaitedPeople, progressOf } from '../../../src/governance/progress/progress.ts';
 import { progressText } from '../../../src/governance/progress/text.ts';
 import { strictest } from '../../../src/governance/requirement.ts';
@@ -169,7 +175,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     policy: requirements.map(({ policy }) => policy).join(','),
     requirements: counts.map(({ requirement, count, progress }) => ({
       ...requirement,
-      excluded: exclusionOf(proposal, requirement),
+      excluded: (requirement.approvers ? approverExclusionOf : exclusionOf)(proposal, requirement),
       missingOrgs: count.missingOrgs,
       approvedBy: count.approvedBy,
       met: count.met,

@@ -1,3 +1,5 @@
+import { approversText } from '../../../src/governance/approvers.ts';
+import { idOf } from '../../../src/governance/teams/roster.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { exactDuration, humanDuration } from '../output/age.ts';
 import { commentsText } from './comments.ts';
@@ -142,6 +144,7 @@ export function changeReview(terminal: Terminal, title: string, diff: readonly s
 function requirementText(
   {
     policy,
+    approvers,
     requiredOrgs,
     veto,
     excludeAuthor,
@@ -155,13 +158,22 @@ function requirementText(
   }: ProposalJson['requirements'][number],
   isSole: boolean,
 ): string {
-  const approving = isSole ? progress.orgs.flatMap(({ approved }) => approved.map(({ member }) => member)) : approvedBy;
+  const ofOrgs = isSole ? progress.orgs.flatMap(({ approved }) => approved.map(({ member }) => member)) : approvedBy;
+  // The groups of named approvers come before those of required organisations.
+  const seated = progress.groups.slice(0, approvers?.length ?? 0).flatMap(({ approved }) => approved);
+  const approving = [...new Set([...ofOrgs, ...seated.map((person) => (isSole ? person.member : idOf(person)))])];
+  const needs = [
+    ...(progress.needed > 0 ? [`${progress.needed} approvals`] : []),
+    ...(approvers ? [approversText(approvers)] : []),
+  ];
   const parts = [
-    `${policy}: ${progress.needed} approvals`,
+    `${policy}: ${needs.join(' and ')}`,
     ...(requiredOrgs.length > 0 ? [`required ${requiredOrgs.join(', ')}`] : []),
     ...(veto.length > 0 ? [`veto ${veto.join(', ')}`] : []),
     ...(excluded === 'none' ? [] : [`without the author's ${excluded === 'org' ? 'organisation' : 'own ballot'}`]),
-    ...(excluded === excludeAuthor ? [] : ['the author may vote: there is only one organisation']),
+    ...(excluded === excludeAuthor || excluded !== 'none'
+      ? []
+      : ['the author may vote: there is only one organisation']),
     ...(signedAuthor === true ? ['the author must sign'] : []),
     ...(excludedOrgs.length > 0 ? [`without ${excludedOrgs.join(', ')}`] : []),
     `approved by ${approving.join(', ') || 'nobody'}${met ? ', met' : ''}`,

@@ -177,8 +177,9 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
       expect(await proven(leaf)).toMatchObject(outcome('APPROVED_THEN'));
       stored(leaf);
       expect((await verified(await exported('--since=1h'))).outcome).toBe('MATCH');
-      const { out } = await world.run('report', '--since=1h', '-o=json', '--key', keyFile(world, 'ann of alpha'));
-      expect(out).toMatch(/"member": ?"beta\/bob"/);
+      const { out } = await world.run('report', '--since=1h', '-A', '-o=jsonl');
+      expect(out).toContain('"member":"beta/bob"');
+      expect((await world.run('report', '-A', '-o=html')).out).toContain('Team database: beta/ann, delta/bob.');
       expect(out).toContain('delta/bob joins team database, and so approves for policy production');
       const folder = await exported(leaf, '--approvals');
       edit(join(folder, `approvals/proposal-${id}.json`), ({ policies }) => policies[0]!.spec.require.approvers?.pop());

@@ -158,3 +158,13 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
     'propose upgrade',
   );
 });
+
+test('the review of a change names its approvers, and never says that the author may vote', async () => {
+  const approvers = [{ members: ['alpha/ann', 'alpha/bob'] }];
+  const made = committee({ approvals: 0, approvers, excludeAuthor: 'org' }, { orgs: ['alpha'], appVersion: 8 });
+  made.chain.review(refusedChange(made));
+  made.chain.vote('alpha', 1, { member: 'bob' });
+  expect(await made.shown()).toContain(
+    "production: 1 of alpha/ann or alpha/bob; without the author's own ballot; the author must sign; approved by bob",
+  );
+});

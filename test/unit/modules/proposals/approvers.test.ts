@@ -122,15 +122,34 @@ describe('P1 named approvers', () => {
 
   test('are counted in the warnings of a dry run, and of a policy that only warns', () => {
     const { chain, decide } = scene();
-    decide({ type: 'policy-put', name: 'trial', spec: { ...SPEC, require: ONE_OF_EACH, mode: 'warn' }, replaces: null });
+    decide({
+      type: 'policy-put',
+      name: 'trial',
+      spec: { ...SPEC, require: ONE_OF_EACH, mode: 'warn' },
+      replaces: null,
+    });
     expect(chain.app.evaluate(change)).toMatchObject({ approvals: 2 });
-    expect(warningsOf(change.attributes, chain.app.warnedBy(change.attributes))[0]).toContain('without 2 approvals (1 of team database and 1 of team security)');
+    expect(warningsOf(change.attributes, chain.app.warnedBy(change.attributes))[0]).toContain(
+      'without 2 approvals (1 of team database and 1 of team security)',
+    );
+  });
+
+  test('a dry run in one company counts its people', () => {
+    const policies = [{ name: 'production', spec: { ...SPEC, require: { approvals: 1 } } }];
+    expect(alone({ appVersion: 8, orgs: ['alpha'], votesRequired: 2, policies }).app.evaluate(change)).toMatchObject({
+      approvals: 2,
+    });
   });
 
   test('of a second policy join a proposal that gathers refusals', () => {
     const genesis = genesisOf({ appVersion: 8, policies: [{ name: 'production', spec: SPEC }] });
     const { chain, decide, held, votes } = scene({ approvals: 1 }, TEAMS, genesis);
-    decide({ type: 'policy-put', name: 'tables', spec: { ...SPEC, match: [{ names: ['db'] }], require: ONE_OF_EACH }, replaces: null });
+    decide({
+      type: 'policy-put',
+      name: 'tables',
+      spec: { ...SPEC, match: [{ names: ['db'] }], require: ONE_OF_EACH },
+      replaces: null,
+    });
     const [id, joined] = ['web', 'db'].map((name) => chain.review(leading({ to: name }, { name })).result.proposal!);
     expect(joined).toBe(id);
     chain.claim('alpha', held(id!));
