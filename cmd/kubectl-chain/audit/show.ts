@@ -32,7 +32,7 @@ import { authorLine, proposalReview } from '../proposals/proposal-review.ts';
 import { proposalView } from '../proposals/proposal-view.ts';
 import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from '../proposals/proposal.ts';
 import { baseWarnings, checkedBases } from '../proposals/stated-base.ts';
-import { highlightsOf, summaryText } from '../proposals/summary/summary.ts';
+import { proposalHighlights, proposalSummary } from '../proposals/summary/summary.ts';
 import { diffOrReason, fetchBody } from '../records/bodies.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../records/record-reference.ts';
 import {
@@ -143,17 +143,10 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const attested = loaded.details === undefined ? [] : changesOf(loaded.details, nativeBackend.sha256);
   const identity = attested.length === 0 ? undefined : await identityIfAny(session, options);
   const read = await mapConcurrently(attested, bodiesAtOnce, (change) => diffOrReason(session, identity, change, id));
-  const bases =
-    identity === undefined
-      ? []
-      : await checkedBases(
-          session,
-          identity,
-          loaded,
-          read.map(({ body }) => body),
-        );
+  const bodies = read.map(({ body }) => body);
+  const bases = identity === undefined ? [] : await checkedBases(session, identity, loaded, bodies);
   const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
-  const highlights = read.map(({ body }, i) => (body === undefined ? null : highlightsOf(body, bases[i])));
+  const highlights = proposalHighlights(described, bodies, bases);
   const appliedBy = await otherAppliers(session, loaded, attested);
   if (!isTable(options)) {
     const changes = described.changes.map((change, i) => ({
@@ -171,13 +164,10 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const changes = described.changes.map((change, i) =>
     appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
   );
-  const summary = summaryText(
-    highlights.flatMap((one) => one ?? []),
-    isFull,
-  );
+  const summary = proposalSummary(described, highlights, bases, isFull);
   const review = proposalReview(terminal, { ...described, changes }, folded.diffs, summary);
   await printPaged(terminal, options, 'stdout', review);
-  terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(read.map(({ body }) => body)));
+  terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(bodies));
   terminal.stderr(outdatedNote(await outdatedChanges(session.reader, loaded, bases)));
   if (loaded.proposal.kind === 'change' && loaded.details === undefined)
     terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');

@@ -81,7 +81,7 @@ export async function changesToVoteOn(
         request,
         change: { ...change, binding: bindingOf(matched, attributes, change.digest.result !== undefined) },
         diff: renderDiff(body),
-        highlights: highlightsOf(body),
+        highlights: highlightsOf(attributes, body),
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
         remarks: [

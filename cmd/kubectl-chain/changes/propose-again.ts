@@ -108,7 +108,7 @@ async function governed(
     return {
       change: { ...change, binding: bindingOf(matched, attributes, digest.result !== undefined) },
       diff: renderDiff(body),
-      highlights: highlightsOf(body),
+      highlights: highlightsOf(attributes, body),
       policies: matched.map((policy) => policy.digest),
       isRecreated: otherRecreationStep(steps, attributes) >= 0,
       remarks: [],

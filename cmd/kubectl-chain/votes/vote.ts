@@ -23,7 +23,7 @@ import { describeProposal } from '../proposals/proposal-json.ts';
 import { proposalReview } from '../proposals/proposal-review.ts';
 import { checkedTerms, loadProposal, proposalNumber, type LoadedProposal } from '../proposals/proposal.ts';
 import { baseWarnings, checkedBases, type CheckedBase } from '../proposals/stated-base.ts';
-import { highlightsOf, summaryText } from '../proposals/summary/summary.ts';
+import { proposalHighlights, proposalSummary } from '../proposals/summary/summary.ts';
 import { allBodies } from '../records/bodies.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
@@ -235,9 +235,9 @@ async function reviewFor(
       bodies.map((body, i) => [...renderDiff(body), ...(bases[i]?.lines ?? [])]),
       isFull,
     );
-    const highlights = bodies.flatMap((body, i) => highlightsOf(body, bases[i]));
+    const summary = proposalSummary(described, proposalHighlights(described, bodies, bases), bases, isFull);
     return {
-      text: `${proposalReview(terminal, described, diffs, summaryText(highlights, isFull))}\n`,
+      text: `${proposalReview(terminal, described, diffs, summary)}\n`,
       note: note + baseWarnings(loaded, bases) + contentWarningText(bodies),
       bases,
     };

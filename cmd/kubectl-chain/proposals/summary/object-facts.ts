@@ -9,8 +9,6 @@ type FactsOf = (object: JsonObject) => Fact[];
 const valuesAt = (value: Json | undefined, path: string): string[] =>
   leavesOf(value).flatMap(([found, text]) => (found === path ? [text] : []));
 
-const safeguard = (fact: Fact): Fact => ({ ...fact, isSafeguard: true });
-
 /** Any change of `field` counts; the line names the values at `path` in it, or else `otherwise`. */
 const wholeField =
   (topic: Topic, subject: string, path: string, otherwise: string, field = 'spec'): FactsOf =>
@@ -22,7 +20,9 @@ const wholeField =
 const roleFacts: FactsOf = (role) => [
   ...listAt(role, 'rules').flatMap((rule) => {
     const listed = (field: string, prefix = ''): string => {
-      const values = valuesAt(rule, field).join(',');
+      const values = valuesAt(rule, field)
+        .map((value) => value || 'core')
+        .join(',');
       return values && prefix + values;
     };
     const target = listed('resources') + listed('nonResourceURLs') + listed('apiGroups', ' of ');
@@ -45,48 +45,68 @@ const bindingFacts: FactsOf = (binding) => {
 const serviceFacts: FactsOf = ({ spec, metadata }) => {
   const type = textAt(spec, 'type');
   const ports = valuesAt(spec, 'ports.port');
+  const sources = valuesAt(spec, 'loadBalancerSourceRanges').join(', ') || 'anywhere';
   // The selector chooses what is exposed, and annotations decide whether a cloud's load balancer is internal.
-  const details = [at(spec, 'selector'), at(spec, 'loadBalancerSourceRanges'), at(metadata, 'annotations')].map(
-    (part) => part ?? null,
-  );
+  const details = [at(spec, 'selector'), at(metadata, 'annotations')].map((part) => part ?? null);
   const exposed = [
-    ...(type === 'NodePort' || type === 'LoadBalancer' ? factIfSet('exposure', `${type} for ports`, ports) : []),
+    ...(type === 'NodePort' || type === 'LoadBalancer'
+      ? factIfSet('exposure', `${type} from ${sources} to ports`, ports)
+      : []),
     ...factIfSet('exposure', 'externalIPs', at(spec, 'externalIPs')),
   ];
   return [
     ...exposed.map((fact) => ({ ...fact, details: [...details, ports, valuesAt(spec, 'ports.targetPort')] })),
     ...factIfSet('exposure', 'externalName', at(spec, 'externalName')),
-    ...factIfSet('exposure', 'loadBalancerSourceRanges', at(spec, 'loadBalancerSourceRanges')).map(safeguard),
   ];
 };
 
-const namespaceFacts: FactsOf = ({ metadata }) =>
-  factIfSet('privilege', 'Pod Security level', at(metadata, 'labels', 'pod-security.kubernetes.io/enforce')).map(
-    (fact) => (fact.value === 'privileged' ? fact : safeguard(fact)),
-  );
+const namespaceFacts: FactsOf = ({ metadata }) => {
+  const level = textAt(metadata, 'labels', 'pod-security.kubernetes.io/enforce');
+  const levels = level === 'restricted' ? [level, 'baseline'] : [level];
+  const facts = levels.flatMap((met) => factIfSet('privilege', 'Pod Security level', met));
+  return facts.map((fact) => ({ ...fact, isSafeguard: level !== 'privileged' }));
+};
+
+const ingressFacts: FactsOf = ({ spec = null }) => {
+  const routes = [...listAt(spec, 'rules'), ...(at(spec, 'defaultBackend') ? [null] : [])];
+  const hosts = new Set(routes.map((rule) => textAt(rule, 'host') || 'every host'));
+  return factIfSet('exposure', 'sets routes for', [...hosts]).map((fact) => ({ ...fact, details: spec }));
+};
 
 const routeFacts = wholeField('exposure', 'sets routes for', 'hostnames', 'every host');
 
-/** By kind alone: a custom kind of the same name, such as Calico's NetworkPolicy or Istio's Gateway, usually has the same job. */
-const BY_KIND = new Map<string, FactsOf>([
-  ['Role', roleFacts],
-  ['ClusterRole', roleFacts],
-  ['RoleBinding', bindingFacts],
-  ['ClusterRoleBinding', bindingFacts],
-  ['Namespace', namespaceFacts],
-  ['PersistentVolume', ({ spec }) => factIfSet('privilege', 'hostPath', at(spec, 'hostPath', 'path'))],
-  ['MutatingWebhookConfiguration', wholeField('privilege', 'may rewrite', 'rules.resources', 'nothing', 'webhooks')],
-  ['Service', serviceFacts],
-  ['Ingress', wholeField('exposure', 'sets routes for', 'rules.host', 'every host')],
-  ['Route', wholeField('exposure', 'sets routes for', 'host', 'a generated host')],
-  ['Gateway', wholeField('exposure', 'sets listeners on', 'listeners.port', 'its ports')],
-  ['NetworkPolicy', wholeField('exposure', 'sets the allowed traffic', 'policyTypes', 'see its rules')],
-  ...['HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'UDPRoute'].map((kind) => [kind, routeFacts] as const),
+/** Without the group: a custom resource of the same name, such as Calico's NetworkPolicy or Istio's Gateway, usually has the same job. */
+const BY_RESOURCE = new Map<string, FactsOf>([
+  ['roles', roleFacts],
+  ['clusterroles', roleFacts],
+  ['rolebindings', bindingFacts],
+  ['clusterrolebindings', bindingFacts],
+  ['namespaces', namespaceFacts],
+  ['persistentvolumes', ({ spec }) => factIfSet('privilege', 'hostPath', at(spec, 'hostPath', 'path'))],
+  ['mutatingwebhookconfigurations', wholeField('privilege', 'may rewrite', 'rules.resources', 'nothing', 'webhooks')],
+  [
+    'validatingwebhookconfigurations',
+    wholeField('privilege', 'sets checks of', 'rules.resources', 'nothing', 'webhooks'),
+  ],
+  [
+    'validatingadmissionpolicies',
+    wholeField('privilege', 'sets checks of', 'matchConstraints.resourceRules.resources', 'nothing'),
+  ],
+  ['validatingadmissionpolicybindings', wholeField('privilege', 'sets the scope of', 'policyName', 'nothing')],
+  ['services', serviceFacts],
+  ['ingresses', ingressFacts],
+  ['routes', wholeField('exposure', 'sets routes for', 'host', 'a generated host')],
+  ['gateways', wholeField('exposure', 'sets listeners on', 'listeners.port', 'its ports')],
+  ['networkpolicies', wholeField('exposure', 'sets the allowed traffic', 'policyTypes', 'see its rules')],
+  ...['httproutes', 'grpcroutes', 'tlsroutes', 'tcproutes', 'udproutes'].map(
+    (resource) => [resource, routeFacts] as const,
+  ),
 ]);
 
-export function objectFacts(object: JsonObject): readonly Fact[] {
+/** `resource` is the attested one: nobody checks an unchanged `kind` in a proposed object. */
+export function objectFacts(resource: string, object: JsonObject): readonly Fact[] {
   return [
-    ...(BY_KIND.get(textAt(object, 'kind'))?.(object) ?? []),
+    ...(BY_RESOURCE.get(resource)?.(object) ?? []),
     ...['spec', 'template'].flatMap((field) => podFacts(object[field], field)),
   ];
 }

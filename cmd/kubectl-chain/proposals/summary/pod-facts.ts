@@ -25,12 +25,21 @@ export function podFacts(value: Json | undefined, path: string): Fact[] {
   if (!isObject(value)) return [];
   const others = Object.entries(value).flatMap(([key, inner]) => {
     if (key === 'metadata' || (CONTAINER_LISTS.includes(key) && isList(inner))) return [];
+    if (key === 'image' && (at(inner, 'repository') ?? at(inner, 'tag')) !== undefined)
+      return factIfSet('image', `${path}.image`, chartImage(inner));
     const isImage = typeof inner === 'string' && (key === 'image' || (key === 'reference' && path.endsWith('.image')));
     return isImage ? factIfSet('image', `${path}.${key}`, inner) : podFacts(inner, `${path}.${key}`);
   });
   const containers = CONTAINER_LISTS.flatMap((list) => listAt(value, list));
   if (containers.length === 0) return others;
   return [...containers.flatMap((container) => containerFacts(container, value)), ...podLevelFacts(value), ...others];
+}
+
+/** The convention of Helm values, as in a HelmRelease. */
+function chartImage(image: Json): string {
+  const joined = (separator: string, ...parts: string[]): string => parts.filter(Boolean).join(separator);
+  const repository = joined('/', textAt(image, 'registry'), textAt(image, 'repository'));
+  return joined('@', joined(':', repository, textAt(image, 'tag')), textAt(image, 'digest'));
 }
 
 function podLevelFacts(pod: Json): Fact[] {
@@ -68,13 +77,15 @@ function containerFacts(container: Json, pod: Json): Fact[] {
 }
 
 function mountFacts(container: string, mount: Json, volume: Json | undefined): Fact[] {
+  // `subPath`, `mountPropagation` and `items` decide how much of the volume is reached.
+  const details = [mount, volume ?? null];
   const mode = at(mount, 'readOnly') === true ? 'read-only' : 'writable';
   return [
     ...factIfSet('privilege', `${container} mounts a ${mode} hostPath`, at(volume, 'hostPath', 'path')),
     ...leavesOf(volume).flatMap(([path, secret]) =>
       VOLUME_SECRET.test(path) ? factIfSet('secret', `${container} mounts`, secret) : [],
     ),
-  ];
+  ].map((fact) => ({ ...fact, details }));
 }
 
 function securityFacts(owner: Json, name: string): Fact[] {

@@ -1,8 +1,8 @@
 import type { VerifiedBody } from '../../../../src/change/index.ts';
-import { textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
-import type { JsonObject } from '../../../../src/types/json.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { printable } from '../../terminal/printable.ts';
+import type { ProposalJson } from '../proposal-json.ts';
 import type { CheckedBase } from '../stated-base.ts';
 import { TOPICS, type Fact, type Topic } from './fact.ts';
 import { objectFacts } from './object-facts.ts';
@@ -11,6 +11,9 @@ const LINES_PER_TOPIC_MAX = 6;
 /** Two image references with digests fit. */
 const LINE_LENGTH_MAX = 400;
 const PINNED_IMAGE = /@sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/;
+/** Ways to take over a node or the cluster. */
+const SEVERE =
+  / privileged: | hostPath: |^host[A-Z]|capabilities\.add|^grants ClusterRole cluster-admin |^allows: .*(\*|escalate|bind|impersonate)/;
 const MOVABLE_NOTE =
   'note: a tag can be moved to another image after the vote; a digest (IMAGE@sha256:...) pins what is approved\n';
 
@@ -23,13 +26,17 @@ export interface Highlight {
 }
 
 /** What a change gains or loses against its stated old object, and against the checked one, so that a false old object hides nothing. */
-export function highlightsOf({ whole }: Pick<VerifiedBody, 'whole'>, base?: CheckedBase): readonly Highlight[] {
-  const object = titleOf(whole.new ?? whole.old);
+export function highlightsOf(
+  { resource, subresource, namespace, name }: Pick<ChangeAttributes, 'resource' | 'subresource' | 'namespace' | 'name'>,
+  { whole }: Pick<VerifiedBody, 'whole'>,
+  base?: CheckedBase,
+): readonly Highlight[] {
+  const object = `${resource} ${namespace === '' || resource === 'namespaces' ? '' : `${namespace}/`}${name}`;
   if (whole.new === null) return [{ topic: 'deletion', object, text: '' }];
-  if (whole.new['kind'] === 'Eviction') return [{ topic: 'deletion', object, text: 'deletes this Pod' }];
-  const after = objectFacts(whole.new);
+  if (subresource === 'eviction') return [{ topic: 'deletion', object, text: 'by eviction' }];
+  const after = objectFacts(resource, whole.new);
   const olds = base?.checkedOld === undefined ? [whole.old] : [whole.old, base.checkedOld];
-  const changed = olds.flatMap((old) => changedFacts(old === null ? [] : objectFacts(old), after));
+  const changed = olds.flatMap((old) => changedFacts(old === null ? [] : objectFacts(resource, old), after));
   const unique = Map.groupBy(changed, ({ fact }) => identityOf(fact));
   return [...unique.values()]
     .flatMap((same) => same.slice(0, 1))
@@ -39,6 +46,15 @@ export function highlightsOf({ whole }: Pick<VerifiedBody, 'whole'>, base?: Chec
       text,
       ...(topic === 'image' && !PINNED_IMAGE.test(value) && { movableTag: true as const }),
     }));
+}
+
+/** Those of each change of a proposal; null if its content cannot be read. */
+export function proposalHighlights(
+  { changes }: Pick<ProposalJson, 'changes'>,
+  bodies: readonly (VerifiedBody | undefined)[],
+  bases: readonly CheckedBase[],
+): readonly (readonly Highlight[] | null)[] {
+  return changes.map((change, i) => (bodies[i] === undefined ? null : highlightsOf(change, bodies[i], bases[i])));
 }
 
 const identityOf = ({ subject, value, details = null }: Fact): string => canonicalText([subject, value, details]);
@@ -62,22 +78,48 @@ function changedFacts(before: readonly Fact[], after: readonly Fact[]): { fact: 
   ];
 }
 
-function titleOf(object: JsonObject | null): string {
-  const path = ['namespace', 'name'].map((field) => textAt(object, 'metadata', field)).filter(Boolean);
-  return `${textAt(object, 'kind')} ${path.join('/')}`;
+/** For a voter, who must know what the summary cannot tell. */
+export function proposalSummary(
+  { origin, changes }: Pick<ProposalJson, 'origin' | 'changes'>,
+  highlights: readonly (readonly Highlight[] | null)[],
+  bases: readonly CheckedBase[],
+  isFull: boolean,
+): string {
+  const text = summaryText(
+    highlights.flatMap((ofOne) => ofOne ?? []),
+    isFull,
+  );
+  // The binding `diff` covers the changed fields alone, so only the proposer states the others.
+  const hasStatedBase = changes.some(
+    ({ operation, binding }, i) =>
+      operation === 'UPDATE' && origin === 'propose' && (binding === 'diff' || bases[i]?.checkedOld === null),
+  );
+  if (text === '') return '';
+  if (highlights.includes(null))
+    return `${text}note: the summary lacks the changes whose content cannot be read
+`;
+  return hasStatedBase
+    ? `${text}note: the summary may be incomplete: only the proposer states an old object
+`
+    : text;
 }
 
 /** The lines above the diffs; empty if there is no highlight. Each topic has its own limit, so many images cannot push a privilege out. */
 export function summaryText(highlights: readonly Highlight[], isFull: boolean): string {
   if (highlights.length === 0) return '';
   const lines = TOPICS.flatMap((topic) => {
-    const all = highlights.filter((one) => one.topic === topic).map(lineOf);
+    const all = highlights
+      .filter((one) => one.topic === topic)
+      .toSorted(severeFirst)
+      .map(lineOf);
     const shown = isFull ? all : all.slice(0, LINES_PER_TOPIC_MAX).map(clipped);
     const more = all.length > shown.length ? [`and ${all.length - shown.length} more: see --full`] : [];
     return [...shown, ...more].map((line) => `  ${topic.padEnd(11)}${printable(line)}\n`);
   });
   return `\nSummary:\n${lines.join('')}${highlights.some(({ movableTag }) => movableTag) ? MOVABLE_NOTE : ''}`;
 }
+
+const severeFirst = (a: Highlight, b: Highlight): number => Number(SEVERE.test(b.text)) - Number(SEVERE.test(a.text));
 
 const lineOf = ({ object, text, movableTag }: Highlight): string =>
   `${object}${text && `, ${text}`}${movableTag ? ' (tag)' : ''}`;

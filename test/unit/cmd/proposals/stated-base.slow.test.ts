@@ -105,7 +105,7 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
     const { propose, review } = shop(appVersion);
     const { err } = await review(propose(web('evil'), web('evil', { team: 'shop' })));
     expect(err).toMatch(/@@ also approved: the whole resulting object[^]*image: evil/);
-    expect(err).toMatch(/^Summary:\n +image .*: evil /m);
+    expect(err).toMatch(/^Summary:\n +image .*: evil [^]*the summary may be incomplete/m);
   });
 
   test('shows all of a status that the change writes, because nobody checks the old one', async () => {

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { highlightsOf, summaryText } from '../../../../cmd/kubectl-chain/proposals/summary/summary.ts';
+import { textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 
 const PINNED = `web@sha256:${'a'.repeat(64)}`;
-const object = (kind: string, fields: JsonObject): JsonObject => ({
-  kind,
-  metadata: { namespace: 'shop', name: 'web' },
+const object = (resource: string, fields: JsonObject): JsonObject => ({
+  resource,
   ...fields,
 });
 const podSpec = (container: JsonObject, pod: JsonObject = {}): JsonObject => ({
@@ -14,31 +14,34 @@ const podSpec = (container: JsonObject, pod: JsonObject = {}): JsonObject => ({
   ...pod,
 });
 const web = (container: JsonObject = {}, pod: JsonObject = {}): JsonObject =>
-  object('Deployment', { spec: { template: { spec: podSpec(container, pod) } } });
+  object('deployments', { spec: { template: { spec: podSpec(container, pod) } } });
 const secured = (securityContext: JsonObject): JsonObject => web({ securityContext });
 const mounting = (volume: JsonObject, mount: JsonObject = {}): JsonObject =>
   web({ volumeMounts: [{ name: 'v', ...mount }] }, { volumes: [{ name: 'v', ...volume }] });
-const service = (spec: JsonObject): JsonObject => object('Service', { spec: { ports: [{ port: 443 }], ...spec } });
+const service = (spec: JsonObject): JsonObject => object('services', { spec: { ports: [{ port: 443 }], ...spec } });
 const balancer = (app: string): JsonObject => service({ type: 'LoadBalancer', selector: { app } });
 const ingress = (path: string): JsonObject =>
-  object('Ingress', { spec: { rules: [{ host: 'shop.example', http: { paths: [{ path }] } }] } });
+  object('ingresses', { spec: { rules: [{ host: 'shop.example', http: { paths: [{ path }] } }] } });
 const binding = (...names: string[]): JsonObject =>
-  object('RoleBinding', {
+  object('rolebindings', {
     roleRef: { kind: 'ClusterRole', name: 'admin' },
     subjects: names.map((name) => ({ kind: 'User', name })),
   });
 const level = (name: string): JsonObject =>
-  object('Namespace', { metadata: { labels: { 'pod-security.kubernetes.io/enforce': name } } });
+  object('namespaces', { metadata: { labels: { 'pod-security.kubernetes.io/enforce': name } } });
 
 const highlights = (old: JsonObject | null, changed: JsonObject | null) =>
-  highlightsOf({ whole: { v: 1, operation: 'UPDATE', options: '', old, new: changed } });
+  highlightsOf(
+    { resource: textAt(changed ?? old, 'resource'), subresource: '', namespace: 'shop', name: 'web' },
+    { whole: { v: 1, operation: 'UPDATE', options: '', old, new: changed } },
+  );
 
 const ROOT = { hostPath: { path: '/' } };
 test.each<[string, JsonObject | null, JsonObject]>([
   ['image container web: web:1 -> web:2', web({ image: 'web:1' }), web({ image: 'web:2' })],
   ['image container setup: tool', web(), web({}, { initContainers: [{ name: 'setup', image: 'tool' }] })],
-  ['image spec.image: db:3', null, object('Database', { spec: { image: 'db:3' } })],
-  [`image container web: ${PINNED}`, null, object('Pipeline', { spec: { steps: [{ pod: podSpec({}) }] } })],
+  ['image spec.image: db:3', null, object('databases', { spec: { image: 'db:3' } })],
+  [`image container web: ${PINNED}`, null, object('pipelines', { spec: { steps: [{ pod: podSpec({}) }] } })],
   ['privilege container web privileged: true', secured({ privileged: false }), secured({ privileged: true })],
   ['privilege container web runAsUser: 0', web(), secured({ runAsUser: 0 })],
   ['privilege container web capabilities.add: SYS_ADMIN', web(), secured({ capabilities: { add: ['SYS_ADMIN'] } })],
@@ -48,9 +51,9 @@ test.each<[string, JsonObject | null, JsonObject]>([
   ['privilege container web mounts a writable hostPath: /', mounting(ROOT, { readOnly: true }), mounting(ROOT)],
   ['privilege grants ClusterRole admin to: User bob', binding('alice'), binding('alice', 'bob')],
   [
-    'privilege allows: get on secrets',
+    'privilege allows: get on secrets of core',
     null,
-    object('Role', { rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }] }),
+    object('roles', { rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }] }),
   ],
   ['privilege Pod Security level: no longer restricted', level('restricted'), level('baseline')],
   ['secret container web mounts: db', web(), mounting({ secret: { secretName: 'db' } })],
@@ -62,9 +65,13 @@ test.each<[string, JsonObject | null, JsonObject]>([
     web({ env: [{ valueFrom: { secretKeyRef: { name: 'db', key: 'pw' } } }] }),
   ],
   ['exposure container web hostPort: 80', web(), web({ ports: [{ hostPort: 80 }] })],
-  ['exposure NodePort for ports: 443', service({ type: 'ClusterIP' }), service({ type: 'NodePort' })],
-  ['exposure LoadBalancer for ports: 443', balancer('web'), balancer('db')],
+  ['exposure NodePort from anywhere to ports: 443', service({ type: 'ClusterIP' }), service({ type: 'NodePort' })],
+  ['exposure LoadBalancer from anywhere to ports: 443', balancer('web'), balancer('db')],
   ['exposure sets routes for: shop.example', ingress('/shop'), ingress('/')],
+  ['exposure sets routes for: a, every host', null, object('ingresses', { spec: { rules: [{ host: 'a' }, {}] } })],
+  ['privilege container web mounts a writable hostPath: /', mounting(ROOT, { subPath: 'tmp' }), mounting(ROOT)],
+  ['privilege grants ClusterRole admin to: User eve', null, { ...binding('eve'), kind: 'Eviction' }],
+  ['image spec.image: db:4', null, object('databases', { spec: { image: { repository: 'db', tag: '4' } } })],
 ])('the summary names only this: %s', (line, old, changed) => {
   expect(highlights(old, changed).map(({ topic, text }) => `${topic} ${text}`)).toEqual([line]);
   expect(highlights(changed, changed)).toEqual([]);
@@ -74,6 +81,12 @@ test('hardening, a lost privilege and an internal Service make no summary', () =
   const hardened = secured({ runAsNonRoot: true, runAsUser: 1000, capabilities: { drop: ['ALL'] } });
   const all = [...highlights(secured({ privileged: true }), hardened), ...highlights(null, service({}))];
   expect(summaryText(all, false)).toBe('');
+  expect(highlights(level('baseline'), level('restricted'))).toEqual([]);
+});
+
+test('lesser privileges do not push a privileged container out', () => {
+  const padded = secured({ supplementalGroups: [1, 2, 3, 4, 5, 6], privileged: true });
+  expect(summaryText(highlights(web(), padded), false)).toMatch(/Summary:\n.*privileged: true/);
 });
 
 test.each(['web', 'web:2', 'registry.example:5000/web', 'web@sha256:abc'])('%s is noted as movable', (image) => {
@@ -85,7 +98,7 @@ test('many images hide neither a deletion nor a privilege, and --full shows all'
   const images = Array.from({ length: 50 }, (_, i) => highlights(null, web({ image: `web:${i}` })));
   const all = [...images.flat(), ...highlights(web(), secured({ privileged: true })), ...highlights(service({}), null)];
   expect(summaryText(all, false)).toMatch(
-    /^\nSummary:\n +deletion +Service shop\/web\n +privilege .*\n(.*\n){6}.*and 44 more: see --full\nnote/,
+    /^\nSummary:\n +deletion +services shop\/web\n +privilege .*\n(.*\n){6}.*and 44 more: see --full\nnote/,
   );
   expect(summaryText(all, true)).toContain('web:49');
 });
@@ -108,9 +121,13 @@ test('a custom resource with any values in familiar fields can be reviewed', () 
     ),
   }));
   fc.assert(
-    fc.property(fc.constantFrom('Role', 'RoleBinding', 'Service', 'Ingress', 'constructor'), value, (kind, any) => {
-      const custom = object(kind, { spec: any, rules: any, subjects: any });
-      expect(highlights(custom, custom)).toEqual([]);
-    }),
+    fc.property(
+      fc.constantFrom('roles', 'rolebindings', 'services', 'ingresses', 'constructor'),
+      value,
+      (resource, any) => {
+        const custom = object(resource, { spec: any, rules: any, subjects: any });
+        expect(highlights(custom, custom)).toEqual([]);
+      },
+    ),
   );
 });
