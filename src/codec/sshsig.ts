@@ -14,7 +14,7 @@ import { utf8Decode, utf8Encode } from './utf8.ts';
 export const SSHSIG_NAMESPACE = 'kubectl-chain';
 export const SIGNATURE_BYTES = 64;
 const SCALAR_BYTES = 32;
-const FIDO_BYTES = 5;
+export const FIDO_BYTES = 5;
 const USER_PRESENT = 0x01;
 const P256_ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 

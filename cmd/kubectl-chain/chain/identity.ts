@@ -58,6 +58,11 @@ export async function memberWithKey(session: Session, key: SigningKey, other?: S
 /** As `identityOf`, but also by a key that the member has replaced since. */
 export async function identityByAnyKey(session: Session, options: KeyOptions): Promise<Identity> {
   const key = await signingKey(session.terminal, session.home, session.config.defaultKey, options);
+  return memberWithAnyKey(session, key);
+}
+
+/** The member who has or had this key. Throws CLI_KEY_FOREIGN. */
+export async function memberWithAnyKey(session: Session, key: SigningKey): Promise<Identity> {
   const people = (await organisations(session)).flatMap(({ name, members }) =>
     members.map((member) => ({ org: name, member, key })),
   );

@@ -1,5 +1,6 @@
 import { SESSION_LIFE_MS, sessionSigner } from '../../../src/client/session-key.ts';
 import { requestLifeMs } from '../../../src/client/signed-request.ts';
+import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import { acceptsSshsig } from './app-version.ts';
 import type { Session } from './session.ts';
@@ -30,7 +31,7 @@ export async function sessionKeyFor(session: Session, key: SigningKey): Promise<
   const entry = { signer: certified(session, key, notAfterMs), renewAtMs: notAfterMs - requestLifeMs };
   own.set(id, entry);
   return entry.signer.catch((error: unknown) => {
-    entry.renewAtMs = terminal.nowMs() + RETRY_AFTER_MS;
+    entry.renewAtMs = isChainError(error, 'CLI_AGENT') ? terminal.nowMs() + RETRY_AFTER_MS : 0;
     throw error;
   });
 }
@@ -38,6 +39,6 @@ export async function sessionKeyFor(session: Session, key: SigningKey): Promise<
 async function certified({ chain, reader }: Session, key: SigningKey, notAfterMs: number): Promise<Signer | undefined> {
   if (!(await acceptsSshsig(reader))) return undefined;
   return sessionSigner(chain.genesisHash, key.publicKey, notAfterMs, (message) =>
-    key.sign(message, 'sshsig', 'let this command read contents'),
+    key.sign(message, 'sshsig', 'let this command read contents and upload drafts'),
   );
 }

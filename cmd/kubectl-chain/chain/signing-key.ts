@@ -25,6 +25,8 @@ export interface SigningKey {
   readonly file?: string;
   /** The preferred one first. */
   readonly algorithms: readonly [SignatureAlgorithm, 'sshsig'?];
+  /** Tells the user why the agent asks again. */
+  readonly onFallback?: () => void;
   /** `purpose` completes "Touch your security key to". */
   readonly sign: (message: Uint8Array, algorithm: SignatureAlgorithm, purpose: string) => Promise<Uint8Array>;
 }
@@ -130,6 +132,7 @@ function heldBy(terminal: Terminal, key: AgentKey): SigningKey {
     origin: `${agentPrefix}:${key.comment}`,
     // Every release and every DSSE tool verifies plain Ed25519.
     algorithms: needsSshsig(key.publicKey) ? ['sshsig'] : ['ed25519', 'sshsig'],
+    onFallback: () => terminal.stderr('note: ssh-agent refused the whole message; asking it to sign a hash\n'),
     sign: (message, algorithm, purpose) => {
       // The agent has no terminal, and the token only blinks.
       if (key.isFido) terminal.stderr(`Touch your security key to ${purpose}.\n`);
@@ -172,7 +175,10 @@ export async function signedWith<T>(
     return await signedAs(key, preferred, purpose, build);
   } catch (cause) {
     if (fallback === undefined || !isChainError(cause, 'CLI_AGENT') || cause.payload.isRefusal !== true) throw cause;
-    if (await acceptsSshsig()) return signedAs(key, fallback, purpose, build);
+    if (await acceptsSshsig()) {
+      key.onFallback?.();
+      return signedAs(key, fallback, purpose, build);
+    }
     const remedy =
       'If the message is too long for your card or agent, run `kubectl chain propose upgrade` with another key: from version 8 of the rules on, only a hash is signed.';
     throw new ChainError('CLI_AGENT', { reason: cause.payload.reason, remedy }, { cause });

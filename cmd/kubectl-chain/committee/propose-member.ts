@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { openMemberDescriptor, type MemberDescriptor } from '../../../src/client/descriptor.ts';
-import { canonicalJson, decodeWith } from '../../../src/codec/index.ts';
+import { canonicalJson, decodeEnvelope, decodeWith } from '../../../src/codec/index.ts';
+import { algorithmOf } from '../../../src/codec/sshsig.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { FileDocument } from '../../../src/files/documents.ts';
@@ -11,7 +12,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import type { Member, Organisation } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { appVersionInForce, checkKeyTypes } from '../chain/app-version.ts';
+import { acceptsSshsig, appVersionInForce } from '../chain/app-version.ts';
 import { organisations } from '../chain/identity.ts';
 import { proposeConfig, putIfChanged, requireVersion, type FileOptions } from '../config/propose-config.ts';
 import { apiVersion } from '../output/print.ts';
@@ -53,10 +54,11 @@ export async function proposeMember(terminal: Terminal, options: MemberOptions):
     const memberOf = (org: string, name: string): Member | undefined =>
       orgs.find((one) => one.name === org)?.members.find((member) => member.name === name);
     const added = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
-    await checkKeyTypes(
-      session.reader,
-      added.map(({ member }) => member),
-    );
+    const withToken = added.find(({ isSshsig }) => isSshsig === true);
+    if (withToken !== undefined && !(await acceptsSshsig(session.reader)))
+      throw new ChainError('CLI_USAGE', {
+        problem: `this chain cannot verify the token or card of ${withToken.member.name}: run \`kubectl chain propose upgrade\` first`,
+      });
     const puts = added.flatMap(({ org, member }) =>
       putIfChanged(memberOf(org, member.name), member, (replaces): ConfigChange => ({
         type: 'member-put',
@@ -127,9 +129,16 @@ function thresholdChanges(
 }
 
 /** A descriptor proves that its author has the key. For a registered key this was proven before, so a printed member with other roles is accepted too. */
-function memberIn(document: FileDocument, orgs: readonly Organisation[]): MemberDescriptor & RequestedThreshold {
-  if ((document.value as { readonly kind?: unknown }).kind !== 'Member')
-    return openMemberDescriptor(document.placeOf([]).file, canonicalJson(document.value));
+function memberIn(
+  document: FileDocument,
+  orgs: readonly Organisation[],
+): MemberDescriptor & RequestedThreshold & { readonly isSshsig?: boolean } {
+  if ((document.value as { readonly kind?: unknown }).kind !== 'Member') {
+    const line = canonicalJson(document.value);
+    const opened = openMemberDescriptor(document.placeOf([]).file, line);
+    const { signatures } = decodeEnvelope(line, { bytesMax: line.length });
+    return { ...opened, isSshsig: signatures.some(({ sig }) => algorithmOf(sig) === 'sshsig') };
+  }
   const printed = document.check(() => decodeWith(printedSchema, document.value, 'Member'));
   const { name, key, roles } = printed;
   const member = document.check(() => decodeWith(memberSchema, { name, key, roles }, 'Member'));

@@ -1,5 +1,5 @@
 import { sshKeyOf, type SshKey } from '../../../src/codec/ssh-key.ts';
-import { decodeSshsig } from '../../../src/codec/sshsig.ts';
+import { decodeSshsig, FIDO_BYTES, SIGNATURE_BYTES } from '../../../src/codec/sshsig.ts';
 import { toHex } from '../../../src/codec/index.ts';
 import {
   readTicketReply,
@@ -12,8 +12,9 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem } from '../../../src/governance/emergency.ts';
 import { ticketBytes } from '../../../src/modules/emergency/tickets.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
+import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { identityOf } from '../chain/identity.ts';
+import { identityOf, organisations } from '../chain/identity.ts';
 import { clusterOf, durationOption, withSession } from '../chain/session.ts';
 import { signingKey, type SigningKey } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
@@ -59,8 +60,20 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
     const count = asked ?? Math.min(countMax, Math.max(countDefault, nodes * countForEach));
     if (count < nodes)
       terminal.stderr(`note: ${nodes} nodes share these tickets, so ${nodes - count} of them will have none\n`);
+    const members = (await organisations(session)).find(({ name }) => name === owner.org)?.members;
+    if (!fitsRequestName(hooks, members?.find(({ name }) => name === owner.member)?.key ?? '', terminal.nowMs()))
+      terminal.stderr(
+        'warning: these tickets may be unusable: the names of the organisations that answer the webhooks are too long for a request\n',
+      );
     return [{ type: 'tickets-put', ...owner, cluster, match, untilMs: terminal.nowMs() + forMs, count }];
   });
+}
+
+/** Whether the longest request for a ticket of this key fits into the name of a ConfigMap. */
+function fitsRequestName(hooks: ClusterRecord['hooks'], key: string, timeMs: number): boolean {
+  const orgs = hooks.flatMap((hook) => hook.orgs.toSorted((a, b) => a.length - b.length).slice(-1));
+  const signature = '00'.repeat(SIGNATURE_BYTES + (sshKeyOf(key)?.isFido === true ? FIDO_BYTES : 0));
+  return ticketRequest({ id: 999_999, number: countMax, orgs, timeMs, signature }).length <= REQUEST_NAME_MAX;
 }
 
 /** Makes a ticket ready for the next change of this Kubernetes user. It needs only the API server, because no node can be reached otherwise. */

@@ -1,13 +1,14 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { signMemberDescriptor } from '../../../src/client/descriptor.ts';
-import { toBase64 } from '../../../src/codec/index.ts';
+import { toBase64, utf8Encode } from '../../../src/codec/index.ts';
 import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../../src/files/durable-file.ts';
 import { rotationBytes } from '../../../src/modules/committee/key-rotation.ts';
+import { TX_BYTES_MAX } from '../../../src/schema/limits.ts';
 import { acceptsSshsig, checkKeyTypes } from '../chain/app-version.ts';
-import { memberWithKey, signAndSubmit, type Identity } from '../chain/identity.ts';
+import { memberWithAnyKey, memberWithKey, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { keyOfPublicFile, keyOfSigner, signedWith, signingKey, type SigningKey } from '../chain/signing-key.ts';
 import { publicKeyLine, readPublicKey } from '../chain/ssh-agent.ts';
@@ -15,7 +16,7 @@ import { descriptorOfKey, newPassphrase } from './key-files.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { confirm } from '../terminal/confirm.ts';
-import { keysFolder } from '../terminal/home.ts';
+import { keysFolder, readHomeConfig, writeHomeConfig } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -29,7 +30,7 @@ interface Successor {
   readonly existing: SigningKey | undefined;
   readonly obtain: () => Promise<SigningKey>;
   /** Puts it in the place of the old key, which stays as `.previous`. Returns its file. */
-  readonly install: (descriptor: string) => string;
+  readonly install: (descriptor: () => Promise<string>) => Promise<string>;
 }
 
 /** Replaces a key. Both keys sign the change; it needs no vote and takes effect immediately. After an interruption, another attempt continues. */
@@ -46,11 +47,14 @@ export async function rotateKey(terminal: Terminal, options: RotateOptions): Pro
     await confirm(terminal, options, `replace the key of ${owner}`);
     const next = await obtain();
     const described = { org, member: { ...member, key: next.publicKey } };
-    const descriptor = await signedWith(next, 'sign the descriptor of the new key', (signer) =>
-      signMemberDescriptor(described, signer),
-    );
+    const descriptor = (): Promise<string> =>
+      signedWith(
+        next,
+        'sign the descriptor of the new key',
+        (signer) => `${Buffer.from(signMemberDescriptor(described, signer)).toString()}\n`,
+      );
     const record = member.key === next.publicKey ? undefined : await register(session, identity, next);
-    const keyFile = install(`${Buffer.from(descriptor).toString()}\n`);
+    const keyFile = await install(descriptor);
     await printOutcome(terminal, options, `key/${owner}`, 'rotated', {
       keyFile,
       keyId: keyIdOf(next.publicKey),
@@ -103,9 +107,9 @@ async function inFile(
       createDurableFile(nextFile, encodePrivateKeyPem(seed, await newPassphrase(terminal, options)), 0o600);
       return keyOfSigner(signerFromSeed(seed), nextFile);
     },
-    install(descriptor) {
+    async install(descriptor) {
       replaceDurableFile(`${file}.previous`, readFileSync(file), 0o600);
-      writeFileSync(descriptorOfKey(file), descriptor);
+      writeFileSync(descriptorOfKey(file), await descriptor());
       // Last: as long as this file is there, another attempt continues here.
       renameDurably(nextFile, file);
       return file;
@@ -114,26 +118,45 @@ async function inFile(
 }
 
 /** A key in ssh-agent. It takes the name that the old key has in the keys folder; files elsewhere, such as in ~/.ssh, stay as they are. */
-async function inAgent({ terminal, home }: Session, old: SigningKey, publicFile: string): Promise<Successor> {
+async function inAgent(session: Session, old: SigningKey, publicFile: string): Promise<Successor> {
+  const { terminal, home, reader } = session;
   const existing = await keyOfPublicFile(terminal, publicFile);
   if (existing.publicKey === old.publicKey)
     throw new ChainError('CLI_NOTHING', { what: `you already sign with the key of ${publicFile}` });
-  const line = publicKeyLine(readPublicKey(publicFile));
+  // Otherwise the key of another member would pass for an interrupted rotation.
+  const { member } = await memberWithAnyKey(session, old);
+  if (member.key !== old.publicKey && member.key !== existing.publicKey)
+    throw new ChainError('CLI_KEY_FOREIGN', { keyId: keyIdOf(old.publicKey) });
+  const oldFile = old.file === undefined ? '' : resolve(old.file);
+  const isInFolder = dirname(oldFile) === resolve(keysFolder(home));
+  const file = isInFolder ? `${oldFile.replace(/\.(pem|pub)$/, '')}.pub` : resolve(publicFile);
+  if (file !== oldFile && existsSync(file) && readPublicKey(file).publicKey !== existing.publicKey)
+    throw new ChainError('CLI_FILE', { file, reason: 'the file has another key; nothing was overwritten' });
   return {
     existing,
-    obtain: async () => existing,
-    install(descriptor) {
-      const { file: oldFile } = old;
-      if (oldFile === undefined || resolve(dirname(oldFile)) !== resolve(keysFolder(home))) {
-        terminal.stderr(`From now on, sign with --key ${publicFile}\n`);
-        return publicFile;
+    async obtain() {
+      // A card that signs the proof but no whole transaction would lock its member out.
+      const probe = utf8Encode('kubectl-chain/probe/v1\0'.padEnd(TX_BYTES_MAX));
+      if (!(await acceptsSshsig(reader)))
+        await signedWith(
+          existing,
+          'try it',
+          ({ sign }) => sign(probe),
+          () => false,
+        );
+      return existing;
+    },
+    async install(descriptor) {
+      if (isInFolder) {
+        writeFileSync(descriptorOfKey(file), await descriptor());
+        replaceDurableFile(`${oldFile}.previous`, readFileSync(oldFile), 0o600);
+        replaceDurableFile(file, publicKeyLine(readPublicKey(publicFile)), 0o644);
       }
-      const file = `${oldFile.replace(/\.(pem|pub)$/, '')}.pub`;
-      replaceDurableFile(`${oldFile}.previous`, readFileSync(oldFile), 0o600);
-      writeFileSync(descriptorOfKey(file), descriptor);
-      replaceDurableFile(file, line, 0o644);
-      if (oldFile !== file) rmSync(oldFile);
-      terminal.stderr(`Your key is now ${file}\n`);
+      const config = readHomeConfig(home);
+      if (resolve(config.defaultKey) === oldFile || config.defaultKey === old.origin)
+        writeHomeConfig(home, { ...config, defaultKey: file });
+      if (isInFolder && oldFile !== file) rmSync(oldFile);
+      terminal.stderr(`Where --key or KUBECTL_CHAIN_KEY has the path of the old key, use ${file}\n`);
       return file;
     },
   };

@@ -83,6 +83,6 @@ export function executeMemberKey(x: Execution, payload: MemberKeyPayload): Outco
 }
 
 function checkNewKey(x: Execution, key: PublicKeyHex, refuse: (reason: string) => ChainError): void {
-  if (!x.chain.isRegistrableKey(key)) throw refuse(`${key} is not a valid Ed25519 key`);
+  if (!x.chain.isRegistrableKey(key)) throw refuse(`${key} is not a valid public key`);
   if (keysInUse(x).has(key)) throw refuse(`${key} is already in use`);
 }

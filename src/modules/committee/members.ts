@@ -24,7 +24,7 @@ export function putMember(x: Execution, change: MemberPut): void {
   const member: Member = keepsKey ? { ...before, roles: proposed.roles } : proposed;
   if (before !== undefined && !keepsKey && isCompromised(x.docs, org, before, member.key))
     throw invalidConfig('member-put', `the key of ${org}/${member.name} is frozen: propose a new one`);
-  if (!x.chain.isRegistrableKey(member.key)) throw invalidConfig('member-put', 'the key is not a valid Ed25519 key');
+  if (!x.chain.isRegistrableKey(member.key)) throw invalidConfig('member-put', 'the key is not a valid public key');
   if (keysInUse(x, before).has(member.key)) throw invalidConfig('member-put', 'the key is already in use');
   const members = [...owner.members.filter((other) => other !== before), member].sort((a, b) =>
     a.name < b.name ? -1 : 1,

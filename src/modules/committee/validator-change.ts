@@ -169,7 +169,7 @@ function checkKeys(x: Execution, type: string, keys: readonly string[], own: Rea
   const taken = keys.find((key) => used.has(key) && !own.has(key));
   if (taken !== undefined) throw invalidConfig(type, `key ${taken} is already in use`);
   const weak = keys.find((key) => !x.chain.isRegistrableKey(key as never));
-  if (weak !== undefined) throw invalidConfig(type, `${weak} is not a valid Ed25519 key`);
+  if (weak !== undefined) throw invalidConfig(type, `${weak} is not a valid public key`);
 }
 
 function joiner(x: Execution, org: string): Joiner | undefined {

@@ -9,6 +9,7 @@ import { readRequest } from '../../../../cmd/kubectl-chain/founding/exchange.ts'
 import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/founding/prepare.ts';
 import { fetchBody } from '../../../../cmd/kubectl-chain/records/bodies.ts';
 import { readPublicKey } from '../../../../cmd/kubectl-chain/chain/ssh-agent.ts';
+import { readHomeConfig, writeHomeConfig } from '../../../../cmd/kubectl-chain/terminal/home.ts';
 import { SESSION_LIFE_MS } from '../../../../src/client/session-key.ts';
 import { readTicketRequest, ticketReply } from '../../../../src/codec/ticket-request.ts';
 import type { TicketUse } from '../../../../src/modules/emergency/types.ts';
@@ -191,10 +192,36 @@ test('a FIDO key that needs no touch is refused before anybody votes on it', asy
 test('under rules 7, the plugin says that tokens and cards need the upgrade', async () => {
   const upgrade = 'kubectl chain propose upgrade';
   const file = token.newKey('ecdsa');
-  expect((await scene({ appVersion: 7 }).proposeZoe(file)).err).toContain(upgrade);
+  const card = token.newKey('ed25519');
+  token.messageBytesMax = 200;
+  for (const key of [file, card]) expect((await scene({ appVersion: 7 }).proposeZoe(key)).err).toContain(upgrade);
+  // Enough for a descriptor and the proof of a rotation, but not for a proposal.
+  token.messageBytesMax = 476;
   const { world, addZoe } = scene({ appVersion: 7 });
   await addZoe(token.newKey('ed25519'));
-  expect((await world.run('keys', 'rotate', '--ssh', file, '--yes')).err).toContain(upgrade);
-  expect((await world.run('keys', 'freeze', '--yes')).err).toContain(upgrade);
+  for (const key of [file, card])
+    expect((await world.run('keys', 'rotate', '--ssh', key, '--yes')).err).toContain(upgrade);
+  expect((await world.run('propose', 'member', '--delete=beta/eve', '--yes')).err).toContain(upgrade);
   expect(token.signatures).toBe(0);
+});
+
+test('a rotation can be run again and moves the default key, but the key of another member is no finished rotation', async () => {
+  const { world, at, run } = scene();
+  const rotate = ['keys', 'rotate', '--ssh', token.newKey('ecdsa'), '--yes'];
+  const old = keyFile(world, 'ann of beta');
+  await run(...rotate, '--key', old);
+  writeHomeConfig(at('chain'), { ...readHomeConfig(at('chain')), defaultKey: old });
+  await run(...rotate);
+  expect((await run('whoami')).out).toMatch(/beta\/ann .* ssh-agent:/);
+  expect((await world.run(...rotate, '--key', keyFile(world, 'a stranger'))).err).toContain('CLI_KEY_FOREIGN');
+});
+
+test('the proposer of tickets is warned if a FIDO signature leaves too little room for the names of organisations', async () => {
+  const { world, run } = scene({ appVersion: 8, hooks: 2, orgs: ['a'.repeat(35), 'b'.repeat(40), 'alpha', 'beta'] });
+  const warns = async (key: string): Promise<boolean> =>
+    (await run('breakglass', 'tickets', 'deploy', '-n=prod-web', '--dry-run', '--key', key)).err.includes('unusable');
+  const [old, file] = [keyFile(world, 'ann of alpha'), token.newKey('ed25519-sk')];
+  expect(await warns(old)).toBe(false);
+  await run('keys', 'rotate', '--ssh', file, '--yes', '--key', old);
+  expect(await warns(file)).toBe(true);
 });

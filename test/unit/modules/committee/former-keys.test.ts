@@ -54,7 +54,7 @@ test('nobody gets a key for which anybody could sign', () => {
     proof,
   });
   expect(chain.app.checkTx(tx, chain.nowMs)).toMatchObject({
-    message: expect.stringContaining('not a valid Ed25519 key'),
+    message: expect.stringContaining('not a valid public key'),
   });
 });
 
