@@ -65,7 +65,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
         .option('--remove <[org/]name>', 'remove this member from the team; repeat for several', collect)
         .option('--delete', 'delete the team'),
     run: async (terminal, [name = ''], options) =>
-      (await import('./teams/propose-team.ts')).proposeTeam(terminal, name, options),
+      (await import('../teams/propose-team.ts')).proposeTeam(terminal, name, options),
   },
   {
     usage: 'propose validator',

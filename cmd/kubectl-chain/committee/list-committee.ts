@@ -8,7 +8,7 @@ import { documentOf } from '../chain/state-documents.ts';
 import type { ListOptions } from '../output/options.ts';
 import { printList, type View } from '../output/print.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { listTeams } from './teams/list-teams.ts';
+import { listTeams } from '../teams/list-teams.ts';
 
 interface MemberJson {
   readonly org: string;

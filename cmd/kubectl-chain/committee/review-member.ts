@@ -10,8 +10,8 @@ import { appVersionInForce } from '../chain/app-version.ts';
 import { counted, missingIn, when, yamlDiff, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare, staleWarning, versionOf } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
-import { approverEffects } from './teams/review-team.ts';
-import { readStaff, staffingWarnings, type Staff } from './teams/staff.ts';
+import { approverEffects } from '../teams/review-team.ts';
+import { readStaff, staffingWarnings, type Staff } from '../teams/staff.ts';
 
 export const POWERS: Readonly<Record<MemberRole, string>> = {
   member: 'proposes, votes, engages the brake, reads contents',

@@ -20,7 +20,7 @@ import { reviewUpgrade } from '../parameters/review-upgrade.ts';
 import { reviewPolicyWithHoles } from '../policies/review-coverage.ts';
 import { reviewStore } from '../store/review-store.ts';
 import { reviewAccess } from '../emergency/review-access.ts';
-import { reviewTeam } from '../committee/teams/review-team.ts';
+import { reviewTeam } from '../teams/review-team.ts';
 
 /** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
 type ChangeView<C> = (

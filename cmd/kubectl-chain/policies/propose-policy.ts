@@ -30,7 +30,7 @@ import { documentsOf } from '../terminal/files.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { checkNamedMembers, checkStaffed } from '../../../src/governance/teams/staffing.ts';
-import { readTeams } from '../committee/teams/staff.ts';
+import { readTeams } from '../teams/staff.ts';
 
 interface PolicyOptions extends FileOptions {
   readonly delete?: readonly string[];

@@ -16,7 +16,7 @@ import { withStandIns } from '../config/stand-in-review.ts';
 import { baselineNotes } from './baseline-notes.ts';
 import { policyWeakenings, uncovered } from './policy-weakenings.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
-import { withApprovers } from '../committee/teams/review-team.ts';
+import { withApprovers } from '../teams/review-team.ts';
 
 /** Undefined for a spec that this version cannot read. */
 export async function reviewPolicy(

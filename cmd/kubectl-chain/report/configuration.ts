@@ -44,7 +44,7 @@ import { approversOf, authorOf, selfApprovals } from './approvals.ts';
 import { newRow, timeOf, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../emergency/review-access.ts';
-import { teamAfter, teamEffects } from '../committee/teams/review-team.ts';
+import { teamAfter, teamEffects } from '../teams/review-team.ts';
 
 /** When an executed proposal came into force: after its delay or, without one, with its last ballot. */
 export function inForceMs({ deadlineExecutionMs, openedMs, votes }: Proposal): number {

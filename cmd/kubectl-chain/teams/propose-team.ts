@@ -1,16 +1,16 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { LABEL } from '../../../../src/governance/policy-values.ts';
-import { voterIds } from '../../../../src/governance/teams/roster.ts';
-import { checkStaffed } from '../../../../src/governance/teams/staffing.ts';
-import { TEAM_MEMBERS_MAX } from '../../../../src/schema/limits.ts';
-import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { appVersionInForce } from '../../chain/app-version.ts';
-import { missingIn } from '../../config/change-review.ts';
-import { versionOf } from '../../config/comparison.ts';
-import { proposeConfig, putIfChanged, requireVersion } from '../../config/propose-config.ts';
-import type { SigningOptions } from '../../output/options.ts';
-import { withoutKind } from '../../output/print.ts';
-import type { Terminal } from '../../terminal/terminal.ts';
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { LABEL } from '../../../src/governance/policy-values.ts';
+import { voterIds } from '../../../src/governance/teams/roster.ts';
+import { checkStaffed } from '../../../src/governance/teams/staffing.ts';
+import { TEAM_MEMBERS_MAX } from '../../../src/schema/limits.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
+import { missingIn } from '../config/change-review.ts';
+import { versionOf } from '../config/comparison.ts';
+import { proposeConfig, putIfChanged, requireVersion } from '../config/propose-config.ts';
+import type { SigningOptions } from '../output/options.ts';
+import { withoutKind } from '../output/print.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 import { readStaff } from './staff.ts';
 
 interface TeamOptions extends SigningOptions {

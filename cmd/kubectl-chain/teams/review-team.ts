@@ -1,7 +1,7 @@
-import type { Member, Team } from '../../../../src/types/chain.ts';
-import { missingIn, when, type ChangeOf, type PartialReview } from '../../config/change-review.ts';
-import { compare, versionOf } from '../../config/comparison.ts';
-import type { ReviewContext } from '../../config/review-context.ts';
+import type { Member, Team } from '../../../src/types/chain.ts';
+import { missingIn, when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
+import { compare, versionOf } from '../config/comparison.ts';
+import type { ReviewContext } from '../config/review-context.ts';
 import { policiesNaming, readStaff, staffingWarnings, type Staff } from './staff.ts';
 
 type TeamChange = ChangeOf<'team-put' | 'team-delete'>;

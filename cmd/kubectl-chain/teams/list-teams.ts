@@ -1,10 +1,10 @@
-import type { Team } from '../../../../src/types/chain.ts';
-import { withReadSession } from '../../chain/session.ts';
-import type { ListOptions } from '../../output/options.ts';
-import { printList, type View } from '../../output/print.ts';
-import type { Terminal } from '../../terminal/terminal.ts';
-import { frozenVoters } from '../../../../src/governance/electors.ts';
-import { idOf } from '../../../../src/governance/teams/roster.ts';
+import type { Team } from '../../../src/types/chain.ts';
+import { withReadSession } from '../chain/session.ts';
+import type { ListOptions } from '../output/options.ts';
+import { printList, type View } from '../output/print.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { frozenVoters } from '../../../src/governance/electors.ts';
+import { idOf } from '../../../src/governance/teams/roster.ts';
 import { policiesNaming, readStaff } from './staff.ts';
 
 interface TeamJson extends Team {

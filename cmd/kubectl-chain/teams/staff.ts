@@ -1,12 +1,12 @@
-import type { Policy } from '../../../../src/governance/policy.ts';
-import { idOf, namesIn } from '../../../../src/governance/teams/roster.ts';
-import { approvableTest, possibleAuthors } from '../../../../src/governance/teams/staffing.ts';
-import { KEY, policyKey } from '../../../../src/machine/state-keys.ts';
-import { TEAMS_KEY } from '../../../../src/modules/committee/state-keys.ts';
-import type { Organisation, Team } from '../../../../src/types/chain.ts';
-import { organisations } from '../../chain/identity.ts';
-import type { Session } from '../../chain/session.ts';
-import { documentOf, listedDocuments } from '../../chain/state-documents.ts';
+import type { Policy } from '../../../src/governance/policy.ts';
+import { idOf, namesIn } from '../../../src/governance/teams/roster.ts';
+import { approvableTest, possibleAuthors } from '../../../src/governance/teams/staffing.ts';
+import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { TEAMS_KEY } from '../../../src/modules/committee/state-keys.ts';
+import type { Organisation, Team } from '../../../src/types/chain.ts';
+import { organisations } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { documentOf, listedDocuments } from '../chain/state-documents.ts';
 
 /** The part of the configuration that decides who approves. */
 export interface Staff {
