@@ -13,6 +13,7 @@ import type { DecodedTransaction } from '../ledger/transaction.ts';
 import type { TxCache } from './tx-cache.ts';
 import { changeTitle } from '../codec/change-title.ts';
 import { approversText, fewestApprovals } from '../governance/approvers.ts';
+import { approverExclusionOf } from '../governance/author.ts';
 import { voters } from '../governance/electors.ts';
 import type { PolicySpec } from '../governance/policy.ts';
 import { matchedPolicies, warningPolicies } from '../governance/match.ts';
@@ -212,7 +213,8 @@ function askedSince(docs: DocumentReader, proposals: readonly Proposal[], org: O
 function approvalsNeeded(docs: DocumentReader, { require }: PolicySpec): number {
   const [sole, other] = organisations(docs);
   if (sole === undefined || other !== undefined || require.approvals === 0) return fewestApprovals(require);
-  const eligible = voters(sole).length - (require.excludeAuthor === 'person' ? 1 : 0);
+  const excluded = require.approvers ? approverExclusionOf({ electors: [sole.name] }, require) : require.excludeAuthor;
+  const eligible = voters(sole).length - (excluded === 'person' ? 1 : 0);
   return Math.max(fewestApprovals(require), Math.min(sole.votesRequired, eligible));
 }
 

@@ -51,6 +51,10 @@ export function countApprovers(
   };
 }
 
+/** A requirement that has too few approvers besides the authors, however they vote. */
+export const understaffedRequirement = (proposal: Proposal): Requirement | undefined =>
+  proposal.requirements.find((one) => countApprovers({ ...proposal, votes: [] }, one).impossible);
+
 /** How many different people these groups need. */
 export const seatsOf = (groups: readonly ApproverGroup[] = []): number =>
   groups.reduce((sum, { count }) => sum + count, 0);

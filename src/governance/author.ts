@@ -48,7 +48,8 @@ export function awaitsClaim(proposal: Authored & Pick<Proposal, 'requirements'>)
  * Whom the requirement really excludes. A sole elector is never left out, because nobody else could decide, and neither
  * is its only voter. Before app version 7 a sole elector excludes nobody.
  */
-export function exclusionOf(proposal: Authored, { excludeAuthor }: Requirement): Requirement['excludeAuthor'] {
+export function exclusionOf(proposal: Authored, requirement: Requirement): Requirement['excludeAuthor'] {
+  const excludeAuthor = requirement.approvers ? approverExclusionOf(proposal, requirement) : requirement.excludeAuthor;
   if (proposal.electors.length > 1) return excludeAuthor;
   return excludeAuthor === 'person' && (soleElector(proposal)?.voters ?? 1) > 1 ? 'person' : 'none';
 }
@@ -87,26 +88,6 @@ function soleElector({ electors, thresholds }: Authored): Threshold | undefined 
  */
 export function isUnclaimedAutomatic(proposal: Pick<Proposal, 'claims' | 'origin'>): boolean {
   return proposal.origin === 'refusal' && proposal.claims.length === 0;
-}
-
-/**
- * Whether an open proposal ends when this person proposes its change: one that a refusal made, nobody claims, and no other person asked for. A service
- * account is nobody in person, also where an organisation owns it: it applies what any member has merged.
- *
- * Only one live proposal may have a change, so somebody could hold it by proposing and withdrawing it. Therefore a repeated proposal gives way too,
- * and nobody else's gives way to a member who has failed with this change (`failed` has them as `org/member`).
- */
-export function isReplaceableBy(proposal: Proposal, person: Person, failed: readonly string[]): boolean {
-  const hasFailed = failed.includes(`${person.org}/${person.member}`);
-  if (proposal.state !== 'OPEN') return false;
-  if (proposal.repeated === true && !hasFailed) return !isSupported(proposal);
-  if (!isUnclaimedAutomatic(proposal)) return false;
-  // Its votes would be lost. Before app version 7, that only matters if it may list other changes.
-  const keepsVotes =
-    proposal.thresholds !== undefined || proposal.requirements.some(({ binding }) => binding === 'result');
-  if (proposal.votes.length > 0 && keepsVotes) return false;
-  const { requester } = proposal;
-  return (requester.member === null && !hasFailed) || isSamePerson(requester, person);
 }
 
 /** True if somebody has approved who is independent of the requester: another organisation or, where there is none, another member. */

@@ -1,5 +1,7 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { ChangeState, Proposal, ProposalState } from '../modules/proposals/types.ts';
+import { understaffedRequirement } from './approvers.ts';
+import { isSamePerson, isSupported, isUnclaimedAutomatic, type Person } from './author.ts';
 
 /** Closed tables (README.md): what is not listed does not happen. A state without an arrow is terminal and never changes. */
 export const PROPOSAL_TRANSITIONS: { readonly [S in ProposalState]: readonly ProposalState[] } = {
@@ -69,4 +71,26 @@ export function isUntouched(proposal: Counted): boolean {
 /** True while the digest of this change must not get another proposal. */
 export function holdsDigest(proposal: Pick<Proposal, 'state'>, change: ChangeState): boolean {
   return proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && isChangePending(change));
+}
+
+/**
+ * Whether an open proposal ends when this person proposes its change: one that a refusal made, nobody claims, and no other person asked for. A service
+ * account is nobody in person, also where an organisation owns it: it applies what any member has merged.
+ *
+ * Only one live proposal may have a change, so somebody could hold it by proposing and withdrawing it. Therefore a repeated proposal gives way too,
+ * and nobody else's gives way to a member who has failed with this change (`failed` has them as `org/member`).
+ */
+export function isReplaceableBy(proposal: Proposal, person: Person, failed: readonly string[]): boolean {
+  const hasFailed = failed.includes(`${person.org}/${person.member}`);
+  if (proposal.state !== 'OPEN') return false;
+  // Otherwise a request in the name of a team's only member would hold the change until the deadline.
+  if (understaffedRequirement(proposal) !== undefined) return true;
+  if (proposal.repeated === true && !hasFailed) return !isSupported(proposal);
+  if (!isUnclaimedAutomatic(proposal)) return false;
+  // Its votes would be lost. Before app version 7, that only matters if it may list other changes.
+  const keepsVotes =
+    proposal.thresholds !== undefined || proposal.requirements.some(({ binding }) => binding === 'result');
+  if (proposal.votes.length > 0 && keepsVotes) return false;
+  const { requester } = proposal;
+  return (requester.member === null && !hasFailed) || isSamePerson(requester, person);
 }

@@ -1,7 +1,7 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { boundDigest } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { isReplaceableBy } from '../../../src/governance/author.ts';
+import { isReplaceableBy } from '../../../src/governance/transitions.ts';
 import { matchedPolicies } from '../../../src/governance/match.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import type { ReadDocuments } from '../../../src/machine/documents.ts';

@@ -74,7 +74,7 @@ export function policyChangeWeakenings(
     isSole &&
     before.require.excludeAuthor === 'person' &&
     after?.require.excludeAuthor === 'org' &&
-    after.require.approvals > 0;
+    after.require.approvers === undefined;
   return [
     ...policyWeakenings(before, after),
     ...when(isFreed, 'the author may vote'),

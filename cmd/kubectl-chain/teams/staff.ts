@@ -1,6 +1,6 @@
 import type { Policy } from '../../../src/governance/policy.ts';
 import { idOf, namesIn } from '../../../src/governance/teams/roster.ts';
-import { approvableTest, possibleAuthors } from '../../../src/governance/teams/staffing.ts';
+import { approvableTest, frozenPolicies, possibleAuthors } from '../../../src/governance/teams/staffing.ts';
 import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
 import { TEAMS_KEY } from '../../../src/modules/committee/state-keys.ts';
 import type { Organisation, Team } from '../../../src/types/chain.ts';
@@ -33,7 +33,7 @@ export const policiesNaming = (policies: Staff['policies'], name: string): Staff
 
 /** Whose changes could not be approved for lack of named approvers. */
 export function staffingWarnings({ orgs, teams, policies }: Staff): readonly string[] {
-  const unfrozen = orgs.map((org) => ({ ...org, members: org.members.filter(({ frozen }) => frozen !== true) }));
+  const frozen = frozenPolicies(policies, orgs, teams);
   return policies.flatMap(({ name, spec: { require } }) => {
     if (require.approvers === undefined) return [];
     const isApprovable = approvableTest(require, orgs, teams);
@@ -41,7 +41,7 @@ export function staffingWarnings({ orgs, teams, policies }: Staff): readonly str
     const blocked = authors.filter((author) => !isApprovable(author)).map(idOf);
     if (blocked.length === authors.length)
       return [`policy ${name} would have too few approvers, so the chain refuses this`];
-    if (!approvableTest(require, unfrozen, teams)())
+    if (frozen.includes(name))
       return [`policy ${name} cannot be met until a vote replaces the frozen keys of its approvers`];
     return blocked.length === 0
       ? []

@@ -155,10 +155,11 @@ function counted(terms: Terms, index: number): ProvenApproval {
   const then = {
     ...proposal,
     votes: ballots,
-    roster: rosterAtApproval(proposal.roster),
     claims: proposal.claims.map(({ frozen: _frozen, ...claim }) => claim),
   };
-  const met = [standing, then].find((one) => tally(one, votesRequired).kind === 'approved');
+  // Last, because the state does not say whether somebody left a team before or after the record.
+  const withFormer = { ...then, roster: rosterAtApproval(proposal.roster) };
+  const met = [standing, then, withFormer].find((one) => tally(one, votesRequired).kind === 'approved');
   const counts = (vote: Vote): boolean =>
     met !== undefined &&
     vote.choice === 'approve' &&

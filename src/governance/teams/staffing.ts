@@ -41,6 +41,24 @@ export function checkStaffed(
   }
 }
 
+/** Names of the policies whose approvers are too few without the frozen keys. */
+export function frozenPolicies(
+  policies: readonly NamedSpec[],
+  orgs: readonly Organisation[],
+  teams: readonly Team[],
+): readonly string[] {
+  const unfrozen = orgs.map((org) => ({ ...org, members: org.members.filter(({ frozen }) => frozen !== true) }));
+  return policies
+    .filter(({ spec: { require } }) => require.approvers !== undefined && !approvableTest(require, unfrozen, teams)())
+    .map(({ name }) => name);
+}
+
+/** A freeze may leave a policy without approvers, but no vote may. Both lists are from `frozenPolicies`. */
+export function checkNotNewlyFrozen(before: readonly string[], after: readonly string[]): void {
+  const name = after.find((one) => !before.includes(one));
+  if (name !== undefined) throw unmet(name, 'too few of its approvers would have a key that is not frozen');
+}
+
 export const possibleAuthors = (orgs: readonly Organisation[]): readonly Person[] =>
   orgs.flatMap(({ name: org, members }) =>
     members.flatMap((one) => (one.roles.includes('member') || isProposer(one) ? [{ org, member: one.name }] : [])),

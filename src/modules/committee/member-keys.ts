@@ -12,11 +12,11 @@ import { versionAt } from '../../machine/config-refusal.ts';
 import type { ReadDocuments } from '../../machine/documents.ts';
 import type { Execution } from '../../machine/execution.ts';
 import { formerKeysKey } from './state-keys.ts';
-import { removesFromTeam } from './teams.ts';
+import { removesFromTeam, shrinksTeam } from './teams.ts';
 
 export type MemberPut = Extract<ConfigChange, { type: 'member-put' }>;
 
-const ABOUT_MEMBERS: readonly ConfigChange['type'][] = ['member-put', 'member-delete', 'binding-delete', 'team-put'];
+const ABOUT_MEMBERS: readonly ConfigChange['type'][] = ['member-put', 'member-delete', 'binding-delete'];
 const FORMER_MS = 30 * 86_400_000;
 /** All of them are needed: if new ones displaced old ones, a thief could displace the key of the owner. */
 const FORMER_MAX = 32;
@@ -107,12 +107,13 @@ export function isAboutRoles(x: Execution, before: Member, { org, member, replac
 
 /** Whether a proposal about members only removes this one, or takes a role or a team from it. False before app version 7. */
 export function demotes(x: Execution, config: readonly ConfigChange[], org: OrgId, name: string): boolean {
+  if (config.every((change) => shrinksTeam(x.docs, change)))
+    return config.some((change) => removesFromTeam(x.docs, change, `${org}/${name}`));
   // Otherwise anybody could silence an opponent of another change by adding this to it.
   const isAboutMembers = config.every(({ type }) => ABOUT_MEMBERS.includes(type));
   if (x.appVersion < SINCE_VERSION.signedAuthors || !isAboutMembers) return false;
   const before = memberOf(x.docs, org, name);
   return config.some((change) => {
-    if (removesFromTeam(x.docs, change, `${org}/${name}`)) return true;
     if (change.type === 'member-delete') return change.org === org && change.name === name;
     if (change.type !== 'member-put' || change.org !== org || change.member.name !== name) return false;
     return isAboutRoles(x, before, change) && before.roles.some((role) => !change.member.roles.includes(role));

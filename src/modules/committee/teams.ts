@@ -61,3 +61,6 @@ export const removesFromTeam = (docs: ReadDocuments, change: ConfigChange, id: s
   change.type === 'team-put' &&
   !change.members.includes(id) &&
   teamOf(docs, change.name)?.members.includes(id) === true;
+
+export const shrinksTeam = (docs: ReadDocuments, change: ConfigChange): boolean =>
+  change.type === 'team-put' && change.members.every((id) => teamOf(docs, change.name)?.members.includes(id));

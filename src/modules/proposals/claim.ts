@@ -4,6 +4,7 @@ import { isSamePerson, type Person } from '../../governance/author.ts';
 import { checkRole, memberOf } from '../../machine/active-config.ts';
 import { done, type Execution, type Outcome } from '../../machine/execution.ts';
 import { proposalById, saveProposal } from './proposals.ts';
+import { checkApproversLeft } from './roster.ts';
 import { settle } from './settle.ts';
 
 /**
@@ -36,6 +37,7 @@ export function executeClaim(x: Execution, payload: ClaimPayload): Outcome {
   if (!claim && !proposal.claims.some(mine)) throw new ChainError('GOVERNANCE_CLAIM_MISSING', { proposal: id });
   const claims = proposal.claims.filter((other) => !mine(other));
   const withdrawnClaims = proposal.withdrawnClaims.filter((other) => !mine(other));
+  if (claim) checkApproversLeft({ ...proposal, claims: [...claims, mark] });
   settle(
     x,
     saveProposal(x, proposal, {

@@ -14,7 +14,7 @@ import { checkStoreHooks } from '../store/definition.ts';
 import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 import { isChainError } from '../../errors/chain-error.ts';
-import { checkStaffed } from '../../governance/teams/staffing.ts';
+import { checkNotNewlyFrozen, checkStaffed, frozenPolicies } from '../../governance/teams/staffing.ts';
 import { teamsOf } from '../committee/teams.ts';
 
 /**
@@ -72,6 +72,7 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
   // A policy that an earlier version accepted with one voter must not block other changes.
   const before = organisations(x.docs);
   const tolerated = readPolicies(x.docs).flatMap(({ spec, digest }) => (hasSecondVoter(spec, before) ? [] : [digest]));
+  const frozen = frozenPolicies(readPolicies(x.docs), before, teamsOf(x.docs));
   for (const change of changes) configKindOf(x.chain.configKinds, change).apply(x, change, proposal);
   x.policies = undefined;
   // After the removal of a member, every policy must still be satisfiable. If writes are left to operators, every
@@ -83,6 +84,7 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
     if (x.appVersion >= SINCE_VERSION.signedAuthors && !tolerated.includes(digest)) checkSecondVoter(name, spec, orgs);
   }
   checkStaffed(readPolicies(x.docs), orgs, teamsOf(x.docs));
+  checkNotNewlyFrozen(frozen, frozenPolicies(readPolicies(x.docs), orgs, teamsOf(x.docs)));
   const validators = orgs.length + listOf(x.docs, JOINERS_KEY).length;
   checkMeteredClusters(x.docs, validators);
   checkStoreHooks(x.docs, validators);

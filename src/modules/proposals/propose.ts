@@ -3,7 +3,7 @@ import type { ResultParts } from '../../types/change.ts';
 import type { Release, ProposalPayload } from './types.ts';
 import { resultDigest } from '../../codec/change-digest.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isReplaceableBy } from '../../governance/author.ts';
+import { isReplaceableBy } from '../../governance/transitions.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { configurationRequirement, deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -25,7 +25,7 @@ import { linkRejections } from './rejections.ts';
 import { addTargets } from './targets.ts';
 import { grantOf } from '../access/coverage.ts';
 import { accessTerms } from '../access/request.ts';
-import { checkApproversLeft, understaffedRequirement } from './roster.ts';
+import { checkApproversLeft } from './roster.ts';
 
 /** A person proposes changes or a new configuration. Proposing is not voting. Returns the first proposal of a release. */
 export function executeProposal(x: Execution, payload: ProposalPayload, leaf: LeafIndex): Outcome {
@@ -156,9 +156,7 @@ function supersedeOrRefuse(
   const held = holderOf(x, payload, digest);
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
-  // Otherwise a request in the name of a team's only member would hold the change until the deadline.
-  const isHopeless = other.state === 'OPEN' && understaffedRequirement(other) !== undefined;
-  if (isHopeless || isReplaceableBy(other, payload, held.failed)) {
+  if (isReplaceableBy(other, payload, held.failed)) {
     // A member's proposal keeps its other changes, or each of them could be used to end all of it.
     if (other.origin === 'refusal' || other.changeCount === 1)
       closeProposal(x, other, 'SUPERSEDED', 'GOVERNANCE_PROPOSED_BY_PERSON');

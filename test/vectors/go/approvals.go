@@ -236,6 +236,9 @@ func (b *bundle) approval(raw []byte, r any, log included, chain string, isEmerg
 	signers := slices.DeleteFunc(slices.Clone(list(p, "claims")), func(one any) bool { return has(one, "frozen") })
 	found := approval{"APPROVED", count(p, valid, signers, k, "members")}
 	if found.Approvers == nil {
+		found = approval{"APPROVED_THEN", count(p, then, list(p, "claims"), k, "members")}
+	}
+	if found.Approvers == nil {
 		found = approval{"APPROVED_THEN", count(p, then, list(p, "claims"), k, "members", "former")}
 	}
 	if found.Approvers == nil {
@@ -287,8 +290,12 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 		voters = number(list(p, "thresholds")[0], "voters")
 	}
 	counted := []any{}
+	consenting := slices.DeleteFunc(slices.Clone(signers), func(one any) bool { return has(one, "nonVoting") })
 	for _, r := range list(p, "requirements") {
 		exclusion, approvals, left := text(r, "excludeAuthor"), int64(0), map[any][]any{}
+		if len(electors) == 1 && exclusion == "org" && has(r, "approvers") {
+			exclusion = "person"
+		}
 		if len(electors) == 1 && (exclusion != "person" || voters <= 1) {
 			exclusion = "none"
 		}
@@ -299,7 +306,7 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 			}
 			needed := k(org)
 			if isSole {
-				needed = max(1, min(needed, voters-int64(len(signers))))
+				needed = max(1, min(needed, voters-int64(len(consenting))))
 			}
 			left[org] = slices.DeleteFunc(of(org), func(one any) bool { return exclusion == "person" && among(authors, one) })
 			if choice(left[org], needed) == "approve" {
@@ -311,7 +318,7 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 				return left[org]
 			}
 			own := of(org)
-			for _, signer := range signers {
+			for _, signer := range consenting {
 				if at(signer, "org") == org && !among(own, signer) {
 					own = append(own, object{"choice": "approve"})
 				}
@@ -349,7 +356,10 @@ func count(p any, ballots []ballot, signers []any, k func(any) int64, rosterFiel
 		if !canFill(seats, nil) {
 			return nil
 		}
-		needsSigner := has(r, "signedAuthor") || exclusion != "none" && at(p, "requester", "org") == nil || isSole && voters <= k(electors[0]) && at(p, "requester", "member") != nil
+		needsSigner := has(r, "signedAuthor") || exclusion != "none" && at(p, "requester", "org") == nil
+		if isSole && voters <= k(electors[0]) && at(p, "requester", "member") != nil && len(consenting) == 0 && !among(signers, at(p, "requester")) {
+			return nil
+		}
 		if approvals < number(r, "approvals") || isVetoed || needsSigner && len(signers) == 0 {
 			return nil
 		}

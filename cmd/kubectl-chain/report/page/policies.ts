@@ -74,7 +74,7 @@ function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]):
       approvals > 0,
       voters.length > 1
         ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
-        : `Approval by ${voters[0]}. ${excludeAuthor === 'person' ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
+        : `Approval by ${voters[0]}. ${excludeAuthor === 'person' || (excludeAuthor === 'org' && require.approvers) ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
     ),
     ...when(requiredOrgs.length > 0, `Must agree: ${requiredOrgs.join(', ')}.`),
     ...when(veto.length > 0, `May veto: ${veto.join(', ')}.`),

@@ -60,6 +60,15 @@ const spec = {
 };
 const APPROVED_RESULTS: ChainOptions = { appVersion: 3, policies: [{ name: 'production', spec }] as never };
 
+test('a colleague can propose what the only one of the named approvers was refused', async () => {
+  const require = { approvers: [{ members: ['alpha/ann'] }] };
+  begin({ appVersion: 8, policies: [{ name: 'production', spec: { ...spec, require } }] });
+  made.chain.review(attested(updateRequest('v1', 'v2', 'ann@alpha'), 8).change);
+  expect((await propose([deployment('v2')], 'ann of alpha')).err).toContain('if beta/ann is the author');
+  expect((await propose([deployment('v2')])).out).toBe('proposal/2 proposed\n');
+  expect(made.chain.proposal(1).state).toBe('SUPERSEDED');
+});
+
 describe('where results are approved', () => {
   const fix = (image: string): string => {
     const { change } = attested(updateRequest('v1', image, 'admin'), 3);

@@ -15,6 +15,7 @@ import {
   type ChainOptions,
 } from '../../app/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
+import { withRoles } from '../../modules/committee/member-keys.ts';
 import { decide, rotation, settled } from '../../modules/committee/set-changes.ts';
 import { ONE_OF_EACH, requiring, team } from '../../modules/committee/teams.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
@@ -186,6 +187,26 @@ describe('approvals prove themselves offline', { timeout: 300_000 }, () => {
       expect((await verified(folder)).outcome).toBe('TAMPERED');
     },
   );
+
+  test("the claim of a proposer stands in for none of a required organisation's approvers", async () => {
+    const { chain, opened, request, proven } = scene(8);
+    decide(chain, [
+      withRoles(chain, 'delta', 'ann', ['proposer']),
+      requiring(chain, { approvals: 1, requiredOrgs: ['delta'] }),
+    ]);
+    const id = opened('v1', 'v2');
+    chain.claim('delta', id);
+    for (const org of ['beta', 'delta']) chain.vote(org, id, { member: 'bob' });
+    const { leaf } = request('v1', 'v2');
+    chain.verdict({
+      kind: 'key-freeze',
+      org: 'delta' as OrgId,
+      member: 'bob',
+      who: 'bob',
+      key: signerOf('bob of delta').publicKey,
+    });
+    expect((await proven(leaf)).approval?.status).toBe('APPROVED_THEN');
+  });
 
   test('an approval is proven under the exemptions of its time, also if it is used after later ones', async () => {
     const { chain, opened, request, proven } = scene(8);

@@ -196,6 +196,19 @@ describe('P1 the author', () => {
     expect(vote('beta/bob', id)).toBe('APPROVED');
   });
 
+  test('is none of the members that the only organisation needs besides', () => {
+    const policies = [{ name: 'production', spec: { ...SPEC, require: { approvals: 1 } } }];
+    const genesis = genesisOf({ appVersion: 8, orgs: ['alpha'], votesRequired: 2, policies });
+    const { decide, propose, votes } = scene({ ...database, approvals: 1 }, { database: ['alpha/bob'] }, genesis);
+    decide(newMember('alpha/cy'));
+    expect(votes(propose(), 'alpha/ann', 'alpha/bob', 'alpha/cy')).toEqual([EXCLUDED, 'OPEN', 'APPROVED']);
+  });
+
+  test('cannot end a proposal by a claim that excludes its approvers', () => {
+    const { chain, refusal } = scene({ ...database, excludeAuthor: 'org' });
+    expect(chain.claim('beta', refusal('ci'))).toBe('REFUSED GOVERNANCE_AUTHOR_IS_APPROVER');
+  });
+
   test('may be a user name with signedAuthor false', () => {
     const { refusal, votes } = scene({ ...database, signedAuthor: false });
     expect(votes(refusal('ann@beta'), 'beta/ann', 'beta/bob')).toEqual([EXCLUDED, 'APPROVED']);
@@ -225,6 +238,12 @@ describe('a vote on a team', () => {
     votes(approved, 'beta/bob', 'gamma/bob');
     decide(team(chain, 'database', 'beta/ann'));
     expect([chain.state(approved), chain.state(open)]).toEqual(['APPROVED REVOKED', 'REJECTED OPEN']);
+  });
+
+  test('that adds somebody can be opposed by those whom it removes', () => {
+    const { chain, newest, vote } = scene();
+    chain.configure('alpha', [team(chain, 'database', 'alpha/ann')]);
+    expect(vote('beta/bob', newest(), 'reject')).toBe('OPEN');
   });
 
   test('cannot be turned down by the member whom it removes, and holds only for the version that was read', () => {
@@ -303,6 +322,14 @@ describe('the key of an approver', () => {
     expect(votes(newest(), 'beta/ann', 'alpha/ann', 'gamma/ann')).toEqual(['OPEN', 'OPEN', 'EXECUTED']);
     chain.block(chain.sign(chain.ballot('beta', id, { member: 'bob', sequence: 2 }), signerOf('next')));
     expect(chain.state(id)).toBe('APPROVED READY');
+  });
+
+  test('that is frozen must not become the last one by a vote, and blocks no other vote', () => {
+    const { chain, decide } = scene({ approvers: [{ members: ['beta/bob', 'gamma/bob'] }] });
+    freeze(chain, 'beta', 'bob');
+    expect(decide(removal(chain, 'gamma', 'bob'))).toBe(NEVER_MET);
+    freeze(chain, 'gamma', 'bob');
+    expect(decide(removal(chain, 'gamma', 'bob'))).toBe('EXECUTED');
   });
 
   test('is not inherited by a new member of the same name', () => {
