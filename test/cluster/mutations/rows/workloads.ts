@@ -225,13 +225,13 @@ export const WORKLOADS: readonly Row[] = [
     what: 'a CronJob, and `kubectl create job --from` it',
     change: async (s) => {
       const attempts = [
-        await s.kubectl(['create', 'cronjob', 'x', '--image=first', '--schedule=* * * * *']),
+        await s.kubectl(['create', 'cronjob', 'x', '--image=first', '--schedule=0 * * * *']),
         await s.kubectl(['create', 'job', 'y', '--from=cronjob/x']),
       ];
       await s.effect('/apis/batch/v1/namespaces/$/jobs/y', has(1, 'status', 'succeeded'));
       if (s.isGoverned) return attempts;
-      // Its last run was minutes ago, so one is due now.
-      const lastScheduleTime = `${new Date(Date.now() - 180_000).toISOString().slice(0, 19)}Z`;
+      // Its last run was hours ago, so one is due now.
+      const lastScheduleTime = `${new Date(Date.now() - 3 * 3_600_000).toISOString().slice(0, 19)}Z`;
       const patch = JSON.stringify({ status: { lastScheduleTime } });
       await s.admin(['patch', 'cronjob', 'x', '--subresource=status', '--type=merge', `--patch=${patch}`]);
       await s.until('/apis/batch/v1/namespaces/$/jobs', (list) => {
@@ -253,7 +253,7 @@ export const WORKLOADS: readonly Row[] = [
         operation: 'CREATE',
         resource: 'batch/v1/jobs',
         by: 'cronjob-controller',
-        objects: [1, 9],
+        objects: [1, 2],
         origin: ['CronJob'],
       },
     ],
