@@ -17,9 +17,11 @@ function noticesOf({ proposal, grant, untilMs, end, useCount, recentUses }: Acce
   const who = `${org}/${escapeForChat(member)}`;
   const until = new Date(untilMs).toJSON();
   const data = { org, member, user, cluster, namespaces, verbs, proposal, until };
-  const uses = recentUses.map(({ record, title }): [string, Notice] => {
-    const text = `${who} used the access of proposal/${proposal} in cluster ${cluster}: ${escapeForChat(title)}`;
-    return [`${key}/${record}`, notice('used', text, `show ${record}`, { ...data, record, title })];
+  const uses = recentUses.map(({ record, title }, i): [string, Notice] => {
+    // A gap in the numbers shows a slow receiver what it has missed.
+    const number = useCount - recentUses.length + i + 1;
+    const text = `${who} used the access of proposal/${proposal} (use ${number}) in cluster ${cluster}: ${escapeForChat(title)}`;
+    return [`${key}/${record}`, notice('used', text, `show ${record}`, { ...data, record, title, number })];
   });
   if (end === undefined) {
     const text = `${who} may ${verbs.join(', ')} in ${namespaces.join(', ')} of cluster ${cluster} until ${until}, by proposal/${proposal}`;

@@ -26,7 +26,15 @@ export async function reviewAccess(context: ReviewContext, grant: AccessGrant): 
       ...when(replicas?.min === 0, 'scaling to 0 stops a workload'),
     ],
     notes: [
-      ...when(verbs.includes('delete-pod'), 'a deleted Pod that has no controller does not come back'),
+      ...when(
+        verbs.includes('delete-pod'),
+        'a deletion ignores disruption budgets and may be forced; a Pod without a controller does not come back',
+      ),
+      ...when(
+        verbs.some((verb) => verb !== 'exec' && verb !== 'port-forward'),
+        'a new Pod may pull another image if its tag has moved',
+      ),
+      'it also admits requests whose own proposals were rejected',
       ...when(replicas !== undefined, 'a StatefulSet with whenScaled: Delete loses volumes when it is scaled down'),
       ...(await stateNotes(context)),
     ],

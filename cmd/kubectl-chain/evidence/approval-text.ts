@@ -7,7 +7,8 @@ const COVERS = {
   digest: '',
   result: '; it leads to the object that they approved',
   difference: '; it makes the difference that they approved',
-  access: '; they approved an access for an incident that covers this request, and did not see the request itself',
+  access:
+    '; they approved an access that covers this request, not the request itself; the validators state that it was still open',
   validators: '; they did not see this request: the validators found that their approval covers it, as for a rollback',
 } as const;
 

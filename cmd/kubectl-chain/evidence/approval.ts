@@ -10,6 +10,7 @@ import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from '../proposals/approved-object.ts';
 import { adoptedText } from './verify-baseline.ts';
 import { verbOf } from '../../../src/change/workloads/access-verbs.ts';
+import type { TxResult } from '../../../src/types/transaction.ts';
 
 export interface Approval {
   /** The proposal that approved the object; null if it needed no votes. */
@@ -24,34 +25,47 @@ export interface Approval {
 export async function approvalOf(
   session: Session,
   identity: Identity,
-  { leaf }: VerifiedRecord,
+  { leaf: { result } }: VerifiedRecord,
+  attestation: ChangeAttestation,
+  object: JsonObject,
+): Promise<Approval> {
+  if (result.code !== 'GOVERNANCE_ACCESS') return approvalOfContent(session, identity, result, attestation, object);
+  // The voters of an access saw no content, and its use changes nothing that a result contains.
+  const content = await approvalOfContent(session, identity, { ...result, proposal: null }, attestation, object);
+  const did = verbOf(attestation.attributes) === 'scale' ? 'scaled' : 'restarted';
+  return { ...content, text: `${did} under the access of proposal/${result.proposal}, otherwise ${content.text}` };
+}
+
+async function approvalOfContent(
+  session: Session,
+  identity: Identity,
+  { proposal, binding, code }: TxResult,
   { attributes, commitment }: ChangeAttestation,
   object: JsonObject,
 ): Promise<Approval> {
-  const { proposal, binding, code } = leaf.result;
-  // The voters of an access saw no content, and its use changes nothing that a result contains.
-  if (code === 'GOVERNANCE_ACCESS') {
-    const content = await contentUnderAccess(session, attributes, commitment);
-    const did = verbOf(attributes) === 'scale' ? 'scaled' : 'restarted';
-    return { ...content, text: `${did} under the access of proposal/${proposal}, ${content.text}` };
-  }
+  const isAccess = code === 'GOVERNANCE_ACCESS';
+  const writer = isAccess ? 'an earlier write' : attributes.user;
+  const forms = [commitment.result, commitment.exact, commitment.next];
   const asApproved = (by: number): Approval => ({ proposal: by, text: `as approved by proposal/${by}` });
   if (proposal !== null && (binding !== 'result' || commitment.base === undefined)) return asApproved(proposal);
-  const approved = await approvedResults(session, attributes);
+  const { approved } = await evaluateOnState(session.reader, (docs) =>
+    validResultsOf(historyOf(docs, nativeBackend.sha256, attributes)),
+  );
   const baseline = approved.find(({ adopted }) => adopted !== undefined);
   if (baseline !== undefined && proposal === null) {
-    const isAsAdopted = [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
+    const isAsAdopted = forms.some((form) => isFormOf(baseline, form));
     const release = baseline === approved[0] ? '' : `, rolled back from proposal/${approved[0]?.proposal}`;
     if (isAsAdopted || code === 'GOVERNANCE_BASELINE') {
       const except = isAsAdopted ? '' : ', except for what others wrote without votes';
       return { proposal, adopted: true, text: `${adoptedText(baseline)}${release}${except}` };
     }
-    if (release === '')
-      return { proposal, text: `not ${adoptedText(baseline)}: ${attributes.user} changed it without votes` };
+    if (release === '') return { proposal, text: `not ${adoptedText(baseline)}: ${writer} changed it without votes` };
   }
-  const result = proposal === null ? approved[0] : approved.find((one) => one.proposal === proposal);
+  const kept = isAccess ? approved.find((one) => forms.includes(one.object)) : undefined;
+  const result = proposal === null ? (kept ?? approved[0]) : approved.find((one) => one.proposal === proposal);
   if (result === undefined) {
     if (proposal !== null) return asApproved(proposal);
+    if (isAccess) return { proposal, text: 'as it was before' };
     if (code === 'GOVERNANCE_VOTES_NOT_ENFORCED')
       return { proposal, text: 'made without the votes that a policy in mode warn asks for' };
     const isEmergency = code === 'GOVERNANCE_BREAK_GLASS';
@@ -59,7 +73,7 @@ export async function approvalOf(
   }
   const lasting = approved[0]?.proposal;
   const replaced = lasting === result.proposal ? '' : `, which proposal/${lasting} has replaced`;
-  if ([commitment.result, commitment.exact, commitment.next].includes(result.object))
+  if (forms.includes(result.object))
     return { proposal: result.proposal, text: `${asApproved(result.proposal).text}${replaced}` };
   const voted = await approvedObjects(session, identity)(result);
   const paths = voted && pathsOfChanges(normalDifference(attributes, voted, object)).paths;
@@ -68,22 +82,7 @@ export async function approvalOf(
   const where = paths === undefined ? '' : `: ${paths.join(', ')}`;
   const text =
     proposal === null
-      ? `not as approved by proposal/${result.proposal}: ${attributes.user} changed it without votes${where}`
+      ? `not as approved by proposal/${result.proposal}: ${writer} changed it without votes${where}`
       : `${asApproved(proposal).text}${replaced}, except for what others wrote without votes${where}`;
   return { proposal, text, ...(paths && { unapproved: paths }) };
 }
-
-async function contentUnderAccess(
-  session: Session,
-  attributes: ChangeAttestation['attributes'],
-  { result, exact, next }: ChangeAttestation['commitment'],
-): Promise<Approval> {
-  const approved = await approvedResults(session, attributes);
-  const same = approved.find((one) => [result, exact, next].some((form) => isFormOf(one, form)));
-  if (same === undefined) return { proposal: null, text: 'which approves nothing else of it' };
-  if (same.adopted !== undefined) return { proposal: null, adopted: true, text: `otherwise ${adoptedText(same)}` };
-  return { proposal: same.proposal, text: `otherwise as approved by proposal/${same.proposal}` };
-}
-
-const approvedResults = ({ reader }: Session, object: ChangeAttestation['attributes']) =>
-  evaluateOnState(reader, (docs) => validResultsOf(historyOf(docs, nativeBackend.sha256, object)).approved);

@@ -5,6 +5,7 @@ import type { Session } from '../chain/session.ts';
 import { authorOf, describeProposal, executionOf } from '../proposals/proposal-json.ts';
 import { loadProposal, type LoadedProposal } from '../proposals/proposal.ts';
 import { printable } from '../terminal/printable.ts';
+import { grantOf } from '../../../src/modules/access/coverage.ts';
 
 interface BallotEffect {
   /** For scripts. */
@@ -59,6 +60,8 @@ function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined 
     case 'APPROVED':
       return afterApproval(proposal);
     case 'EXECUTED':
+      if (grantOf(proposal) !== undefined)
+        return `is approved: ${authorOf(proposal)} has access now. To close it: kubectl chain withdraw ${proposal.id}`;
       return 'is approved, and in force now';
     case 'REJECTED':
       return `is rejected. Next, ${authorOf(proposal)} can correct the change and propose it again`;

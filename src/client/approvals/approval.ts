@@ -85,7 +85,7 @@ export function approvalOf(record: Subject, file: ApprovalFile, genesis: LoadedG
   if (payload.kind !== 'mutation') return decided(terms);
   const [votes, grant] = [counted(terms, record.index), grantOf(terms.proposal)];
   if (grant === undefined) return { ...votes, covers: coverOf(record, terms) };
-  return grantCovers(grant, payload.attestation)
+  return terms.proposal.state === 'EXECUTED' && grantCovers(grant, payload.attestation)
     ? { ...votes, covers: 'access' }
     : { ...votes, status: 'UNPROVEN', approvers: [] };
 }

@@ -13,12 +13,14 @@ import { grantCovers, overriddenPolicies } from './coverage.ts';
 import { ACCESSES_KEY, accessKey } from './state-keys.ts';
 import type { Access, AccessClosePayload, AccessGrant } from './types.ts';
 import { repeatKeyOf } from '../emergency/repeated-reviews.ts';
+import { idOf } from '../../governance/teams/roster.ts';
+import { teamsOf } from '../committee/teams.ts';
 
 /** An ended access stays in the state this long, so that notifications can report its last uses and its end. */
 const KEPT_MS = 3_600_000;
 const RECENT_USES_MAX = 50;
-/** The API server reviews one write again after a conflict, until its request times out. */
-const REPEATED_WITHIN_MS = 60_000;
+/** The API server reviews a write again at once after a conflict. A later equal one is a new use: a tool may have undone the first. */
+const REPEATED_WITHIN_MS = 5_000;
 
 export function openAccesses(docs: ReadDocuments, timeMs: number): readonly Access[] {
   return listOf(docs, ACCESSES_KEY)
@@ -42,6 +44,9 @@ export function isBoundToGrantee(x: Execution, { cluster, user, org, member }: A
   const binding = userBindingOf(x.docs, x.chain, cluster, user);
   return binding?.org === org && binding.member === member;
 }
+
+export const isInTeam = (x: Execution, person: Person, team: string): boolean =>
+  teamsOf(x.docs).some(({ name, members }) => name === team && members.includes(idOf(person)));
 
 /** Whether a policy that the grant overrides is new, or has changed since these requirements. */
 export const lacksVotes = (x: Execution, grant: AccessGrant, requirements: Access['requirements']): boolean =>
@@ -83,7 +88,8 @@ export function revokeAccesses(x: Execution, gone: readonly Person[]): void {
   for (const access of openAccesses(x.docs, x.timeMs)) {
     const { grant, approvers, requirements } = access;
     const lostSigner = [grant, ...approvers].some((signer) => gone.some((person) => isSamePerson(signer, person)));
-    if (lostSigner || lacksVotes(x, grant, requirements) || !isBoundToGrantee(x, grant))
+    const leftTeam = approvers.some((approver) => approver.teams.some((team) => !isInTeam(x, approver, team)));
+    if (lostSigner || leftTeam || lacksVotes(x, grant, requirements) || !isBoundToGrantee(x, grant))
       endAccess(x, access, 'revoked');
   }
 }

@@ -36,9 +36,10 @@ export interface Access {
   readonly grant: AccessGrant;
   readonly reason: string;
   readonly requirements: readonly Pick<Requirement, 'policy' | 'policyDigest' | 'veto'>[];
-  readonly approvers: readonly Pick<Vote, 'org' | 'member'>[];
+  /** `teams`: those of its teams that a requirement names. */
+  readonly approvers: readonly (Pick<Vote, 'org' | 'member'> & { readonly teams: readonly string[] })[];
   readonly untilMs: number;
-  /** Absent while it is open. `revoked`: a key, a role, the user binding or a policy that it rested on has changed. */
+  /** Absent while it is open. `revoked`: a key, a role, a team, the user binding or a policy that it rested on has changed. */
   readonly end?: 'expired' | 'closed' | 'revoked';
   readonly useCount: number;
   /** For notifications, which read only the state. The log has all uses. */

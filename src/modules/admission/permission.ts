@@ -9,6 +9,7 @@ import type { ReadDocuments } from '../../machine/documents.ts';
 import { approvalStatus, type ApprovalStatus } from './approval-status.ts';
 import { accessFor } from '../access/access.ts';
 import type { Access } from '../access/types.ts';
+import { verbOf } from '../../change/workloads/access-verbs.ts';
 
 /** The state of a change by its votes, unless an act for an emergency decides. */
 export type Permission =
@@ -33,12 +34,9 @@ export function permissionOf(
   const { binding } = status;
   const permission = unlessBraked(withAccess(status));
   // A rollback under break-glass is a repair: nobody may go back to the other release afterwards.
-  if (
-    permission.kind === 'usable' ||
-    permission.kind === 'access' ||
-    (permission.kind === 'valid-result' && !permission.switches)
-  )
-    return permission;
+  if (permission.kind === 'usable' || (permission.kind === 'valid-result' && !permission.switches)) return permission;
+  // Only break-glass keeps a tool from restoring the approved replicas. The other uses of an access would spend it for nothing.
+  if (permission.kind === 'access' && verbOf(change.attributes) !== 'scale') return permission;
   const org = breakGlassFor(docs, sha256, matched, change, timeMs);
   return org === undefined ? permission : { kind: 'emergency', binding, org };
 

@@ -25,7 +25,7 @@ test('voters read the risks of an access, and status, audit and report show its 
   const { err: review } = await run('ann of beta', 'approve', '1');
   for (const risk of ["a shell has the Pod's credentials", 'admission cannot end a stream', 'scale (1 to 10 replicas)'])
     expect(review).toContain(risk);
-  chain.vote('gamma', 1);
+  expect((await run('ann of gamma', 'approve', '1')).err).toContain('alpha/ann has access now');
   const { leaf } = chain.review({ ...restart(), keyId: chain.app.clusterKeyId('prod')! });
 
   await run('ann of alpha', 'withdraw', '1', '--dry-run');

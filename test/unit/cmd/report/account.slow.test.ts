@@ -17,6 +17,9 @@ break-glass   -          delta/ann            !< deployments.apps/earlier
 break-glass   -          alpha/ann            -  break-glass opened
 break-glass   emergency  alpha/ann            -  deployments.apps/hotfix
 ticket        emergency  alpha/ann            !  deployments.apps/web
+access        -          alpha/ann            -  access for alpha/ann in prod-web
+access        access     alpha/ann            -  deployments.apps/stuck
+access        -          alpha/ann            -  was closed
 no-quorum     no-quorum  beta/ann             -  pods/alone
 brake         -          delta/bob            <  brake on
 finding       observed   unknown              !< finding/1: unattributed
@@ -101,7 +104,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
     expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss']);
     expect(Object.values(summary.bases)).not.toContain(0);
     expect(summary).toMatchObject({
-      changes: 16,
+      changes: 17,
       incidents: 3,
       rejections: 2,
       retractions: 1,
@@ -150,7 +153,7 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
     for (const one of TRUTH.filter(({ marks }) => !/[<+~]/.test(marks)))
       expect(told).toContainEqual(expect.objectContaining(fieldsOf(one)));
     // The feed also has the two writes of the control plane.
-    expect(told.filter(({ basis }) => basis !== '')).toHaveLength(16 + 2);
+    expect(told.filter(({ basis }) => basis !== '')).toHaveLength(17 + 2);
     expect(told.filter(({ exception }) => exception === 'unobserved')).toHaveLength(2);
     for (const [i, { type, cursor, basis }] of lines.slice(0, -1).entries())
       if (['no-policy', 'repetition'].includes(basis) || (type === 'outcome' && i % 3 === 0))

@@ -12,6 +12,7 @@ import { applied, leading, SPEC } from '../admission/results/results.ts';
 import { decide } from '../committee/set-changes.ts';
 import { emergencyGenesis, engageBrake, HOUR_MS, openBreakGlass } from '../emergency/acts.ts';
 import { closeAccess, GRANT, grantAccess, requestAccess, restart, RESTARTED_AT } from './grants.ts';
+import { requiring, team } from '../committee/teams.ts';
 
 const ADMITTED = 'ADMITTED GOVERNANCE_ACCESS';
 const NEEDS_VOTES = 'REFUSED GOVERNANCE_VOTES_REQUIRED';
@@ -114,6 +115,12 @@ describe('P1 an access', () => {
     expect(outcome(chain)).toBe('ADMITTED GOVERNANCE_BREAK_GLASS');
   });
 
+  test('leaves a scaling to an open break-glass, which no tool may undo', () => {
+    const chain = granted();
+    openBreakGlass(chain);
+    expect(outcome(chain, scale({ scaleTo: 8 }))).toBe('ADMITTED GOVERNANCE_BREAK_GLASS');
+  });
+
   test('ends no approved result', () => {
     const chain = granted();
     const release = (was: number) => leading({ to: 'v1', replicas: { asked: 2, was } });
@@ -206,6 +213,36 @@ describe('P1 a request for access', () => {
     closeAccess(chain, 1);
     chain.review(scale({ scaleTo: 0 }));
     expect(chain.blocks.slice(-3).flatMap(({ txs }) => txs)).toEqual([]);
+  });
+});
+
+describe('P1 with named approvers, an access', () => {
+  function requested(excludeAuthor: string): { chain: TestChain; id: number } {
+    const chain = chainOf();
+    decide(chain, [
+      team(chain, 'sre', 'alpha/ann', 'beta/bob', 'gamma/bob'),
+      requiring(chain, { approvers: [{ teams: ['sre'] }], excludeAuthor }),
+    ]);
+    requestAccess(chain);
+    chain.vote('alpha', 2);
+    expect(chain.state(2)).toBe('OPEN');
+    return { chain, id: 2 };
+  }
+
+  test('needs one of them who is not the grantee, and ends when that one leaves the team', () => {
+    const { chain, id } = requested('person');
+    for (const org of ['beta', 'gamma', 'delta']) chain.vote(org, id);
+    expect(chain.state(id)).toBe('OPEN');
+    chain.vote('beta', id, { member: 'bob' });
+    expect(outcome(chain)).toBe(ADMITTED);
+    decide(chain, [team(chain, 'sre', 'alpha/ann', 'gamma/bob')]);
+    expect(outcome(chain)).toBe(NEEDS_VOTES);
+  });
+
+  test('waits for a second person if the grantee may approve for the team', () => {
+    const { chain, id } = requested('none');
+    chain.vote('delta', id);
+    expect(outcome(chain)).toBe(ADMITTED);
   });
 });
 
