@@ -1,5 +1,5 @@
 import { accountOf } from '../src/governance/accounts.ts';
-import { DEFAULT_REPLICAS, requestedReplicas, verbOf } from '../src/change/workloads/access-verbs.ts';
+import { DEFAULT_REPLICAS, requestedReplicas, verbOf } from '../src/change/index.ts';
 import type { AttestedChange } from '../src/types/change.ts';
 import { SINCE_VERSION } from '../src/types/rules.ts';
 

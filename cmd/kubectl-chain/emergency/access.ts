@@ -11,7 +11,7 @@ import { proposeConfig } from '../config/propose-config.ts';
 import type { SigningOptions } from '../output/options.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { boundUsers, incidentOption } from './incident.ts';
-import { DEFAULT_REPLICAS } from '../../../src/change/workloads/access-verbs.ts';
+import { DEFAULT_REPLICAS } from '../../../src/change/index.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -1,4 +1,4 @@
-import { normalDifference, pathsOfChanges } from '../../../src/change/index.ts';
+import { normalDifference, pathsOfChanges, verbOf } from '../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { historyOf, isFormOf, validResultsOf } from '../../../src/modules/admission/results/history.ts';
@@ -9,7 +9,6 @@ import type { Session } from '../chain/session.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from '../proposals/approved-object.ts';
 import { adoptedText } from './verify-baseline.ts';
-import { verbOf } from '../../../src/change/workloads/access-verbs.ts';
 import type { TxResult } from '../../../src/types/transaction.ts';
 
 export interface Approval {

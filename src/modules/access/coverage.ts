@@ -5,7 +5,7 @@ import { unknownChange } from '../../governance/possible-policy.ts';
 import type { AttestedChange } from '../../types/change.ts';
 import type { Proposal, Requirement } from '../proposals/types.ts';
 import type { AccessGrant } from './types.ts';
-import { ACCESS_REQUESTS, requestedReplicas, verbOf } from '../../change/workloads/access-verbs.ts';
+import { ACCESS_REQUESTS, requestedReplicas, verbOf } from '../../change/index.ts';
 
 /** The requirement of a grant that its grantee could otherwise approve alone. No policy can have this name. */
 export const SECOND_PERSON = 'access:second-person';

@@ -9,7 +9,7 @@ import type { ReadDocuments } from '../../machine/documents.ts';
 import { approvalStatus, type ApprovalStatus } from './approval-status.ts';
 import { accessFor } from '../access/access.ts';
 import type { Access } from '../access/types.ts';
-import { verbOf } from '../../change/workloads/access-verbs.ts';
+import { verbOf } from '../../change/index.ts';
 
 /** The state of a change by its votes, unless an act for an emergency decides. */
 export type Permission =
