@@ -304,7 +304,7 @@ export function commandsOf(
   return [
     ...(awaitsClaim(proposal) ? [{ who: 'the author', command: `kubectl chain claim ${proposal.id}` }] : []),
     {
-      who: proposal.electors.length > 1 ? 'other organisations' : 'voters',
+      who: proposal.electors.length > 1 && proposal.roster === undefined ? 'other organisations' : 'voters',
       command: `kubectl chain vote ${proposal.id} --approve`,
     },
     ...(when === undefined ? [] : [{ who: `after approval, ${when}`, command: `kubectl chain apply ${proposal.id}` }]),

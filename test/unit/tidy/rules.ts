@@ -90,6 +90,7 @@ const pluginFolders = [
   ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],
   'coverage',
   ...[
+    'teams',
     'policies',
     'parameters',
     'committee',

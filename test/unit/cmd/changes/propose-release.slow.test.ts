@@ -64,7 +64,7 @@ test('a colleague can propose what the only one of the named approvers was refus
   const require = { approvers: [{ members: ['alpha/ann'] }] };
   begin({ appVersion: 8, policies: [{ name: 'production', spec: { ...spec, require } }] });
   made.chain.review(attested(updateRequest('v1', 'v2', 'ann@alpha'), 8).change);
-  expect((await propose([deployment('v2')], 'ann of alpha')).err).toContain('if beta/ann is the author');
+  expect((await propose([deployment('v2')], 'ann of alpha')).err).toContain('if alpha/ann is the author');
   expect((await propose([deployment('v2')])).out).toBe('proposal/2 proposed\n');
   expect(made.chain.proposal(1).state).toBe('SUPERSEDED');
 });
