@@ -121,4 +121,4 @@ export {
   type ZoneName,
 } from './gate/zone-entries.ts';
 export { installedHook, NARROWED, type InstalledHook } from './gate/installed-hook.ts';
-export { ACCESS_REQUESTS, DEFAULT_REPLICAS, requestedReplicas, verbOf } from './workloads/access-verbs.ts';
+export { ACCESS_REQUESTS, DEFAULT_REPLICAS, attestedReplicas, verbOf } from './workloads/access-verbs.ts';

@@ -47,5 +47,5 @@ export function verbOf(request: ChangeAttributes): AccessVerb | undefined {
   )?.verb;
 }
 
-export const requestedReplicas = ({ attributes, commitment }: AttestedChange): number | undefined =>
+export const attestedReplicas = ({ attributes, commitment }: AttestedChange): number | undefined =>
   attributes.subresource === 'scale' ? attributes.scaleTo : commitment.replicas?.asked;

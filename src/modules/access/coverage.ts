@@ -5,7 +5,7 @@ import { unknownChange } from '../../governance/possible-policy.ts';
 import type { AttestedChange } from '../../types/change.ts';
 import type { Proposal, Requirement } from '../proposals/types.ts';
 import type { AccessGrant } from './types.ts';
-import { ACCESS_REQUESTS, requestedReplicas, verbOf } from '../../change/index.ts';
+import { ACCESS_REQUESTS, attestedReplicas, verbOf } from '../../change/index.ts';
 
 /** The requirement of a grant that its grantee could otherwise approve alone. No policy can have this name. */
 export const SECOND_PERSON = 'access:second-person';
@@ -20,7 +20,7 @@ export function grantCovers(
   const verb = verbOf(attributes);
   if (verb === undefined || !verbs.includes(verb)) return false;
   if (verb !== 'scale') return true;
-  const asked = requestedReplicas(change);
+  const asked = attestedReplicas(change);
   return asked !== undefined && replicas !== undefined && replicas.min <= asked && asked <= replicas.max;
 }
 
