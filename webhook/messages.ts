@@ -7,7 +7,7 @@ import { isEviction, hasRandomSuffix } from '../src/change/index.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../src/types/change.ts';
 import { registry, type ErrorCode } from '../src/errors/registry.ts';
 import { awaitsClaim } from '../src/governance/author.ts';
-import { totalOf } from '../src/governance/progress/progress.ts';
+import { totalForPrograms, totalOf, type Total } from '../src/governance/progress/progress.ts';
 import { progressText } from '../src/governance/progress/text.ts';
 import type { AdmissionOutcome, Count, Outage, Warned } from '../src/ports/admission-ledger.ts';
 import type { Answer, Cause } from './answer.ts';
@@ -45,7 +45,7 @@ export function refusedAnswer(
       annotations,
     });
   }
-  const missing = counts.map((count) => ({ policy: count.policy, text: countText(count) }));
+  const missing = counts.map((count) => ({ policy: count.policy, text: countText(totalOf(count.progress), count) }));
   const votes = progressText(
     proposal,
     counts.map(({ progress }) => progress),
@@ -81,7 +81,7 @@ export function refusedAnswer(
     cause('Proposal', String(proposal.id), 'proposal'),
     cause('State', proposal.state, 'state'),
     cause('Digest', shownDigest, 'digest'),
-    ...missing.map(({ policy, text }) => cause('Missing', text, `policy/${policy}`)),
+    ...counts.map((count) => cause('Missing', countText(totalForPrograms(count), count), `policy/${count.policy}`)),
     cause('Progress', votes, 'progress'),
     ...commands.map(({ command }) => cause('Command', command, 'command')),
     ...(lapsed === null ? [] : [cause('Lapsed', String(lapsed.proposal), 'lapsed')]),
@@ -286,8 +286,7 @@ function headlineOf(proposal: Proposal, counts: readonly Count[]): string {
   return most === 0 ? 'is not approved yet' : `needs ${plural(most, 'more approval')}`;
 }
 
-function countText({ progress, missingOrgs }: Count): string {
-  const { given, needed } = totalOf(progress);
+function countText({ given, needed }: Total, { missingOrgs }: Count): string {
   const required = missingOrgs.length === 0 ? '' : `, required: ${missingOrgs.join(', ')}`;
   return `${given} of ${plural(needed, 'approval')}${required}`;
 }

@@ -40,7 +40,7 @@ function scenesOf(transcript: string): string[] {
     '',
     '# Each voter sees exactly the change, and signs it',
     ...next(`kubectl chain vote ${id} `, /^(?:Policy:|proposal\/)| image: /),
-    ...next(`kubectl chain vote ${id} `, /^proposal\//),
+    ...next(`kubectl chain vote ${id} `, /^(?:proposal\/|Your vote)/),
     ...next('kubectl apply -f web.yaml', /./),
     '',
     '# The plugin verifies the history itself; it trusts no node',

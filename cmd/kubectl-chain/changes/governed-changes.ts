@@ -1,4 +1,5 @@
 import { isGated, recreationHint, renderDiff } from '../../../src/change/index.ts';
+import { changeTitle } from '../../../src/codec/change-title.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../src/governance/match.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
@@ -75,7 +76,7 @@ export async function changesToVoteOn(
     const matched = matchedPolicies(policies, attributes);
     if (isIdle && request.isOnlyInSync) continue;
     if (isUnchanged[i] === true) unchanged.push(shortTitle(change));
-    else if (!needsVotes(attributes)) free.push(shortTitle(change));
+    else if (!needsVotes(attributes)) free.push(apply ? printable(changeTitle(attributes)) : shortTitle(change));
     else {
       found.push({
         request,
@@ -106,7 +107,8 @@ export async function changesToVoteOn(
     session.terminal.stderr(
       'note: Argo CD starts no sync; to propose the hooks for a manual one, leave out --previous\n',
     );
-  printTitles(session.terminal, free, 'needs no vote');
+  // With --apply the author confirms these too, deletions among them.
+  printTitles(session.terminal, free, 'needs no vote', apply ? Infinity : linesMax);
   return found;
 }
 
@@ -133,8 +135,8 @@ function recreationNotes(
   ];
 }
 
-export function printTitles(terminal: Terminal, titles: readonly string[], what: string): void {
-  const named = titles.slice(0, linesMax).map((title) => `${title} ${what}\n`);
+export function printTitles(terminal: Terminal, titles: readonly string[], what: string, max = linesMax): void {
+  const named = titles.slice(0, max).map((title) => `${title} ${what}\n`);
   const more = titles.length - named.length;
   terminal.stderr(`${named.join('')}${more > 0 ? `${more} more: ${what}\n` : ''}`);
 }

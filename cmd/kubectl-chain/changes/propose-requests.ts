@@ -11,6 +11,7 @@ import type { ClusterId, Hash } from '../../../src/types/brand.ts';
 import type { Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../chain/session.ts';
+import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
 import { predictAdmissions, type ExistingProposal, type PredictedAdmission } from './existing-proposal.ts';
@@ -25,7 +26,6 @@ import { foldDiffs } from '../proposals/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
 import { summaryText } from '../proposals/summary/summary.ts';
 import { otherRecreationStep, recreationLine } from '../proposals/recreation-steps.ts';
-import { endedError } from '../proposals/rejections.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -43,8 +43,6 @@ interface ClusterChanges {
   readonly admitted: readonly PredictedAdmission['admitted'][];
   /** Those that a baseline admits. */
   readonly adopted?: readonly ShownChange[];
-  /** For each change that is not admitted. */
-  readonly rejectedIn?: readonly (Proposal | undefined)[];
 }
 
 export interface ProposeOptions extends SigningOptions, PagerOptions {
@@ -52,13 +50,6 @@ export interface ProposeOptions extends SigningOptions, PagerOptions {
   readonly isTask?: true;
   /** The command goes on until the changes are applied. */
   readonly apply?: boolean;
-}
-
-/** A proposal that contains this many of the requested changes. */
-export interface Holder {
-  readonly id: number;
-  readonly changes: number;
-  readonly isNew: boolean;
 }
 
 /**
@@ -79,7 +70,13 @@ export async function proposeTogether(
   for (const { session: there, requests } of wanted) {
     const record = await clusterOf(there);
     matched.push(
-      await partOf(there, identity, record.name, await changesToVoteOn(there, identity, record, requests, options)),
+      await partOf(
+        there,
+        identity,
+        record.name,
+        await changesToVoteOn(there, identity, record, requests, options),
+        options,
+      ),
     );
   }
   return proposeParts(session, identity, matched, await earlierReleases(wanted), options);
@@ -93,7 +90,7 @@ export async function proposeChanges(
   found: readonly ShownChange[],
   options: ProposeOptions,
 ): Promise<void> {
-  const part = await partOf(session, identity, cluster, found);
+  const part = await partOf(session, identity, cluster, found, options);
   await proposeParts(session, identity, [part], { here: [], elsewhere: [] }, options);
 }
 
@@ -107,7 +104,6 @@ async function proposeParts(
   const { terminal } = session;
   // A task runs its Job once more.
   const parts = options.isTask === true ? matched : withoutAdmitted(terminal, matched);
-  if (options.apply === true) matched.forEach(checkNotRejected);
   const count = parts.reduce((sum, { found }) => sum + found.length, 0);
   // Otherwise the result of fewer clusters would count.
   if (options.isTask === true) parts.forEach(checkTask);
@@ -134,7 +130,7 @@ async function proposeParts(
   const plans = parts.map((part) => planProposal(part, replaces));
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
   const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
-  const holders = others.map((id) => ({ id, changes: heldBy(parts, id), isNew: false }));
+  const holders = others.map((id) => existingHolder(parts, id));
   const fresh = plans.filter((part) => part.fresh.length > 0);
   const changes = fresh.reduce((sum, part) => sum + part.fresh.length, 0);
   const { org } = identity;
@@ -167,19 +163,6 @@ async function proposeParts(
   const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);
   return [...holders, ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true }))];
-}
-
-/** An object that the files list twice counts once. */
-function heldBy(parts: readonly ClusterChanges[], id: number): number {
-  const held = parts.flatMap(({ found, existing }) => found.filter((_, i) => existing[i]?.proposal.id === id));
-  return new Set(held.map(({ change }) => changeTitle(change.attributes))).size;
-}
-
-/** An author who comes back after a rejection learns of it, and does not ask the voters again by accident. Throws CLI_NOT_APPLIED. */
-function checkNotRejected({ rejectedIn = [] }: ClusterChanges): void {
-  const [first] = rejectedIn;
-  if (first?.changeCount === rejectedIn.length && rejectedIn.every((one) => one?.id === first.id))
-    throw endedError(first);
 }
 
 /** A dry run without a key, as for a pull request. Only a member's node can compute digests, so existing approvals are not known. */
@@ -237,6 +220,7 @@ async function partOf(
   identity: Identity,
   cluster: ClusterId,
   found: readonly ShownChange[],
+  { apply }: ProposeOptions,
 ): Promise<ClusterChanges> {
   const changes = found.map(({ change }) => change);
   const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs() };
@@ -247,8 +231,8 @@ async function partOf(
         `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(changes[i] as ProposedChange)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
       );
   const [existing, admitted] = [answers.map((one) => one.existing), answers.map((one) => one.admitted)];
-  const rejectedIn = answers.filter((one) => one.admitted === undefined).map((one) => one.rejectedIn);
-  return { cluster, found, existing, admitted, rejectedIn, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
+  if (apply === true) checkEarlierProposals(session.terminal, answers);
+  return { cluster, found, existing, admitted, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
 }
 
 /**

@@ -23,7 +23,7 @@ const FIELDS: { [R in MirrorResource]: Record<MirrorFields[R], readonly [descrip
     opened: ['When it was proposed'],
     author: ['Who requested it'],
     change: ['Its first change, and the number of others'],
-    approvals: ['Approvals given and needed, for each policy, while the vote is open'],
+    approvals: ['Organisations that approve and that are needed, for each policy, while the vote is open'],
     policy: ['The policies that need votes for it', 'wide'],
     votes: ['The ballots', 'wide'],
     deadline: ['The end of the vote, or of the approval', 'wide'],

@@ -33,11 +33,13 @@ export function progressOf(
   const required = count.missingOrgs
     .filter((org) => org !== sole || isMet)
     .map((org) => consentOf(proposal, org, kOf(org), organisation(org)));
+  const canSign = ({ org, member }: Person): boolean =>
+    organisation(org)?.members.some(({ name, frozen }) => name === member && frozen !== true) === true;
   const named = count.approvers.groups.map((group) => ({
     name: group.teams.length === 0 ? '' : groupName(group),
     needed: group.count,
     approved: group.approvedBy,
-    awaited: group.waitingFor,
+    awaited: group.waitingFor.filter(canSign),
   }));
   const emptySeats = named.reduce((sum, group) => sum + group.needed - group.approved.length, 0);
   return {
@@ -47,17 +49,28 @@ export function progressOf(
     missing: Math.max(needed - given, required.length, emptySeats),
     orgs,
     groups: [...named, ...required],
-    awaited: awaitedPeople([...orgs, ...required, count.approvers]),
+    awaited: awaitedPeople([...orgs, ...required, { awaited: count.approvers.awaited.filter(canSign) }]),
   };
 }
 
+export type Total = Pick<Progress, 'given' | 'needed'>;
+
 /** The count in two numbers. A policy that asks only for named approvers counts these. */
-export function totalOf({ given, needed, groups }: Progress): Pick<Progress, 'given' | 'needed'> {
+export function totalOf({ given, needed, groups }: Progress): Total {
   if (needed > 0) return { given, needed };
   return {
     given: groups.reduce((sum, group) => sum + group.approved.length, 0),
     needed: groups.reduce((sum, group) => sum + group.needed, 0),
   };
+}
+
+/** Fields that programs read keep counting organisations, also where there is only one (P9). */
+export function totalForPrograms(count: {
+  readonly approvals: number;
+  readonly approvedBy: number;
+  readonly progress: Progress;
+}): Total {
+  return count.approvals > 0 ? { given: count.approvedBy, needed: count.approvals } : totalOf(count.progress);
 }
 
 /** Everybody whom one of the parts awaits. */

@@ -8,7 +8,7 @@ import {
   type MirrorResource,
 } from '../../change/mirror-resources.ts';
 import { configTitle } from '../../client/config-title.ts';
-import { totalOf } from '../../governance/progress/progress.ts';
+import { totalForPrograms } from '../../governance/progress/progress.ts';
 import { progressText } from '../../governance/progress/text.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import { KEY } from '../../machine/state-keys.ts';
@@ -65,7 +65,7 @@ function proposalMirror(reader: MirrorReader, proposal: Proposal): Mirror {
   const [first] = config;
   const others = changeCount + config.length - 1;
   const isUsable = state === 'APPROVED' && proposal.unused === 'READY' && unusedCount(proposal) > 0;
-  const counts = reader.countsOf(proposal).map((count) => count.progress);
+  const counts = reader.countsOf(proposal);
   const progress = changeCount > 1 ? ` ${executed}/${changeCount}` : '';
   const fields = {
     state,
@@ -76,7 +76,7 @@ function proposalMirror(reader: MirrorReader, proposal: Proposal): Mirror {
     approvals:
       state === 'OPEN'
         ? counts
-            .map(totalOf)
+            .map(totalForPrograms)
             .map(({ given, needed }) => `${given}/${needed}`)
             .join(',')
         : '',
@@ -87,7 +87,14 @@ function proposalMirror(reader: MirrorReader, proposal: Proposal): Mirror {
     opened: timeOf(proposal.openedMs),
     deadline: timeOf(state === 'OPEN' ? proposal.deadlineVotingMs : isUsable ? proposal.deadlineExecutionMs : null),
   };
-  const annotations = { [MIRROR_PROGRESS]: shown(progressText(proposal, counts)) };
+  const annotations = {
+    [MIRROR_PROGRESS]: shown(
+      progressText(
+        proposal,
+        counts.map((count) => count.progress),
+      ),
+    ),
+  };
   return mirror('proposals', id, `kubectl chain show proposal/${id}`, fields, annotations);
 }
 

@@ -102,12 +102,14 @@ describe('propose --apply', () => {
     expect(JSON.parse(rest.stdout), rest.stderr).toMatchObject({ outcome: 'applied', proposals: [id], changes: 1 });
   });
 
-  test('P1 adds no vote to a proposal that also has changes of somebody else', LONG, async () => {
+  test('P1 adds no vote to a proposal that also has other changes, or another author', LONG, async () => {
     const id = proposalIn(
-      (await propose('dave', 'change', fileOf('both', settings('mine', '1'), settings('his', '1')))).stdout,
+      (await propose('alice', 'change', fileOf('both', settings('mine', '1'), settings('his', '1')))).stdout,
     );
     const twice = fileOf('mine', settings('mine', '1'), settings('mine', '1'));
     expect((await apply('change', twice, '--timeout=0')).stderr).toContain('your vote is not added');
+    const same = fileOf('both', settings('mine', '1'), settings('his', '1'));
+    expect((await propose('bob', 'change', same, '--apply', '--timeout=0')).stderr).toContain('has another author');
     expect((await world.committee.proposal(id)).votes).toEqual([]);
   });
 
@@ -123,10 +125,32 @@ describe('propose --apply', () => {
 
   test('applies nothing if it would undo a change that was approved meanwhile', LONG, async () => {
     const { id, ended } = await waiting('change', fileOf('slow', settings('new', '1'), settings('web', '1')));
+    const rival = await waiting('change', fileOf('rival', settings('web', '3')));
     await approved('change', fileOf('fast', settings('web', '2')));
+    expect((await rival.ended).stderr).toContain(`has overtaken proposal/${rival.id}`);
     await world.committee.approve(id, ['bob']);
     expect((await ended).stderr).toContain(`UPDATE configmaps ${NS}/web is not what was approved`);
     expect([await stored('configmap/new'), await stored('configmap/web')]).toEqual(['', '2']);
+  });
+
+  test('applies nothing if it would undo a free change of a colleague', LONG, async () => {
+    const file = fileOf('mixed', settings('mixed', '1'), object('ServiceAccount', 'free'));
+    const { id, ended } = await waiting('change', file);
+    await world.playground.kubectl('bob', ['delete', 'serviceaccount/free', '-n', NS]);
+    await world.committee.approve(id, ['bob']);
+    expect((await ended).stderr).toContain(`CREATE serviceaccounts ${NS}/free is not what was approved`);
+  });
+
+  test('claims the proposal that the refusal of a pipeline has opened', LONG, async () => {
+    const { playground, committee } = world;
+    const namespace = `${NS}-claim`;
+    await createNamespace(playground, namespace);
+    await committee.enforce(namespace, twoApprovals(namespace));
+    const file = fileOf('sent', settings('sent', '1', { metadata: { name: 'sent', namespace } }));
+    const id = proposalIn((await playground.kubectl('admin', ['apply', file])).stderr);
+    await committee.approve(id, ['bob', 'carol'], 'OPEN');
+    const { stdout, stderr } = await apply('change', file);
+    expect(stdout, stderr).toContain(`proposal/${id} claimed\nCREATE configmaps ${namespace}/sent applied\n`);
   });
 
   test('recreates an immutable object, and deletes', LONG, async () => {
@@ -135,6 +159,21 @@ describe('propose --apply', () => {
     await approved('delete', 'configmap/first');
     expect(await stored('configmap/first')).toBe('');
     expect(await apply('delete', 'configmap/first')).toMatchObject({ code: 0, stdout: '' });
+  });
+
+  test('adds no vote that would not count, and ends when the vote expires', LONG, async () => {
+    const namespace = `${NS}-late`;
+    await createNamespace(world.playground, namespace);
+    await world.committee.enforce(namespace, {
+      ...twoApprovals(namespace),
+      deadlines: { voting: '1s', execution: '1h' },
+    });
+    const late = await apply(
+      'change',
+      fileOf('late', settings('late', '1', { metadata: { name: 'late', namespace } })),
+    );
+    expect(late.stdout).toMatch(/^proposal\/\d+ proposed\n$/);
+    expect([late.code, late.stderr]).toEqual([1, expect.stringContaining('expired before it had its votes')]);
   });
 
   test('applies at once what needs no vote, but not in a dry run', LONG, async () => {

@@ -20,7 +20,7 @@ function textOf(committee: Committee, required: readonly object[], ballots: read
     origin: 'propose',
     requester: author,
     roster: [
-      { name: 'database', members: ['acme/bob', 'acme/carol'] },
+      { name: 'database', members: ['acme/bob', 'acme/carol', 'acme/frozen'] },
       { name: 'acme/alice', members: ['acme/alice'] },
     ],
     claims: [author],

@@ -1,5 +1,4 @@
 import { isGated } from '../../../../src/change/index.ts';
-import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
@@ -23,6 +22,8 @@ export interface Step {
   readonly attributes: ChangeAttributes;
   /** An earlier request holds its approval, until observers have seen that nothing was stored. */
   readonly isHeld: boolean;
+  /** Only the time for a rollback admits it. */
+  readonly isRollback: boolean;
 }
 
 /**
@@ -56,13 +57,15 @@ export async function planSteps(
       return { request, attributes, status, isRollback, brake };
     }),
   );
-  const deleted = new Set(proposed.requests.filter(({ operation }) => operation === 'DELETE').map(uidOf));
+  const seen = await canonicalForms(session, undefined, cluster, proposed.requests, rules);
   return judged.map(({ request, attributes, status, isRollback, brake }) => {
     const isHeld = status.kind === 'pending' && status.use?.state === 'RESERVED';
     const isAdmitted = isHeld || ['unmatched', 'usable', 'valid-result'].includes(status.kind);
     const isDeletion = request.operation === 'DELETE';
-    // The gate would admit these two, but the author has seen neither: undoing a later vote, and deleting a new object.
-    const isUnseen = (isRollback && approved.length > 0) || (isDeletion && !deleted.has(uidOf(request)));
+    // The gate would also let the files undo what a colleague did during the vote, by a free change or a rollback.
+    const isVoted = status.kind === 'usable' || isHeld;
+    const isSeen = isVoted || seen.some(({ change }) => covers(change.attributes, attributes));
+    const isUnseen = !isSeen || (isRollback && approved.length > 0);
     if (!isAdmitted || isUnseen) throw notCovered(attributes, approved, nowMs);
     if (brake !== undefined)
       throw new ChainError('GOVERNANCE_BRAKE', { org: brake.org, until: new Date(brake.untilMs).toISOString() });
@@ -75,11 +78,14 @@ export async function planSteps(
       throw new ChainError('CLI_NOT_APPLIED', {
         reason: `after ${changeTitle(attributes)}, the approval may expire before the object is created again`,
       });
-    return { request, attributes, isHeld };
+    return { request, attributes, isHeld, isRollback };
   });
 }
 
-const uidOf = ({ old }: PredictedRequest): string => textAt(old ?? undefined, 'metadata', 'uid');
+function covers(seen: ChangeAttributes, now: ChangeAttributes): boolean {
+  if (seen.name !== now.name || changeTitle(seen) !== changeTitle(now)) return false;
+  return now.operation === 'CREATE' || (seen.uid === now.uid && now.paths.every((path) => seen.paths.includes(path)));
+}
 
 function notCovered(attributes: ChangeAttributes, approved: readonly Proposal[], nowMs: number): ChainError {
   const ended = approved.find((one) => one.unused !== 'READY' || (one.deadlineExecutionMs ?? 0) < nowMs);

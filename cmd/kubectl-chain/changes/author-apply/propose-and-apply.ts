@@ -10,7 +10,7 @@ import { showReviews } from '../../votes/vote.ts';
 import { proposerOf } from '../change-counter.ts';
 import { proposeTogether, type ProposeOptions } from '../propose-requests.ts';
 import { awaitApproval } from './await-approval.ts';
-import { castOwnBallots, ownBallots } from './own-vote.ts';
+import { proposalsToSign, signAsAuthor } from './own-vote.ts';
 import { applyApproved, type Target } from './send.ts';
 
 export interface ApplyOptions extends ProposeOptions {
@@ -64,17 +64,17 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
   const holders = await proposeTogether(targets, { ...plain, reason: reason ?? '' });
   const ids = holders.map(({ id }) => id);
   const names = ids.map((id) => `proposal/${id}`);
-  const { ballots, unseen } = await ownBallots(session, identity, holders, options.full === true);
+  const { toSign, unseen } = await proposalsToSign(session, identity, holders, options.full === true);
   if (unseen.length > 0) {
     await showReviews(terminal, unseen, options);
     await confirm(
       terminal,
       options,
-      `approve this as ${identity.org}/${identity.member.name}, and apply it once approved`,
+      `sign this as its author ${identity.org}/${identity.member.name}, add your vote where it counts, and apply once approved`,
     );
   } else if (ids.length > 0 && !holders.some(({ isNew }) => isNew))
     await confirm(terminal, options, `apply your changes of ${names.join(', ')} once approved`);
-  await castOwnBallots(session, identity, ballots);
+  for (const terms of toSign) await signAsAuthor(session, identity, terms);
 
   const approved = await awaitApproval(session, ids, durationOption('--timeout', options.timeout, Infinity));
   let changes = 0;

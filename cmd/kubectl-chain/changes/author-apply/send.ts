@@ -51,6 +51,8 @@ export async function applyApproved(
     // Without a proposal, the author has not been asked yet.
     if (attempt === 1 && approved.length === 0 && steps.length > 0) {
       if (options.yes !== true) terminal.stderr(steps.map((step) => `${titleOf(step)}\n`).join(''));
+      for (const step of steps.filter(({ isRollback }) => isRollback))
+        terminal.stderr(`warning: ${titleOf(step)} rolls back a later approved change\n`);
       await confirm(terminal, options, `apply this in kube context ${context.name || '(none)'}`);
     }
     try {

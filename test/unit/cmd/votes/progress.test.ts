@@ -33,6 +33,7 @@ test('in one company, the vote, the refusal, the list and the review count and n
     { ...outcome, counts: chain.app.countsOf(proposal) },
   );
   expect(refusal?.message).toContain(`policy production: 1 of 2 approvals\nvotes: ${progress}\n`);
+  expect(refusal?.causes).toContainEqual({ reason: 'Missing', message: '0 of 1 approval', field: 'policy/production' });
   expect((await as('bob of alpha', 'proposals')).out).toMatch(new RegExp(`ann:approve +1 of bob .* ${progress}\n`));
   const { items } = JSON.parse((await as('bob of alpha', 'proposals', '-o=json')).out) as { items: unknown };
   expect(items).toMatchObject([{ progress, missing: { approvals: 1, notVoted: ['alpha'], people: ['alpha/bob'] } }]);
