@@ -47,9 +47,7 @@ const isLong = (file: string): boolean => LONG_FILES.includes(file);
  * signatures within four.
  */
 export const EXCLUSIVE_FILES = [
-  ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'zones'].map(
-    (name) => `test/cluster/${name}.test.ts`,
-  ),
+  ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'zones'].map((name) => `test/cluster/${name}.test.ts`),
   'test/cluster/histories/histories.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);

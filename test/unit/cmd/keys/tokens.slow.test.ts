@@ -143,7 +143,7 @@ test('a founder with a FIDO key is in the genesis', async () => {
   const file = token.newKey('ecdsa-sk', '-O', 'application=ssh:production');
   await run('keys', 'import', 'zoe', '--org=acme', '--ssh', file);
   const options = { me: 'zoe', address: 'acme.example', dir: at('node'), votesRequired: '1' };
-  writeFileSync(at('request.json'), await requestOf(await prepareNode(terminalOf(world), 'acme', options)));
+  writeFileSync(at('request.json'), requestOf(await prepareNode(terminalOf(world), 'acme', options)));
   writeFileSync(at('node.json'), readRequest(at('request.json')).line);
   writeFileSync(at('plan.yaml'), committeePlan(['acme'], '2026-01-01T00:00:00Z'));
   const { bytes } = await makeGenesis(at('plan.yaml'), [at('node.json')]);
