@@ -39,7 +39,7 @@ cluster:
   apply: false
 
 observe:
-  # Further clusters that the node only observes, as in docs/operate.md: [{name: depot, kubeconfig: /observe/depot}]
+  # Further clusters that the node only observes, as in docs/operate/running.md: [{name: depot, kubeconfig: /observe/depot}]
   clusters: []
   # Secret with the files that these clusters name. Its keys are the names of the files in /observe.
   secret: ''
@@ -54,7 +54,7 @@ port: 7000
 webhookPort: 0
 
 engine:
-  # The node can run CometBFT, on port 7006, as in docs/cometbft.md. It does so after the committee has voted for the move. An image that you name must have the program.
+  # The node can run CometBFT, on port 7006, as in docs/optional/cometbft.md. It does so after the committee has voted for the move. An image that you name must have the program.
   cometbft: false
   # What the CometBFT of others dials. Default: the host of peerAddress, and port 7006.
   address: ''
@@ -73,7 +73,7 @@ storage:
   # Folder on the volume for the data of the chain. If the node started with a wrong genesis, set another one, such as store-2, together with the right genesis.
   folder: store
 
-# Scheduled backups, as in docs/backup.md. They hold the node's private keys, and are not encrypted.
+# Scheduled backups, as in docs/operate/backup.md. They hold the node's private keys, and are not encrypted.
 backup:
   # An existing PersistentVolumeClaim, whose volume must outlive the namespace (reclaim policy Retain). Empty: no schedule.
   claim: ''
@@ -85,12 +85,12 @@ resources:
   limits: { memory: 1Gi }
 
 notify:
-  # Who is told of proposals and findings, as in docs/notifications.md: [{urlFile: /notify/chat.url, format: text}]
+  # Who is told of proposals and findings, as in docs/operate/notifications.md: [{urlFile: /notify/chat.url, format: text}]
   receivers: []
   # Secret with the files that these receivers name. Its keys are the names of the files in /notify.
   secret: ''
 
-# The service broker of your organisation, as in docs/broker.md: a pod with its own volume and the Service NAME-broker. It starts when there is a genesis.
+# The service broker of your organisation, as in docs/optional/broker.md: a pod with its own volume and the Service NAME-broker. It starts when there is a genesis.
 broker:
   enabled: false
   # Secret with broker.pem (the key of its member), passphrase and platform.password.
@@ -113,7 +113,7 @@ broker:
 logLevel: info
 # Environment of the node, as in a container. For a proxy: [{name: HTTPS_PROXY, value: 'http://proxy.example:3128'}, {name: NO_PROXY, value: $(KUBERNETES_SERVICE_HOST)}]
 env: []
-# Merged into node.yaml, for fields of docs/operate.md that have no value here: {cluster: {nodeAgents: [kwok]}}
+# Merged into node.yaml, for fields of docs/operate/running.md that have no value here: {cluster: {nodeAgents: [kwok]}}
 config: {}
 # Further volumes of the node's pod, and their mounts in its container.
 extraVolumes: []

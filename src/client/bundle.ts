@@ -42,7 +42,7 @@ import type { Payload } from '../types/transaction.ts';
 
 const { sha256 } = nativeBackend;
 
-/** The files of a bundle. `docs/evidence.md` describes them. */
+/** The files of a bundle. `docs/reference/evidence.md` describes them. */
 export const BUNDLE = {
   genesis: 'genesis.json',
   policy: 'tlog-policy',

@@ -7,7 +7,7 @@ import { toHex } from './hex.ts';
 const DOMAIN = 'kubectl-chain/digest/v1\0';
 
 /**
- * What the voters approve (docs/evidence.md, "The signed statement"). It is computed from attributes and commitment only, so everyone who has the
+ * What the voters approve (docs/reference/evidence.md, "The signed statement"). It is computed from attributes and commitment only, so everyone who has the
  * transaction can compute it again, but nobody can guess the content from it.
  *
  * The uid counts for UPDATE and DELETE only: a CREATE gets a new one at every attempt, and on CONNECT it is not part of the request. The mode is part

@@ -56,7 +56,9 @@ export class CertificateExpiry {
       const days = Math.ceil((endMs - this.#deps.now()) / dayMs);
       if (days > noticeDays) return [];
       const when = days > 0 ? `ends in ${days} ${days === 1 ? 'day' : 'days'}` : 'has ended';
-      return [`${names[certificate]} ${when} (${new Date(endMs).toISOString()}): replace it, see docs/certificates.md`];
+      return [
+        `${names[certificate]} ${when} (${new Date(endMs).toISOString()}): replace it, see docs/operate/certificates.md`,
+      ];
     });
   }
 

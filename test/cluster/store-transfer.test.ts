@@ -1,4 +1,4 @@
-/** A governed cluster moves by a vote from its etcd into the store, and out into another etcd, with the commands of docs/store.md. */
+/** A governed cluster moves by a vote from its etcd into the store, and out into another etcd, with the commands of docs/optional/store.md. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -30,7 +30,7 @@ import { variant } from './harness/with-playground.ts';
 /** More than one page and one transaction. */
 const CONFIG_MAPS = 230;
 const RESOURCES = ['/api/v1/namespaces', '/api/v1/configmaps', '/api/v1/secrets', '/apis/example.com/v1/orders'];
-const MANUAL = readFileSync(join(ROOT, 'docs/store.md'), 'utf8');
+const MANUAL = readFileSync(join(ROOT, 'docs/optional/store.md'), 'utf8');
 const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-transfer-'));
 const [importFile, exportFile] = [join(dir, 'cluster.import'), join(dir, 'cluster.export')];
 let old: Cluster;

@@ -6,7 +6,9 @@ import { patternOf, stepsOf } from '../transcript.ts';
 import type { People } from './people.ts';
 
 export function section(page: string, title: string): string {
-  const sections = readFileSync(join(import.meta.dirname, '..', '..', 'docs', `${page}.md`), 'utf8').split(/^## /m);
+  const sections = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'install', `${page}.md`), 'utf8').split(
+    /^## /m,
+  );
   return sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
 }
 

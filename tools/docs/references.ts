@@ -28,7 +28,7 @@ function errorsPage(): string {
     .map(([name, { message, remedy }]) => [code(name), `${message(payload)}`.replaceAll('NaN', '‹number›'), remedy]);
   return page(
     'Errors',
-    'Every code in messages, logs and records. A code never changes its meaning; its text may. Without a code, see [Troubleshooting](../troubleshooting.md).',
+    'Every code in messages, logs and records. A code never changes its meaning; its text may. Without a code, see [Troubleshooting](../operate/troubleshooting.md).',
     table(['code', 'message', 'what to do'], rows),
   );
 }
@@ -62,7 +62,7 @@ function metricsPage(): string {
   );
   return page(
     'Metrics and alerts',
-    '[Running a node](../operate.md#metrics-and-alerts) says how to collect them. A node also has the usual metrics `process_*` and `nodejs_*`. `kubectl_chain_broker_*` are those of the [broker](../broker.md).',
+    '[Running a node](../operate/running.md#metrics-and-alerts) says how to collect them. A node also has the usual metrics `process_*` and `nodejs_*`. `kubectl_chain_broker_*` are those of the [broker](../optional/broker.md).',
     table(['metric', 'type', 'labels', 'meaning'], metrics),
     '## Alerts',
     table(['alert', 'severity', 'condition', 'for'], alerts),

@@ -11,7 +11,7 @@ function changesText(changes: Changes): string {
 export function storeWritesPage(): string {
   return page(
     'Writes that the store takes without a record',
-    'API servers, controllers and kubelets make these writes to governed objects without a decision of the gate. [The store](../store.md) cannot know who asked for a write, so **every organisation can make them**. Any other write needs an admitted record or, for webhook configurations and admission policies, [an approval](../store.md#what-is-refused).',
+    'API servers, controllers and kubelets make these writes to governed objects without a decision of the gate. [The store](../optional/store.md) cannot know who asked for a write, so **every organisation can make them**. Any other write needs an admitted record or, for webhook configurations and admission policies, [an approval](../optional/store.md#what-is-refused).',
     'Controllers act on caches, so an object on which a condition depends still counts for up to 30 seconds after it has changed. Only an exempted operator may orphan dependents without a record.',
     ...Object.entries(UNRECORDED).flatMap(([heading, entries]) => [
       `## ${heading}`,

@@ -22,7 +22,7 @@ export function hookGroups(orgs: readonly string[]): readonly HookGroup[] {
   }));
 }
 
-/** The initial GenesisPlan, as in docs/install.md. */
+/** The initial GenesisPlan, as in docs/install/manual.md. */
 export function committeePlan(
   orgs: readonly string[],
   created: string,

@@ -45,8 +45,8 @@ The plan has failClosed: ${failClosed} (--fail-closed). Only four or more nodes 
 Edit ${planFile} and agree on it with all organisations. Then each organisation runs these commands, here for ${org}:
   kubectl chain keys generate NAME --org ${org}
   helm install ${org} CHART -n ${chainNamespace} --create-namespace -f ${join(dir, `${org}.values.yaml`)} --set-file members.NAME=${join(keysFolder(homeFolder(terminal.env)), 'NAME.descriptor.json')}
-The chart then prints the next steps. For a node outside Kubernetes, see docs/install.md.
-For a way with five commands and no file to edit, see docs/several-companies.md.
+The chart then prints the next steps. For a node outside Kubernetes, see docs/install/manual.md.
+For a way with five commands and no file to edit, see docs/install/several-companies.md.
 `);
 }
 

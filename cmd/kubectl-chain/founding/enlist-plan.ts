@@ -123,7 +123,10 @@ async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly strin
 /** Neither the store nor observers of earlier releases know concealed addresses. Returns the version of the rules. */
 async function checkedRules({ reader }: Session, { name }: ClusterRecord): Promise<number> {
   if (documentOf<{ cluster: string }>((await reader.state([STORE_KEY])).values, STORE_KEY)?.cluster === name)
-    refuse(`cluster ${name} is in the store, where a node needs more than this command sets up`, 'See docs/store.md.');
+    refuse(
+      `cluster ${name} is in the store, where a node needs more than this command sets up`,
+      'See docs/optional/store.md.',
+    );
   const appVersion = await appVersionInForce(reader);
   if (appVersion < SINCE_VERSION.zones)
     refuse(
@@ -148,7 +151,10 @@ async function installedSettings(
     );
   for (const [hook, url] of gate.urls)
     if (new URL(url).hostname !== hookHost(hook, namespace))
-      refuse(`hook ${hook} is not at a Service that \`init\` has created`, 'Follow docs/clusters.md#add-a-cluster.');
+      refuse(
+        `hook ${hook} is not at a Service that \`init\` has created`,
+        'Follow docs/optional/clusters.md#add-a-cluster.',
+      );
   return gate;
 }
 

@@ -127,14 +127,17 @@ function hostsOf(
     const pod = pods.find(({ values }) => values.org === org);
     const key = requests.find((request) => request.line === line)?.sealingKey;
     if (pod?.isHelmManaged === true)
-      refuse(`Helm manages the node of ${org}`, 'Follow docs/clusters.md#add-a-cluster, with the values of `cluster`.');
+      refuse(
+        `Helm manages the node of ${org}`,
+        'Follow docs/optional/clusters.md#add-a-cluster, with the values of `cluster`.',
+      );
     if (pod === undefined)
       hosts.set(
         org,
         key ??
           refuse(
             `${org} has no pod in the chain's namespace, and no request is that of its host`,
-            `Give --request ${org}.request.json, the file with which it was invited. For a pod elsewhere, see docs/clusters.md#add-a-cluster.`,
+            `Give --request ${org}.request.json, the file with which it was invited. For a pod elsewhere, see docs/optional/clusters.md#add-a-cluster.`,
           ),
       );
   }

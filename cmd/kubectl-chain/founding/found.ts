@@ -141,7 +141,7 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
     )
       refuse(
         `the pod of ${node.org} is not in the namespace ${namespace} of this cluster`,
-        'All pods must be prepared in the guarded cluster, with the same --chain-namespace. For a pod elsewhere, see docs/chart.md.',
+        'All pods must be prepared in the guarded cluster, with the same --chain-namespace. For a pod elsewhere, see docs/install/chart.md.',
       );
 }
 

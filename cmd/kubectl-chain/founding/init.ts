@@ -119,6 +119,6 @@ async function initCompany(terminal: Terminal, org: string, given: Named): Promi
   terminal.stderr(`
 ${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues. Each of them runs:
   kubectl chain join ${file}
-Pipelines, auditors and the broker use the same file: see docs/one-company.md.
+Pipelines, auditors and the broker use the same file: see docs/install/one-company.md.
 `);
 }

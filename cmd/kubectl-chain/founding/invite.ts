@@ -27,7 +27,7 @@ export function acceptedInvitation({ home, chain }: Session): Invitation {
   if (!existsSync(file))
     refuse(
       `you have not joined ${chain.name} with an invitation`,
-      'Run `kubectl chain join` with yours. If the chain was founded by hand, see docs/operate.md#join-a-running-chain.',
+      'Run `kubectl chain join` with yours. If the chain was founded by hand, see docs/operate/running.md#join-a-running-chain.',
     );
   return readInvitation(file);
 }

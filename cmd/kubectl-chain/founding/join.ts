@@ -112,7 +112,7 @@ function ownNodes(home: string, { nodes, content, hash }: Invitation): readonly 
   if (taken !== undefined)
     refuse(
       `the node of ${taken.settings.org} has joined the chain with the genesis ${taken.joined}`,
-      'A node belongs to one chain. To begin again, remove it as in docs/install.md#uninstall.',
+      'A node belongs to one chain. To begin again, remove it as in docs/install/manual.md#uninstall.',
     );
   return own;
 }

@@ -58,7 +58,7 @@ export async function preparePod(terminal: Terminal, kube: KubeApi, settings: Po
   if (installed?.isHelmManaged === true)
     refuse(
       `Helm manages the node ${namespace}/${org}`,
-      'Go on as in docs/chart.md, or choose another --chain-namespace.',
+      'Go on as in docs/install/chart.md, or choose another --chain-namespace.',
     );
   const values = patched(installed?.values ?? DEFAULT_VALUES, { members: null }, preparedValues(settings));
   const node = { name: org, namespace, values };
@@ -93,7 +93,7 @@ function hasKeys(pod: Pod | undefined, { org, image }: PodSettings): boolean {
   if (/^\w*Image/.test(failure))
     refuse(
       `the cluster cannot pull the image ${image}: ${failure}`,
-      'Load it into the cluster or push it to your registry (docs/packages.md), and run this command again with --image.',
+      'Load it into the cluster or push it to your registry (docs/install/packages.md), and run this command again with --image.',
     );
   return refuse(
     `the pod of ${org} cannot create its keys: ${failure}`,

@@ -144,7 +144,7 @@ export function plannedFounder(terminal: Terminal, org: string, votesRequired: n
   if (joined !== undefined && granted.size > 0)
     refuse(
       `the chain was created without these roles of ${[...granted.keys()].join(', ')}`,
-      'Give them by a vote: see docs/emergencies.md#before-it-happens.',
+      'Give them by a vote: see docs/operate/emergencies.md#before-it-happens.',
     );
   const members = described.map((one) => ({ ...one, roles: [...one.roles, ...(granted.get(one.name) ?? [])] }));
   return { votesRequired, ...joined, name, members };

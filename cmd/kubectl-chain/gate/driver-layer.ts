@@ -27,7 +27,7 @@ export async function driverLayer(list: List, record: ClusterRecord, policies: r
   const remedy =
     record.failClosed === 'governed'
       ? 'Narrow the policy that reaches them, or exempt their writes. For those in their own namespace: kubectl chain propose cluster --driver-namespace NAMESPACE'
-      : 'Exempt them (docs/install.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
+      : 'Exempt them (docs/install/manual.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
   return {
     ...layer,
     state: 'missing',

@@ -19,7 +19,7 @@ const CHOICES: readonly (keyof InstallOptions)[] = [
   'hook', 'webhookCa', 'recordHook', 'nodeAgent', 'failurePolicy', 'profile', 'platform', 'mirrors', 'guard', 'staticGuard',
 ]; // prettier-ignore
 const nextSteps = `
-Next, wait until the chain is healthy, then govern a namespace (for other policies, see docs/policies.md):
+Next, wait until the chain is healthy, then govern a namespace (for other policies, see docs/guides/policies.md):
   kubectl chain status --wait-for healthy
   kubectl chain propose govern NAMESPACE
 `;

@@ -32,7 +32,7 @@ function remedyFor(answer: string, hook: string, target: string): string {
     return "--webhook-ca must contain the CA of each node, and the nodes' certificates must name this host.";
   if (answer.includes('could not find the requested resource'))
     return 'The path of the address is wrong: compare it with webhook.pathSecretFile of the nodes.';
-  return `Check that the nodes are ready, and that every firewall, security group and NetworkPolicy lets the control plane reach TCP ${target}: see "Firewalls" in docs/install.md.`;
+  return `Check that the nodes are ready, and that every firewall, security group and NetworkPolicy lets the control plane reach TCP ${target}: see "Firewalls" in docs/install/manual.md.`;
 }
 
 /** The control plane connects to the pods, so the port of the Service says nothing about a firewall. */

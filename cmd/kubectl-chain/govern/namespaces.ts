@@ -21,12 +21,12 @@ export function checkGovernable(namespaces: readonly string[], recovery: readonl
     if (!LABEL_PATTERN.test(namespace))
       refuse(
         `"${namespace}" is not the name of a namespace`,
-        'Give exact names in lowercase, separated by spaces: each gets its own policy. For a pattern, write a policy: docs/policies.md.',
+        'Give exact names in lowercase, separated by spaces: each gets its own policy. For a pattern, write a policy: docs/guides/policies.md.',
       );
     if (namespace === CONFIGURATION_POLICY)
       refuse(
         `no policy can have the name ${namespace}`,
-        'Write a policy with another name for this namespace: docs/policies.md.',
+        'Write a policy with another name for this namespace: docs/guides/policies.md.',
       );
     if (['kube-system', ...recovery].includes(namespace))
       refuse(

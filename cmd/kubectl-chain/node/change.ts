@@ -187,7 +187,7 @@ async function recover(
   } catch (second) {
     refuse(
       `${error.message}\nThe rollback failed too: ${(second as Error).message}`,
-      'Give the earlier values, which are listed above, to `kubectl chain node set`. See docs/emergencies.md.',
+      'Give the earlier values, which are listed above, to `kubectl chain node set`. See docs/operate/emergencies.md.',
     );
   }
   return refuse(error.message, `The change was rolled back${isApplied ? ', and the node is ready again' : ''}.`);

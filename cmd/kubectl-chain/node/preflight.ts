@@ -21,7 +21,7 @@ export async function checkSettings(kube: KubeApi, { namespace, values }: NodeSp
   if (issue !== undefined)
     refuse(
       `these settings give an invalid node.yaml: ${[issue.path.join('.'), issue.message].filter(Boolean).join(': ')}`,
-      'Nothing was changed. docs/operate.md describes the file.',
+      'Nothing was changed. docs/operate/running.md describes the file.',
     );
   const { notify, observe, broker } = values;
   for (const name of [notify.secret, observe.secret, ...when(broker.enabled, broker.secret, broker.tlsSecret)].filter(
@@ -70,7 +70,7 @@ export async function testImage(terminal: Terminal, kube: KubeApi, node: NodeSpe
   terminal.stderr(`testing the image ${printable(image)}\n`);
   const target = [`pod/${metadata.name}`, `--namespace=${namespace}`];
   const remedy =
-    'Nothing was changed. Check the name, and load the image into the cluster or push it to your registry (docs/packages.md).';
+    'Nothing was changed. Check the name, and load the image into the cluster or push it to your registry (docs/install/packages.md).';
   try {
     const hasRun = await pollUntil(terminal, timeoutMs, async () => {
       const [pod] = await getObjects<Pod>(kube, target);

@@ -13,7 +13,7 @@ import type { Session } from '../chain/session.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { printable } from '../terminal/printable.ts';
 
-const RECEIPTS = `note: this turns receipts on, for good. The API server's audit log then names the record of a change that no policy matches by \`transaction\`, not by \`height\` and \`leaf\`. Check scripts that read these annotations: docs/upgrade.md
+const RECEIPTS = `note: this turns receipts on, for good. The API server's audit log then names the record of a change that no policy matches by \`transaction\`, not by \`height\` and \`leaf\`. Check scripts that read these annotations: docs/operate/upgrade.md
 `;
 
 const POWERS_BEGAN = 4;

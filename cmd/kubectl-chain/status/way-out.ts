@@ -12,7 +12,7 @@ const repair = `  find pods that do not run:  kubectl get pods -A -l 'app.kubern
   after a wrong image:        kubectl chain join INVITATION --image IMAGE, or helm rollback`;
 
 const removal = `a cluster-admin runs \`kubectl chain uninstall\`, repairs, and runs \`kubectl chain install\` as the first time; observers report this.
-  For tickets, and for a cluster in the store, see docs/emergencies.md.`;
+  For tickets, and for a cluster in the store, see docs/operate/emergencies.md.`;
 
 const advice: Readonly<Record<InstalledGate, string>> = {
   governed: `note: the gate refuses only what a policy can reach (failClosed: governed). The way out is to start the missing nodes:
@@ -30,7 +30,7 @@ ${repair}
 };
 
 export const STORE_WAY_OUT = `note: without a quorum, a cluster in the store can be neither read nor changed; its Pods keep running. Start the missing nodes.
-  The way out if they do not come back: chain-node store export (docs/store.md). For other clusters, see docs/emergencies.md.
+  The way out if they do not come back: chain-node store export (docs/optional/store.md). For other clusters, see docs/operate/emergencies.md.
 `;
 
 export const wayOut = (gate: InstalledGate): string => advice[gate];

@@ -21,7 +21,7 @@
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }} does not vote, because its CometBFT does not run or is behind'
-    description: 'The node still answers, but counts as a failed validator. `kubectl chain status` has the reason; see docs/cometbft.md.'
+    description: 'The node still answers, but counts as a failed validator. `kubectl chain status` has the reason; see docs/optional/cometbft.md.'
 - alert: KubectlChainReviewsUnanswered
   expr: sum by (namespace) (rate(kubectl_chain_admission_reviews_total{outcome=~"unavailable|unknown|overloaded"}[5m])) > 0
   for: 2m
@@ -86,7 +86,7 @@
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }}: a certificate ends soon ({{ $labels.certificate }})'
-    description: 'It ends in {{ $value | humanizeDuration }}. After the end of a certificate of the hooks, every change is refused. Replace it: docs/certificates.md.'
+    description: 'It ends in {{ $value | humanizeDuration }}. After the end of a certificate of the hooks, every change is refused. Replace it: docs/operate/certificates.md.'
 - alert: KubectlChainBackupOverdue
   expr: max by (namespace, pod) (kubectl_chain_backup_overdue_seconds) > 3600
   labels: { severity: warning }

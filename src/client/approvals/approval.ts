@@ -33,7 +33,7 @@ export interface ProvenBallot extends Vote {
   readonly status: 'valid' | 'void' | 'replaced';
 }
 
-/** What the votes say about one record. It is printed as JSON: fields may be added, never removed. docs/audit/evidence-approvals.md explains the values. */
+/** What the votes say about one record. It is printed as JSON: fields may be added, never removed. docs/reference/evidence-approvals.md explains the values. */
 export interface ProvenApproval {
   readonly status: 'APPROVED' | 'APPROVED_THEN' | 'NOT_APPROVED' | 'UNPROVEN' | 'RATIFIED' | 'NOT_RATIFIED';
   readonly proposal: number | null;

@@ -20,7 +20,7 @@ import type { SignedLog } from './approval-file.ts';
 
 const { sha256 } = nativeBackend;
 
-/** The files of a period, beside the genesis, the handovers and the approvals. docs/audit/evidence-approvals.md describes them. */
+/** The files of a period, beside the genesis, the handovers and the approvals. docs/reference/evidence-approvals.md describes them. */
 export const PERIOD = {
   first: 'first.tlog-proof',
   last: 'last.tlog-proof',

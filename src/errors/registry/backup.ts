@@ -20,6 +20,6 @@ export const backupErrors = {
   BACKUP_UNSAFE: entry<{ reason: string }>(
     409,
     (p) => `this restore could fork or halt the chain: ${p.reason}`,
-    'Nothing was replaced. See "Which case is yours" in docs/backup.md.',
+    'Nothing was replaced. See "Which case is yours" in docs/operate/backup.md.',
   ),
 };

@@ -40,7 +40,7 @@ export const transferErrors = {
   IMPORT_NOT_JSON: entry<{ keys: number; examples: readonly string[] }>(
     400,
     (p) => `not all values are plain JSON: ${p.examples.join(', ')}; ${p.keys} in all`,
-    'Start the API servers with --storage-media-type=application/json, and with `identity` as the first encryption provider. Rewrite all objects as docs/store.md shows, and import again.',
+    'Start the API servers with --storage-media-type=application/json, and with `identity` as the first encryption provider. Rewrite all objects as docs/optional/store.md shows, and import again.',
   ),
   EXPORT_TARGET_NOT_EMPTY: entry<{ endpoint: string; keys: number }>(
     409,
@@ -66,7 +66,7 @@ export const transferErrors = {
   STORE_NOT_CONFIGURED: entry<{ file: string }>(
     400,
     (p) => `${p.file} has no section \`store\``,
-    'Add it as docs/store.md shows.',
+    'Add it as docs/optional/store.md shows.',
   ),
   STORE_CERTIFICATES_UNFIT: entry<{ problem: string; files: readonly string[] }>(
     409,

@@ -61,7 +61,7 @@ export function denial(reason: string): RpcError {
   const text = reason.slice(0, REASON_CHARACTERS_MAX).replaceAll(/\p{C}/gu, '?');
   return new RpcError(
     code,
-    `${message}: kubectl-chain: ${text} (nothing was stored; see docs/store.md#what-is-refused)`,
+    `${message}: kubectl-chain: ${text} (nothing was stored; see docs/optional/store.md#what-is-refused)`,
   );
 }
 

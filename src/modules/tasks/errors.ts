@@ -4,6 +4,6 @@ export const tasksErrors = {
   GOVERNANCE_TASK: entry<{ reason: string }>(
     409,
     (p) => `the chain refuses this task, or a result of it: ${p.reason}`,
-    'See docs/clusters.md, "The same task in several clusters".',
+    'See docs/optional/clusters.md, "The same task in several clusters".',
   ),
 };

@@ -11,7 +11,7 @@ import { world } from './shared-playground.ts';
 const NS = 'exported';
 
 test(
-  'P9: the verifier that was written from docs/evidence.md verifies approved changes of the newest rules',
+  'P9: the verifier that was written from docs/reference/evidence.md verifies approved changes of the newest rules',
   { timeout: 300_000 },
   async () => {
     const { playground, committee } = world;

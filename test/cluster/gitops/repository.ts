@@ -11,7 +11,7 @@ export interface Controller extends AsyncDisposable {
 }
 
 export interface Tool {
-  /** Of its recipe in docs/gitops.md. */
+  /** Of its recipe in docs/guides/gitops.md. */
   readonly heading: string;
   /** The name of the application in that recipe. */
   readonly application: string;

@@ -180,14 +180,14 @@ describe('the API for applications', () => {
     expect(await loggedNames('slow:app:')).toEqual([]);
   });
 
-  test('does what docs/broker.md shows with curl, and the bundle verifies offline', async () => {
+  test('does what docs/optional/broker.md shows with curl, and the bundle verifies offline', async () => {
     await committee.mustChange('settings');
     await expect
       .poll(async () => (await broker.application(shop, 'GET', 'records?namespace=dev')).bytes.toString(), {
         timeout: 30_000,
       })
       .toMatch(/"name":"settings"[^}]*ADMITTED/);
-    const page = readFileSync(join(ROOT, 'docs/broker.md'), 'utf8');
+    const page = readFileSync(join(ROOT, 'docs/optional/broker.md'), 'utf8');
     const plugin = join(await shippedPrograms(), 'kubectl-chain', 'kubectl-chain.mjs');
     const script = `kubectl() { shift; '${NODE}' '${plugin}' "$@"; }\n${scriptOf(page)}`;
     const { stdout } = await runCommand(

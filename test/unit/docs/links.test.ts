@@ -38,7 +38,7 @@ const inAllPages = (check: (page: string, text: string) => string[]): string[] =
 test('relative links and their anchors resolve', () => {
   expect(inAllPages(brokenLinks)).toEqual([]);
   const planted = '[a](use.md) [b](gone.md) [c](use.md#daily-use) [d](use.md#gone) [e](#gone)';
-  expect(brokenLinks('docs/use.md', planted)).toEqual(['gone.md', 'use.md#gone', '#gone']);
+  expect(brokenLinks('docs/guides/use.md', planted)).toEqual(['gone.md', 'use.md#gone', '#gone']);
 });
 
 test('every source path that a page names exists', () => {
@@ -59,7 +59,7 @@ test('every page that code or a manifest names exists', () => {
 });
 
 test('the README or the architecture links to every page of the manual', () => {
-  const linked = ['README.md', 'docs/architecture.md'].flatMap((index) =>
+  const linked = ['README.md', 'docs/internals/architecture.md'].flatMap((index) =>
     found(read(index), /\]\(([^)#]+)/g).map((link) => join(dirname(index), link)),
   );
   expect(pages.filter((page) => page.startsWith('docs/') && !linked.includes(page))).toEqual([]);

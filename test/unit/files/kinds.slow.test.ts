@@ -97,7 +97,7 @@ const kinds: Readonly<Record<string, Kind>> = {
   ChainParams: proposal('params', document('ChainParams', { spec: { precisionMs: 700 } })),
   Tariff: proposal(
     'tariff',
-    stringify(parse(/^```yaml\n(.*?)^```$/ms.exec(manual('metering.md'))?.[1] ?? '')),
+    stringify(parse(/^```yaml\n(.*?)^```$/ms.exec(manual('optional/metering.md'))?.[1] ?? '')),
     metered,
   ),
   'descriptor of a member': proposal('member', `${memberDescriptor}\n`),

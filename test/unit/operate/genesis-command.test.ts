@@ -68,7 +68,7 @@ test('the plan of the manual makes a genesis', async () => {
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const ports = Array.from({ length: 16 }, (_, i) => 7_000 + i);
   const { layout, members } = await found(dir, 4, ports);
-  const manual = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'install.md'), 'utf8');
+  const manual = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'install', 'manual.md'), 'utf8');
   const [, plan = ''] = /```yaml\n([\s\S]*?kind: GenesisPlan[\s\S]*?)```/.exec(manual) ?? [];
   // The same text as that of `init`.
   expect(plan).toBe(committeePlan(['alpha', 'beta', 'gamma', 'delta'], '2026-01-01T00:00:00Z'));

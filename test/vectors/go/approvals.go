@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// A verifier for docs/audit/evidence-approvals.md, without `covers` and incidents. The numbers are those of its sections.
+// A verifier for docs/reference/evidence-approvals.md, without `covers` and incidents. The numbers are those of its sections.
 
 type approval struct {
 	Status    string   `json:"status"`

@@ -17,7 +17,7 @@ import (
 	"strings"
 )
 
-// A verifier for bundles of `kubectl chain export`, written from docs/evidence.md alone. The numbers are those of its sections.
+// A verifier for bundles of `kubectl chain export`, written from docs/reference/evidence.md alone. The numbers are those of its sections.
 
 type validator struct {
 	ID            string `json:"id"`

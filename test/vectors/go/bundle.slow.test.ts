@@ -11,14 +11,14 @@ import type { Hash } from '../../../src/types/brand.ts';
 import { verifier } from './verifier.ts';
 
 const examples = resolve(import.meta.dirname, '../evidence');
-const page = readFileSync(resolve(import.meta.dirname, '../../../docs/evidence.md'), 'utf8');
+const page = readFileSync(resolve(import.meta.dirname, '../../../docs/reference/evidence.md'), 'utf8');
 /** The values of the page's example, by the text before them. */
 const documented = new Map([...page.matchAll(/^\| (.+?) \| `([^`]+)` \|$/gm)].map(([, name = '', value = '']) => [name, value]));
 const genesis = documented.get('genesis hash') as Hash;
 
 type Found = Readonly<Record<string, string | number>>;
 
-describe('a verifier that was written from docs/evidence.md alone', { timeout: 300_000 }, () => {
+describe('a verifier that was written from docs/reference/evidence.md alone', { timeout: 300_000 }, () => {
   let program: string;
   beforeAll(() => {
     program = verifier();
@@ -44,7 +44,7 @@ describe('a verifier that was written from docs/evidence.md alone', { timeout: 3
   });
 
   test('accepts the examples of approvals, and derives every commitment and digest of the contents', () => {
-    const hash = /`([0-9a-f]{64})`/.exec(readFileSync(resolve(import.meta.dirname, '../../../docs/audit/evidence-approvals.md'), 'utf8'))?.[1] ?? '';
+    const hash = /`([0-9a-f]{64})`/.exec(readFileSync(resolve(import.meta.dirname, '../../../docs/reference/evidence-approvals.md'), 'utf8'))?.[1] ?? '';
     const found = execFileSync(program, [hash, join(examples, 'approved'), join(examples, 'period')]).toString().trimEnd().split('\n');
     expect(found.map((line) => JSON.parse(line) as Found)).toMatchObject([{ outcome: 'MATCH', approval: { approvers: ['beta/bob', 'gamma/ann'] } }, { outcome: 'MATCH' }]);
     const contents = join(examples, 'contents.json');

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// A verifier for docs/audit/evidence-contents.md, without the marks. The numbers are those of its sections.
+// A verifier for docs/reference/evidence-contents.md, without the marks. The numbers are those of its sections.
 
 // 1
 var elementKeys = map[string][]string{"addresses": {"type"}, "conditions": {"type"}, "hostAliases": {"ip"}, "podIPs": {"ip"}, "ownerReferences": {"uid"},

@@ -31,12 +31,12 @@ export function brokerObjects(node: NodeSpec): readonly KubeObject[] {
   if (name.length > NAME_LENGTH_MAX)
     refuse(
       `the name ${name} is longer than ${NAME_LENGTH_MAX} characters`,
-      'Run the broker on a host: docs/broker.md.',
+      'Run the broker on a host: docs/optional/broker.md.',
     );
   if (broker.secret === '' || broker.nodesCa === '')
     refuse(
       'the broker needs its key, and the certificate authorities of the nodes',
-      'Also give broker.secret=NAME and --set-file broker.nodesCa=FILE, as in docs/broker.md.',
+      'Also give broker.secret=NAME and --set-file broker.nodesCa=FILE, as in docs/optional/broker.md.',
     );
   // Another name than the nodes have, so that their Services and their disruption budget do not count this pod.
   const selector = { ...selectorOf(node), 'app.kubernetes.io/name': 'kubectl-chain-broker' };

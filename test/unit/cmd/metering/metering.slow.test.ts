@@ -9,7 +9,7 @@ import * as metered from '../../modules/metering/metered-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 
 const { alpha, beta, byAll, firstStatement, readingOf, report, voteOn, CORE_HOUR, GIB_HOUR, HOUR_MS } = metered;
-const PAGE = readFileSync(new URL('../../../../docs/metering.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../../../docs/optional/metering.md', import.meta.url), 'utf8');
 const TARIFF = /^```yaml\n(.*?)^```$/ms.exec(PAGE)?.[1] ?? '';
 cleanUp();
 
@@ -39,7 +39,7 @@ async function expectDryRun(...words: string[]): Promise<void> {
   expect({ code, height: chain.blocks.length }, err).toEqual({ code: 0, height });
 }
 
-test('the commands of docs/metering.md print what it shows, and their dry runs change nothing', async () => {
+test('the commands of docs/optional/metering.md print what it shows, and their dry runs change nothing', async () => {
   const steps = [...PAGE.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) =>
     block.split(/^\$ kubectl chain /m).slice(1),
   );

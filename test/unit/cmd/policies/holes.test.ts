@@ -40,7 +40,7 @@ describe('what one person can still do', () => {
   });
 
   test('is nothing under the sample policy of the manual', () => {
-    const page = readFileSync(new URL('../../../../docs/policies.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/guides/policies.md', import.meta.url), 'utf8');
     const { spec } = parse(/```yaml\n([^`]*)/.exec(page)![1]!) as { spec: object };
     expect([coveredNamespaces(rulesOf(spec)), warned(spec)]).toEqual([['prod-*'], '']);
   });
