@@ -6,7 +6,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { suggestedResource } from '../client/builtin-resources.ts';
 import { auditKey } from '../schema/audit-keys.ts';
 import { changesOf } from '../ledger/audit-index.ts';
-import { KEY } from '../machine/state-keys.ts';
+import { KEY } from '../execution/state-keys.ts';
 import { namespaceKey, objectKey } from '../modules/admission/state-keys.ts';
 import type { ClusterId } from '../types/brand.ts';
 import type { ChangeAttributes } from '../types/change.ts';

@@ -9,7 +9,7 @@ import { UNIT_MS } from '../files/duration.ts';
 import { signTransaction } from '../ledger/index.ts';
 import type { Amendment } from '../modules/amendments/types.ts';
 import { fileKey } from '../modules/notary/state-keys.ts';
-import { orgKey } from '../machine/state-keys.ts';
+import { orgKey } from '../execution/state-keys.ts';
 import type { NotarisedDocument } from '../modules/notary/notarisation.ts';
 import type { NotarisationPayload, NotarisedFile } from '../modules/notary/types.ts';
 import type { Signer } from '../ports/crypto.ts';

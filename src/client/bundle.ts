@@ -10,7 +10,7 @@ import { isSettledRight } from '../modules/metering/settlement.ts';
 import { remarksKey, statementKey } from '../modules/metering/state-keys.ts';
 import type { Statement } from '../modules/metering/types.ts';
 import { fileKey } from '../modules/notary/state-keys.ts';
-import { KEY, orgKey, tombstoneKey } from '../machine/state-keys.ts';
+import { KEY, orgKey, tombstoneKey } from '../execution/state-keys.ts';
 import { objectKey } from '../modules/admission/state-keys.ts';
 import {
   cosignerName,

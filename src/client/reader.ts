@@ -4,7 +4,7 @@ import { ChainError, isChainError } from '../errors/chain-error.ts';
 import { isLive } from '../governance/transitions.ts';
 import { decodeArchived, verifyArchived, type Archived } from '../ledger/archive.ts';
 import { decodeDetails, hashOfDetails } from '../modules/proposals/details.ts';
-import { parseDocument } from '../machine/documents.ts';
+import { parseDocument } from '../execution/documents.ts';
 import { proposalKey } from '../modules/proposals/state-keys.ts';
 import {
   originOf,

@@ -1,6 +1,6 @@
 import { nativeBackend } from '../crypto/index.ts';
 import { stateProofFromJson, verifyStateEntry, type CertifiedHead } from '../ledger/index.ts';
-import { parseDocument } from '../machine/documents.ts';
+import { parseDocument } from '../execution/documents.ts';
 import type { Json } from '../types/json.ts';
 import { listOf, malformed, objectOf } from './answer.ts';
 import type { Answer } from './transport.ts';

@@ -1,5 +1,5 @@
-import { listOf } from '../machine/lists.ts';
-import { KEY } from '../machine/state-keys.ts';
+import { listOf } from '../execution/lists.ts';
+import { KEY } from '../execution/state-keys.ts';
 import { settlementOf } from '../modules/metering/settlement.ts';
 import { meterKey } from '../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt } from '../modules/metering/tariff.ts';

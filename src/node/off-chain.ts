@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { nativeBackend } from '../crypto/index.ts';
-import { KEY } from '../machine/state-keys.ts';
+import { KEY } from '../execution/state-keys.ts';
 import { attestationAt } from '../views/stored-leaf.ts';
 import { Bodies } from '../replica/bodies.ts';
 import { BodyRetention } from '../replica/body-retention.ts';

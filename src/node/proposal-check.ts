@@ -3,7 +3,7 @@ import { nativeBackend } from '../crypto/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
 import type { PolicySpec } from '../governance/policy.ts';
 import { parsePolicySpec } from '../governance/policy-parse.ts';
-import { KEY } from '../machine/state-keys.ts';
+import { KEY } from '../execution/state-keys.ts';
 import { APP_VERSION_NEWEST, decodeTransaction } from '../ledger/index.ts';
 import { unreachablePartsOf } from '../modules/committee/policy-reach.ts';
 import type { Application } from '../ports/application.ts';

@@ -1,5 +1,5 @@
 import { breakGlassKey, BRAKES_KEY } from '../modules/emergency/state-keys.ts';
-import { KEY, orgKey } from '../machine/state-keys.ts';
+import { KEY, orgKey } from '../execution/state-keys.ts';
 import { stateDocument } from '../replica/state-document.ts';
 import type { OrgId } from '../types/brand.ts';
 import type { Organisation } from '../types/chain.ts';

@@ -4,7 +4,7 @@ import { progressText } from '../governance/progress/text.ts';
 import { isAsked } from '../governance/tally.ts';
 import { isLive, unusedCount } from '../governance/transitions.ts';
 import type { OpenFindings } from '../modules/findings/finding.ts';
-import { KEY } from '../machine/state-keys.ts';
+import { KEY } from '../execution/state-keys.ts';
 import { openFindingsKey } from '../modules/findings/state-keys.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument } from '../replica/state-document.ts';

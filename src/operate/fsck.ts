@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { signBytes } from '../vote-formats.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { createApplication } from '../app/application.ts';
+import { createApplication } from '../state-machine/application.ts';
 import {
   decodeBlock,
   decodeCertificate,

@@ -7,7 +7,7 @@ import { toHex } from '../codec/index.ts';
 import { signBytes } from '../vote-formats.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError, isChainError } from '../errors/chain-error.ts';
-import { createApplication } from '../app/application.ts';
+import { createApplication } from '../state-machine/application.ts';
 import { decodeBlock, decodeCertificate, type LoadedGenesis } from '../ledger/index.ts';
 import type { Application, ExecutedBlock } from '../ports/application.ts';
 import type { Block, Certificate } from '../types/chain.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { createApplication } from '../app/application.ts';
+import type { createApplication } from '../state-machine/application.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { NodeIdentity } from '../config/identity.ts';
 import { nativeBackend } from '../crypto/index.ts';

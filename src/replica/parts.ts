@@ -1,7 +1,7 @@
 import { bindAddress } from '../config/listen.ts';
 import { VerifiedAhead } from '../crypto/ahead.ts';
 import { RememberedSignatures } from '../crypto/remembered.ts';
-import { createApplication } from '../app/application.ts';
+import { createApplication } from '../state-machine/application.ts';
 import { decodeBlock, decodeCertificate, transactionHash } from '../ledger/index.ts';
 import type { Mesh } from '../net/index.ts';
 import type { Application } from '../ports/application.ts';

@@ -1,5 +1,5 @@
 import { utf8Decode } from '../codec/index.ts';
-import type { ReadDocuments } from '../machine/documents.ts';
+import type { ReadDocuments } from '../execution/documents.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 
 type Reader = Pick<LedgerReader, 'stateGet'>;

@@ -1,7 +1,7 @@
 import type { ChainReader } from '../client/reader.ts';
 import { documentOf } from '../client/state-values.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import { KEY } from '../machine/state-keys.ts';
+import { KEY } from '../execution/state-keys.ts';
 import { JOINERS_KEY, NEWEST_SET_KEY, setKey } from '../modules/committee/state-keys.ts';
 import { engineReportKey, ENGINES_KEY } from '../modules/engine/state-keys.ts';
 import type { EnginePeriod, EngineReport } from '../modules/engine/types.ts';

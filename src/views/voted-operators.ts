@@ -1,5 +1,5 @@
 import { clusterOperators, type ClusterOperators } from '../change/index.ts';
-import { clusterKey } from '../machine/state-keys.ts';
+import { clusterKey } from '../execution/state-keys.ts';
 import { formerOperatorsKey } from '../modules/committee/state-keys.ts';
 import type { FormerOperators } from '../modules/committee/former-operators.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { changeDigests } from '../../src/codec/change-digest.ts';
 import { signBytes } from '../../src/consensus/index.ts';
 import { decodePrivateKeyPem, nativeBackend } from '../../src/crypto/index.ts';
-import { createApplication } from '../../src/app/application.ts';
+import { createApplication } from '../../src/state-machine/application.ts';
 import { encodeBlock } from '../../src/ledger/block.ts';
 import { certificateHashOf, decodeCertificate, encodeCertificate } from '../../src/ledger/certificate.ts';
 import { decodeBlock, loadGenesis, signTransaction, type LoadedGenesis } from '../../src/ledger/index.ts';

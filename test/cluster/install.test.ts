@@ -11,7 +11,7 @@ import { TICKET_REQUEST } from '../../src/codec/ticket-request.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { isClosed } from '../../src/governance/zone.ts';
 import { versionHash } from '../../src/ledger/version-hash.ts';
-import { clusterKey } from '../../src/machine/state-keys.ts';
+import { clusterKey } from '../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../src/types/chain.ts';
 import type { JsonObject } from '../../src/types/json.ts';
 import { hookUrl } from '../../tools/playground/hooks.ts';

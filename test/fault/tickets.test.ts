@@ -6,7 +6,7 @@ import type { FaultName } from '../faulty-node/faults.ts';
 import { toHex } from '../../src/codec/index.ts';
 import { ticketRequest } from '../../src/codec/ticket-request.ts';
 import { decodePrivateKeyPem, nativeBackend } from '../../src/crypto/index.ts';
-import { orgKey } from '../../src/machine/state-keys.ts';
+import { orgKey } from '../../src/execution/state-keys.ts';
 import { ticketBytes } from '../../src/modules/emergency/tickets.ts';
 import { versionHash } from '../../src/ledger/version-hash.ts';
 import type { ClusterId, Hash, OrgId } from '../../src/types/brand.ts';

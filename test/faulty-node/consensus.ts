@@ -1,7 +1,7 @@
 /** Faults of a validator: its votes, its clock, its state machine and its storage. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createApplication } from '../../src/app/application.ts';
+import { createApplication } from '../../src/state-machine/application.ts';
 import { decodeConsensusMessage, encodeConsensusMessage } from '../../src/codec/consensus-wire.ts';
 import { bytesEqual, concatBytes } from '../../src/codec/index.ts';
 import { signBytes } from '../../src/consensus/index.ts';

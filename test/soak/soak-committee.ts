@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { writeFolder } from '../../cmd/kubectl-chain/terminal/files.ts';
 import { verifyBundle } from '../../src/client/bundle.ts';
-import { KEY } from '../../src/machine/state-keys.ts';
+import { KEY } from '../../src/execution/state-keys.ts';
 import { faultyMax } from '../../src/math/quorum.ts';
 import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../src/schema/limits.ts';
 import type { Hash } from '../../src/types/brand.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { clusterKeyId } from '../../src/change/index.ts';
 import { ChainError } from '../../src/errors/chain-error.ts';
-import { keyMakerOf } from '../../src/machine/active-config.ts';
+import { keyMakerOf } from '../../src/execution/active-config.ts';
 import type { Sha256 } from '../../src/ports/crypto.ts';
 import type { PeerNetwork } from '../../src/ports/network.ts';
 import type { ClusterId, Hash, OrgId, ValidatorId } from '../../src/types/brand.ts';

@@ -2,7 +2,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { A_DURATION, parseDurationFlag } from '../../../src/files/duration.ts';
 import { parseTime, type TimeSpan } from '../../../src/files/time.ts';
-import { KEY, orgKey, userBindingKey, userBindingsKey } from '../../../src/machine/state-keys.ts';
+import { KEY, orgKey, userBindingKey, userBindingsKey } from '../../../src/execution/state-keys.ts';
 import type { Organisation, UserBinding } from '../../../src/types/chain.ts';
 import type { Session } from '../chain/session.ts';
 import { documentOf, listedDocuments } from '../chain/state-documents.ts';

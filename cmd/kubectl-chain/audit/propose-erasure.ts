@@ -1,5 +1,5 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { tombstoneKey } from '../../../src/machine/state-keys.ts';
+import { tombstoneKey } from '../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { proposeConfig } from '../config/propose-config.ts';
 import type { SigningOptions } from '../output/options.ts';

@@ -4,7 +4,7 @@ import { configTitle } from '../../../src/client/config-title.ts';
 import type { RecordQuery } from '../../../src/client/history.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { KEY, tombstoneKey } from '../../../src/machine/state-keys.ts';
+import { KEY, tombstoneKey } from '../../../src/execution/state-keys.ts';
 import { amendmentKey } from '../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';

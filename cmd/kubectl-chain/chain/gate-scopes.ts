@@ -2,7 +2,7 @@ import type { ChainReader } from '../../../src/client/reader.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { coversScope } from '../../../src/governance/scope-order.ts';
 import { requiredScope } from '../../../src/governance/zone.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import { knownScopes } from '../../../src/modules/findings/scope-periods.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { GateScopes } from '../../../src/types/zone.ts';

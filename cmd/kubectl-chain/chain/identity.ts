@@ -10,7 +10,7 @@ import { keyIdOf, nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { registry } from '../../../src/errors/registry.ts';
 import { signTransaction } from '../../../src/ledger/index.ts';
-import { KEY, orgKey } from '../../../src/machine/state-keys.ts';
+import { KEY, orgKey } from '../../../src/execution/state-keys.ts';
 import type { FormerKeys } from '../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../src/modules/committee/state-keys.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';

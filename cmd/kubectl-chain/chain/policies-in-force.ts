@@ -1,5 +1,5 @@
 import type { Policy } from '../../../src/governance/policy.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import { appVersionInForce } from './app-version.ts';
 import type { Session } from './session.ts';
 import { listedDocuments } from './state-documents.ts';

@@ -4,7 +4,7 @@ import { ChainReader } from '../../../src/client/reader.ts';
 import { utf8Encode } from '../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { A_DURATION, parseDurationFlag } from '../../../src/files/duration.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { PublishedNodes } from './published-nodes.ts';

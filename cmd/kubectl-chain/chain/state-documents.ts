@@ -1,6 +1,6 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { documentOf } from '../../../src/client/state-values.ts';
-import type { ReadDocuments } from '../../../src/machine/documents.ts';
+import type { ReadDocuments } from '../../../src/execution/documents.ts';
 
 export { documentOf };
 

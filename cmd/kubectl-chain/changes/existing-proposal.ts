@@ -4,7 +4,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isReplaceableBy } from '../../../src/governance/transitions.ts';
 import { matchedPolicies } from '../../../src/governance/match.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
-import type { ReadDocuments } from '../../../src/machine/documents.ts';
+import type { ReadDocuments } from '../../../src/execution/documents.ts';
 import { approvalStatus } from '../../../src/modules/admission/approval-status.ts';
 import { isSuperseded, objectStateOf } from '../../../src/modules/admission/results/reviewed-base.ts';
 import { heldFor } from '../../../src/modules/admission/held-digest.ts';

@@ -1,6 +1,6 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { clusterKey, KEY, userBindingKey, userBindingsKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY, userBindingKey, userBindingsKey } from '../../../src/execution/state-keys.ts';
 import type { ClusterRecord, UserBinding } from '../../../src/types/chain.ts';
 import { clusterNameOf, withReadSession } from '../chain/session.ts';
 import { listedDocuments } from '../chain/state-documents.ts';

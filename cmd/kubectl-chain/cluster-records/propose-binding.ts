@@ -3,7 +3,7 @@ import { decodeWith } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { userBindingKey } from '../../../src/machine/state-keys.ts';
+import { userBindingKey } from '../../../src/execution/state-keys.ts';
 import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
 import type { UserBinding } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';

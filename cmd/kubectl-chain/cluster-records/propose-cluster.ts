@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { decodeWith } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { hasZoneFields } from '../../../src/ledger/genesis-rules.ts';
-import { clusterKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../src/execution/state-keys.ts';
 import { namespacesProblem } from '../../../src/modules/committee/clusters.ts';
 import { gateScopeShape, operatorSchema } from '../../../src/schema/chain.ts';
 import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';

@@ -3,7 +3,7 @@ import { canaryNamespace } from '../../../src/change/index.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { recoveryNamespaces, requiredScope } from '../../../src/governance/zone.ts';
-import { clusterKey, userBindingKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, userBindingKey } from '../../../src/execution/state-keys.ts';
 import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../src/types/chain.ts';
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../config/change-review.ts';

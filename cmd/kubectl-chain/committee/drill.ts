@@ -1,6 +1,6 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ChainParams } from '../../../src/types/chain.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { proposeConfig } from '../config/propose-config.ts';

@@ -1,5 +1,5 @@
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { joinerKey, JOINERS_KEY } from '../../../src/modules/committee/state-keys.ts';
 import type { Joiner, Validator } from '../../../src/types/chain.ts';
 import { organisations } from '../chain/identity.ts';

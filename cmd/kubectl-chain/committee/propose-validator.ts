@@ -5,7 +5,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { FileDocument } from '../../../src/files/documents.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { joinerKey } from '../../../src/modules/committee/state-keys.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { Joiner, Validator } from '../../../src/types/chain.ts';

@@ -1,7 +1,7 @@
 import { needsSshsig, sshKeyOf, sshKeyText } from '../../../src/codec/ssh-key.ts';
 import { descriptorIn } from '../../../src/client/config-title.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import { orgKey } from '../../../src/machine/state-keys.ts';
+import { orgKey } from '../../../src/execution/state-keys.ts';
 import type { FormerKeys } from '../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../src/modules/committee/state-keys.ts';
 import type { Member, MemberRole, Organisation } from '../../../src/types/chain.ts';

@@ -1,6 +1,6 @@
 import { descriptorIn } from '../../../src/client/config-title.ts';
 import { keysOf, type NodeDescriptor } from '../../../src/ledger/descriptor.ts';
-import { KEY, orgKey } from '../../../src/machine/state-keys.ts';
+import { KEY, orgKey } from '../../../src/execution/state-keys.ts';
 import { faultyMax, quorumOf } from '../../../src/math/quorum.ts';
 import { joinerKey } from '../../../src/modules/committee/state-keys.ts';
 import type { Joiner, Organisation, Validator } from '../../../src/types/chain.ts';

@@ -1,7 +1,7 @@
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../src/governance/accounts.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { clusterNameOf, withClusterContext } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { readRbac, type Rbac } from '../cluster/rbac.ts';

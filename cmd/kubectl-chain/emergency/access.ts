@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { readPolicies } from '../../../src/machine/active-config.ts';
+import { readPolicies } from '../../../src/execution/active-config.ts';
 import { overriddenPolicies } from '../../../src/modules/access/coverage.ts';
 import { ACCESS_VERBS, accessNames, accessNamespaces } from '../../../src/modules/access/formats.ts';
 import type { AccessGrant, AccessVerb } from '../../../src/modules/access/types.ts';

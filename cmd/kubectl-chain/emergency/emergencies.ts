@@ -1,5 +1,5 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { BRAKES_KEY, breakGlassKey, TICKETS_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Brake, BreakGlass, Tickets } from '../../../src/modules/emergency/types.ts';
 import { documentOf } from '../chain/state-documents.ts';

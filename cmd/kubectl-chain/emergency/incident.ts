@@ -1,6 +1,6 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { userBindingKey, userBindingsKey } from '../../../src/machine/state-keys.ts';
+import { userBindingKey, userBindingsKey } from '../../../src/execution/state-keys.ts';
 import { EMERGENCY_REASON_MAX } from '../../../src/schema/limits.ts';
 import type { UserBinding } from '../../../src/types/chain.ts';
 import type { Identity } from '../chain/identity.ts';

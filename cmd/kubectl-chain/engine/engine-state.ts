@@ -1,7 +1,7 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
-import type { Meta } from '../../../src/machine/active-config.ts';
-import type { ReadDocuments } from '../../../src/machine/documents.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import type { Meta } from '../../../src/execution/active-config.ts';
+import type { ReadDocuments } from '../../../src/execution/documents.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { readinessFor } from '../../../src/modules/engine/move.ts';
 import { cometNodeOf, enginePeriods } from '../../../src/modules/engine/periods.ts';
 import type { CometNode } from '../../../src/modules/engine/types.ts';

@@ -18,7 +18,7 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../src/files/documents.ts';
 import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { openGenesis, subjectNameOf } from '../../../src/ledger/index.ts';
-import { tombstoneKey } from '../../../src/machine/state-keys.ts';
+import { tombstoneKey } from '../../../src/execution/state-keys.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
 import type { MutationPayload } from '../../../src/modules/admission/types.ts';
 import { amendmentKey } from '../../../src/modules/amendments/state-keys.ts';

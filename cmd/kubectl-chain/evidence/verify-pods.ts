@@ -1,7 +1,7 @@
 import { mutatorsOf, requestedLabels, selectsCreation, type MutatorObject } from '../../../src/change/index.ts';
 import { at, listAt, textAt } from '../../../src/change/json.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';

@@ -7,7 +7,7 @@ import { pathOf } from '../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { verifyTransaction } from '../../../src/ledger/index.ts';
-import { clusterKey, KEY, orgKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY, orgKey } from '../../../src/execution/state-keys.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ClusterId, PublicKeyHex } from '../../../src/types/brand.ts';

@@ -3,7 +3,7 @@ import { shortUser } from '../../../src/governance/accounts.ts';
 import { usersIn, type ExemptionChange } from '../../../src/governance/exemptions.ts';
 import { parseExemptions } from '../../../src/governance/policy-parse.ts';
 import type { Policy, Selector } from '../../../src/governance/policy.ts';
-import { policyKey } from '../../../src/machine/state-keys.ts';
+import { policyKey } from '../../../src/execution/state-keys.ts';
 import { when, yamlDiff, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 import { withStandIns } from '../config/stand-in-review.ts';

@@ -1,7 +1,7 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import { factsHash, factsOf } from '../../../src/modules/findings/finding-facts.ts';
 import type { OrgId } from '../../../src/types/brand.ts';

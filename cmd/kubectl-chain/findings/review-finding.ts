@@ -1,7 +1,7 @@
 import { isOpenFinding } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { factsHash, factsOf } from '../../../src/modules/findings/finding-facts.ts';
 import { findingKey } from '../../../src/modules/findings/state-keys.ts';
 import type { Finding, FindingFacts } from '../../../src/modules/findings/types.ts';

@@ -1,7 +1,7 @@
 import { clusterOperators } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
-import { userBindingsKey } from '../../../src/machine/state-keys.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
+import { userBindingsKey } from '../../../src/execution/state-keys.ts';
 import type { FormerOperators } from '../../../src/modules/committee/former-operators.ts';
 import { formerOperatorsKey } from '../../../src/modules/committee/state-keys.ts';
 import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';

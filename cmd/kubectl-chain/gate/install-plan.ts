@@ -2,7 +2,7 @@
 import { canaryNamespace } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { coversScope } from '../../../src/governance/scope-order.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../src/types/kubernetes.ts';

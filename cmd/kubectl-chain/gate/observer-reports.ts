@@ -1,6 +1,6 @@
 import { OPERATORS_NOT_INSTALLED, RECORD_HOOK } from '../../../src/change/index.ts';
 import { listAt } from '../../../src/change/json.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';

@@ -5,7 +5,7 @@ import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../src/governance/zone.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { STORE_KEY } from '../../../src/modules/store/state-keys.ts';
 import type { StoreRecord } from '../../../src/modules/store/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';

@@ -3,7 +3,7 @@ import { GUARD_NAME, guardManifests, textAt, withoutZone, zoneEntries } from '..
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { coversScope } from '../../../src/governance/scope-order.ts';
 import { requiredScope } from '../../../src/governance/zone.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../src/types/json.ts';

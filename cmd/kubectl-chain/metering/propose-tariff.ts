@@ -1,5 +1,5 @@
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
-import { clusterRecord } from '../../../src/machine/active-config.ts';
+import { clusterRecord } from '../../../src/execution/active-config.ts';
 import { tariffProblem } from '../../../src/modules/metering/tariff-check.ts';
 import { scheduleOf } from '../../../src/modules/metering/tariff.ts';
 import type { Pool } from '../../../src/modules/metering/types.ts';

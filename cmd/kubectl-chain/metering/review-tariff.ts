@@ -1,5 +1,5 @@
 import { singleUnitDuration } from '../../../src/files/duration.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { DAY_MS } from '../../../src/modules/metering/calendar.ts';

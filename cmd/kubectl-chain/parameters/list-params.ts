@@ -1,5 +1,5 @@
 import { singleUnitDuration } from '../../../src/files/duration.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ChainParams, ConfigPolicy } from '../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { rulesOf } from '../chain/app-version.ts';

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { decodeWith } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { durationSchema, parameterSchema } from '../../../src/files/duration.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ChainParams, ConfigPolicy } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';

@@ -1,5 +1,5 @@
 import { configurationApprovals } from '../../../src/governance/requirement.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ChainParams, ConfigPolicy } from '../../../src/types/chain.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare, versionOf } from '../config/comparison.ts';

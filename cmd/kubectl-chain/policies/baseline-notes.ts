@@ -1,9 +1,9 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { isEnforcedIn } from '../../../src/governance/match.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
-import { listOf } from '../../../src/machine/lists.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
+import { listOf } from '../../../src/execution/lists.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
 import { enforcedAdoptions } from '../../../src/modules/baselines/adoption.ts';
 import { baselineProgress, hasFinished } from '../../../src/modules/baselines/baseline-report.ts';

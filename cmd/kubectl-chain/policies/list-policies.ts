@@ -1,7 +1,7 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
-import type { PolicyDocument } from '../../../src/machine/active-config.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import type { PolicyDocument } from '../../../src/execution/active-config.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ApproverGroup } from '../../../src/types/chain.ts';
 import { appVersionInForce } from '../chain/app-version.ts';

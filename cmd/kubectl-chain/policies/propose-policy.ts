@@ -12,7 +12,7 @@ import { checkPolicyName, parsePolicySpec } from '../../../src/governance/policy
 import type { Policy, PolicySpec, ResourcePattern } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import { unreachablePartsOf } from '../../../src/modules/committee/policy-reach.ts';
 import type { ClusterRecord, Organisation } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';

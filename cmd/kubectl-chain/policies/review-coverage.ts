@@ -1,5 +1,5 @@
 import { configChangeSchema } from '../../../src/ledger/payload-schemas.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';

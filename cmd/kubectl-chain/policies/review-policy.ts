@@ -5,7 +5,7 @@ import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY, policyKey, policyVersionKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY, policyKey, policyVersionKey } from '../../../src/execution/state-keys.ts';
 import { adopts } from '../../../src/modules/baselines/adoption.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { listedDocuments } from '../chain/state-documents.ts';

@@ -2,7 +2,7 @@ import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { boundDigest, digestName } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { ChangeUse, Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';

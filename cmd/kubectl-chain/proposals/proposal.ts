@@ -3,7 +3,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { mayVote } from '../../../src/governance/author.ts';
 import { unusedCount } from '../../../src/governance/transitions.ts';
-import { KEY, orgKey } from '../../../src/machine/state-keys.ts';
+import { KEY, orgKey } from '../../../src/execution/state-keys.ts';
 import { digestsOf } from '../../../src/modules/proposals/details.ts';
 import { changeUseKey, LIVE_PROPOSALS_KEY, proposalKey } from '../../../src/modules/proposals/state-keys.ts';
 import { termsHashOf } from '../../../src/modules/proposals/terms.ts';

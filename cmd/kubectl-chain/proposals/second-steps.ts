@@ -2,7 +2,7 @@ import type { ChainReader } from '../../../src/client/reader.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { matchedPolicies } from '../../../src/governance/match.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import { keepsSecondSteps, secondStepOf } from '../../../src/modules/admission/recreation.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';

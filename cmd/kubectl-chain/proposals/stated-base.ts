@@ -10,7 +10,7 @@ import { jsonEqual } from '../../../src/change/json.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { newestVersionFirst } from '../../../src/machine/resource-version.ts';
+import { newestVersionFirst } from '../../../src/execution/resource-version.ts';
 import { objectStateOf, type ObjectState } from '../../../src/modules/admission/results/reviewed-base.ts';
 import { isIncomparable, newestRequest } from '../../../src/modules/admission/results/witnessed.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';

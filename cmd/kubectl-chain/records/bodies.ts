@@ -1,7 +1,7 @@
 import { renderDiff, verifyBody, type Attested, type VerifiedBody } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
-import { tombstoneKey } from '../../../src/machine/state-keys.ts';
+import { tombstoneKey } from '../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';

@@ -2,7 +2,7 @@ import { isRedacted, type Attested, type VerifiedBody } from '../../../src/chang
 import { malformed } from '../../../src/client/answer.ts';
 import { canonicalText, parseJson } from '../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
-import { clusterKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';

@@ -1,8 +1,8 @@
 import { recordOf, type VerifiedRecord } from '../../../src/client/answer.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { actorOf, changesOf } from '../../../src/ledger/audit-index.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import type { ClusterRecord, Validator } from '../../../src/types/chain.ts';

@@ -1,7 +1,7 @@
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { REPORTED_MS } from '../../../src/modules/admission/results/history.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';

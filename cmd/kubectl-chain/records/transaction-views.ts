@@ -1,6 +1,6 @@
 import { boundDigest, changeDigests } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { userBindingKey } from '../../../src/machine/state-keys.ts';
+import { userBindingKey } from '../../../src/execution/state-keys.ts';
 import type { Owner, SpoolEntry } from '../../../src/modules/admission/types.ts';
 import type { UserBinding } from '../../../src/types/chain.ts';
 import type { ChangeAttributes, PerBinding } from '../../../src/types/change.ts';

@@ -1,8 +1,8 @@
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { OBSERVER_HEARTBEAT_MS, type ObserverDocument } from '../../../src/modules/admission/observation.ts';
 import {
   objectStateOf,

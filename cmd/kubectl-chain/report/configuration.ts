@@ -5,7 +5,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { parseExemptions } from '../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
-import { observersNeeded } from '../../../src/machine/active-config.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import { adopts } from '../../../src/modules/baselines/adoption.ts';
 import { votedCluster } from '../../../src/modules/committee/clusters.ts';

@@ -1,8 +1,8 @@
 import type { Subject } from '../../../src/client/approvals/approval-file.ts';
 import { usesOf } from '../../../src/client/approvals/approval.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
-import type { Meta } from '../../../src/machine/active-config.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import type { Meta } from '../../../src/execution/active-config.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { breakGlassKey } from '../../../src/modules/emergency/state-keys.ts';
 import type { BreakGlass } from '../../../src/modules/emergency/types.ts';
 import type { OpenFindings } from '../../../src/modules/findings/finding.ts';

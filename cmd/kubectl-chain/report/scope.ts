@@ -1,6 +1,6 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../src/ledger/index.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import { periodOf, spanOf } from '../audit/audit-filters.ts';
 import { clusterNameOf, type Session } from '../chain/session.ts';

@@ -1,5 +1,5 @@
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ProposalState } from '../../../src/modules/proposals/types.ts';
 import { openSession, type Session } from '../chain/session.ts';
 import { keyNames } from '../chain/signing-key.ts';

@@ -1,4 +1,4 @@
-import { clusterKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
 import { HOOKS_MAX } from '../../../src/schema/limits.ts';
 import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';

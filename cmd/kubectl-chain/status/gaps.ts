@@ -1,4 +1,4 @@
-import { observersNeeded } from '../../../src/machine/active-config.ts';
+import { observersNeeded } from '../../../src/execution/active-config.ts';
 import { gapsOf, isGap } from '../../../src/modules/gaps/gaps.ts';
 import { lastState } from '../../../src/modules/gaps/timeline.ts';
 import type { CanaryState } from '../../../src/modules/gaps/types.ts';

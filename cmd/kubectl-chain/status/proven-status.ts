@@ -1,5 +1,5 @@
-import type { Meta } from '../../../src/machine/active-config.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import type { Meta } from '../../../src/execution/active-config.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { spoolsKey } from '../../../src/modules/admission/state-keys.ts';
 import type { SpoolTotals } from '../../../src/modules/admission/types.ts';
 import type { EquivocationSummary } from '../../../src/modules/committee/equivocation.ts';

@@ -1,7 +1,7 @@
 import type { Policy } from '../../../src/governance/policy.ts';
 import { idOf, namesIn } from '../../../src/governance/teams/roster.ts';
 import { approvableTest, frozenPolicies, possibleAuthors } from '../../../src/governance/teams/staffing.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import { TEAMS_KEY } from '../../../src/modules/committee/state-keys.ts';
 import type { Organisation, Team } from '../../../src/types/chain.ts';
 import { organisations } from '../chain/identity.ts';

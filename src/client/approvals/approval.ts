@@ -9,8 +9,8 @@ import { countRequirement, tally, type VotesRequired } from '../../governance/ta
 import { isLive } from '../../governance/transitions.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
-import { parseDocument } from '../../machine/documents.ts';
-import { orgKey } from '../../machine/state-keys.ts';
+import { parseDocument } from '../../execution/documents.ts';
+import { orgKey } from '../../execution/state-keys.ts';
 import type { BreakGlass, OpenBreakGlass, Unratified } from '../../modules/emergency/types.ts';
 import { changesOf, decodeDetails, hashOfDetails } from '../../modules/proposals/details.ts';
 import { objectHash } from '../../modules/proposals/review-hashes.ts';

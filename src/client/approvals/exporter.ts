@@ -18,7 +18,7 @@ import {
   verifyStateEntry,
 } from '../../ledger/index.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
-import { KEY, orgKey, policyKey, policyVersionKey } from '../../machine/state-keys.ts';
+import { KEY, orgKey, policyKey, policyVersionKey } from '../../execution/state-keys.ts';
 import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
 import { encodeDetails } from '../../modules/proposals/details.ts';
 import { proposalDigestsKey, proposalKey } from '../../modules/proposals/state-keys.ts';

@@ -1,6 +1,6 @@
 import type { Archived } from '../../ledger/archive.ts';
-import type { Meta } from '../../machine/active-config.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import type { Meta } from '../../execution/active-config.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { breakGlassKey } from '../../modules/emergency/state-keys.ts';
 import type { BreakGlass } from '../../modules/emergency/types.ts';
 import { proposalKey } from '../../modules/proposals/state-keys.ts';

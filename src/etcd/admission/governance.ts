@@ -8,7 +8,7 @@ import {
 } from '../../change/index.ts';
 import { isAbout } from '../../governance/match.ts';
 import type { Policy, PolicySpec, Selector } from '../../governance/policy.ts';
-import { clusterKey } from '../../machine/state-keys.ts';
+import { clusterKey } from '../../execution/state-keys.ts';
 import { expectedHooksKey } from '../../modules/findings/state-keys.ts';
 import type { ExpectedHook, ExpectedHooks } from '../../modules/findings/types.ts';
 import { ClusterScopes } from '../../views/cluster-scopes.ts';

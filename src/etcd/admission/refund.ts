@@ -1,5 +1,5 @@
 import { nativeBackend } from '../../crypto/index.ts';
-import { userBindingKey } from '../../machine/state-keys.ts';
+import { userBindingKey } from '../../execution/state-keys.ts';
 import type { BreakGlassRefundPayload } from '../../modules/emergency/types.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { ClusterId } from '../../types/brand.ts';

@@ -1,7 +1,7 @@
 import { nativeBackend } from '../../crypto/index.ts';
 import { accountOf } from '../../governance/accounts.ts';
 import { holdsForAnybody, policyMatches } from '../../governance/match.ts';
-import { userBindingKey } from '../../machine/state-keys.ts';
+import { userBindingKey } from '../../execution/state-keys.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { UserBinding } from '../../types/chain.ts';

@@ -1,4 +1,4 @@
-import { checkContinues, checkResults } from '../../app/next-header.ts';
+import { checkContinues, checkResults } from '../../state-machine/next-header.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { txBytesOf, txRootOf } from '../../ledger/block.ts';

@@ -4,8 +4,8 @@ import { canVote, electorsOf, thresholdsOf, voters } from '../../governance/elec
 import { deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { tally } from '../../governance/tally.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
-import { activePolicies, clusterByName, organisations } from '../../machine/active-config.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { activePolicies, clusterByName, organisations } from '../../execution/active-config.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { readProposal, type Draft } from '../proposals/proposals.ts';
 import type { Requirement, Vote } from '../proposals/types.ts';

@@ -1,7 +1,7 @@
 import type { ClusterKeyPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { clusterByName, validatorById, keyMakerOf } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { clusterByName, validatorById, keyMakerOf } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { clusterKeyIdKey } from './state-keys.ts';
 
 /**

@@ -9,9 +9,9 @@ import { coversPolicies, deadlinesOf, requirementsOf } from '../../governance/re
 import { encodeDetails, hashOfDetails } from '../proposals/details.ts';
 import { CHANGES_MAX } from '../../schema/limits.ts';
 import { hashOfReviews, reviewsOf } from '../proposals/review-hashes.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { putExpiring } from '../../machine/expiry.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { putExpiring } from '../../execution/expiry.ts';
 import { gatheredKey } from './state-keys.ts';
 import { requesterKey } from '../proposals/state-keys.ts';
 import { BODIES_WAIT_MS, extendProposal, readProposal, type Draft } from '../proposals/proposals.ts';

@@ -1,6 +1,6 @@
 import { callerOf, scopedDigest } from '../../codec/caller.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';

@@ -5,12 +5,12 @@ import { checkAttestation, executeMutation } from './mutation.ts';
 import { executeTicketUse } from '../emergency/tickets.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { byNode } from '../../machine/signers.ts';
+import { byNode } from '../../execution/signers.ts';
 import { executeSpooledRecord } from './spooled-record.ts';
 import { executeObservation } from './observation.ts';
 import { executeRefusals } from './refusals.ts';
 import { executeClusterKey } from './cluster-key.ts';
-import type { Kinds } from '../../machine/kind.ts';
+import type { Kinds } from '../../execution/kind.ts';
 import type { MutationPayload, SpooledRecordPayload } from './types.ts';
 
 export const transactions = {

@@ -14,10 +14,10 @@ import { detailsOf, encodeDetails, hashOfDetails, titleOf } from '../proposals/d
 import { hashOfReviews, reviewsOf } from '../proposals/review-hashes.ts';
 import type { DecodedTransaction } from '../../ledger/transaction.ts';
 import { useBreakGlass } from '../emergency/break-glass.ts';
-import { userBindingOf, hookNode, activePolicies } from '../../machine/active-config.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
+import { userBindingOf, hookNode, activePolicies } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { INCLUSION_WINDOW_BLOCKS } from '../receipts/epoch.ts';
-import { attempt, txResult, type Chain, type Execution, type Outcome } from '../../machine/execution.ts';
+import { attempt, txResult, type Chain, type Execution, type Outcome } from '../../execution/execution.ts';
 import { isGathered, joinGathering, noteGathered } from './gathering.ts';
 import { clusterKeyIdKey, namespaceKey, objectKey } from './state-keys.ts';
 import { pairWitness } from './pairing.ts';

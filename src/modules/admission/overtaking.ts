@@ -1,9 +1,9 @@
 import { isEviction } from '../../change/index.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { isLive } from '../../governance/transitions.ts';
-import type { Expiring } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { putExpiring } from '../../machine/expiry.ts';
+import type { Expiring } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { putExpiring } from '../../execution/expiry.ts';
 import type { Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';

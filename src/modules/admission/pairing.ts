@@ -1,13 +1,13 @@
 import type { Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ClusterRecord } from '../../types/chain.ts';
 import type { ChangeAttestation } from '../../types/change.ts';
-import type { DocumentReader, Expiring, ExpiringByHeight } from '../../machine/documents.ts';
-import type { Execution, Chain } from '../../machine/execution.ts';
-import { putExpiring, putUntilHeight } from '../../machine/expiry.ts';
+import type { DocumentReader, Expiring, ExpiringByHeight } from '../../execution/documents.ts';
+import type { Execution, Chain } from '../../execution/execution.ts';
+import { putExpiring, putUntilHeight } from '../../execution/expiry.ts';
 import { pairKey } from './state-keys.ts';
 import type { Payload } from '../../types/transaction.ts';
 import type { PairHint } from '../../ports/application.ts';
-import { clusterRecord } from '../../machine/active-config.ts';
+import { clusterRecord } from '../../execution/active-config.ts';
 
 /**
  * Unpaired witnesses that are kept of one hook for one change. Retries of a client create several; a flood must not

@@ -5,7 +5,7 @@ import type { Brake } from '../emergency/types.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { breakGlassFor } from '../emergency/break-glass.ts';
 import { brakeOn } from '../emergency/brake.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { approvalStatus, type ApprovalStatus } from './approval-status.ts';
 import { accessFor } from '../access/access.ts';
 import type { Access } from '../access/types.ts';

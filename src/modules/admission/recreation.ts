@@ -1,8 +1,8 @@
 import { boundDigest } from '../../codec/change-digest.ts';
 import type { Policy } from '../../governance/policy.ts';
-import type { Expiring, ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { putExpiring } from '../../machine/expiry.ts';
+import type { Expiring, ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { putExpiring } from '../../execution/expiry.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { AttestedChange, BindingMode, ChangeAttributes } from '../../types/change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

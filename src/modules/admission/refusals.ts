@@ -1,7 +1,7 @@
 import type { RefusalsPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { hookNode, metaOf } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { hookNode, metaOf } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { refusalsKey } from './state-keys.ts';
 import { readProposal } from '../proposals/proposals.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

@@ -2,8 +2,8 @@ import type { LeafIndex } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import type { ChangeUse, Proposal } from '../proposals/types.ts';
 import { isEviction } from '../../change/index.ts';
-import { addDue, removeDue } from '../../machine/due.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { addDue, removeDue } from '../../execution/due.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { decisionKey, reservationKey } from './state-keys.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 

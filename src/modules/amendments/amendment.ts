@@ -1,7 +1,7 @@
 import type { Amendment } from './types.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
-import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { amendmentKey, AMENDED_KEY } from './state-keys.ts';
 
 /** Stores what readers see beside a record. It changes neither the record nor what is admitted. */

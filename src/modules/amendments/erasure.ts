@@ -1,7 +1,7 @@
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
-import { tombstoneKey } from '../../machine/state-keys.ts';
-import { invalidConfig } from '../../machine/config-refusal.ts';
+import { tombstoneKey } from '../../execution/state-keys.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
 import type { Hash } from '../../types/brand.ts';
 import { ERASED_KEY } from './state-keys.ts';
 

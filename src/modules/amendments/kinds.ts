@@ -1,7 +1,7 @@
 import { eraseBody } from './erasure.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { amendRecord } from './amendment.ts';
-import type { ConfigKinds } from '../../machine/execution.ts';
+import type { ConfigKinds } from '../../execution/execution.ts';
 
 export const transactions = {};
 

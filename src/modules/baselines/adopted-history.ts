@@ -1,7 +1,7 @@
 import { governsObject } from '../../governance/governed-object.ts';
 import type { Policy } from '../../governance/policy.ts';
-import { activePolicies } from '../../machine/active-config.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { activePolicies } from '../../execution/active-config.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ObjectPlace } from '../../types/change.ts';
 import {

@@ -1,9 +1,9 @@
 import { parsePolicySpec } from '../../governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../governance/policy.ts';
 import { isLive } from '../../governance/transitions.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { policyKey } from '../../machine/state-keys.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { policyKey } from '../../execution/state-keys.ts';
 import { readProposal } from '../proposals/proposals.ts';
 import type { Proposal } from '../proposals/types.ts';
 import { adoptionKey } from './state-keys.ts';

@@ -1,5 +1,5 @@
-import type { Kinds } from '../../machine/kind.ts';
-import { byNode } from '../../machine/signers.ts';
+import type { Kinds } from '../../execution/kind.ts';
+import { byNode } from '../../execution/signers.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeBaselineReport } from './baseline-report.ts';
 

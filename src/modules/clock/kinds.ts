@@ -1,6 +1,6 @@
-import { byNode } from '../../machine/signers.ts';
+import { byNode } from '../../execution/signers.ts';
 import { checkTick, executeTick } from './tick.ts';
-import type { Kinds } from '../../machine/kind.ts';
+import type { Kinds } from '../../execution/kind.ts';
 
 export const transactions = {
   tick: {

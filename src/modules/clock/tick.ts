@@ -1,8 +1,8 @@
 import type { TickPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import type { MempoolCheck } from '../../machine/kind.ts';
-import { dueList } from '../../machine/due.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import type { MempoolCheck } from '../../execution/kind.ts';
+import { dueList } from '../../execution/due.ts';
 
 /**
  * Requests a block, because a transition is due. When this runs, the block has begun and the transition is done. A tick

@@ -1,11 +1,11 @@
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
-import { clusterRecord, organisation, userBindingOf } from '../../machine/active-config.ts';
-import { checkReplaces, versionAt, invalidConfig } from '../../machine/config-refusal.ts';
+import { clusterRecord, organisation, userBindingOf } from '../../execution/active-config.ts';
+import { checkReplaces, versionAt, invalidConfig } from '../../execution/config-refusal.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { operatorProblem } from '../../governance/operators.ts';
-import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
-import { KEY, clusterKey, userBindingKey, userBindingsKey } from '../../machine/state-keys.ts';
+import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
+import { KEY, clusterKey, userBindingKey, userBindingsKey } from '../../execution/state-keys.ts';
 import { CLUSTERS_MAX, BINDINGS_MAX } from '../../schema/limits.ts';
 import { keepFirstScope } from '../findings/scope-periods.ts';
 import { keepFormerOperators } from './former-operators.ts';

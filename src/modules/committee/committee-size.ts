@@ -1,8 +1,8 @@
-import { invalidConfig } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { listOf } from '../../machine/lists.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { listOf } from '../../execution/lists.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { EMBEDDED_VALIDATORS_MAX, VALIDATORS_MAX } from '../../schema/limits.ts';
 import type { Validator } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

@@ -1,10 +1,10 @@
 import type { EvidencePayload } from './types.ts';
 import { fromBase64 } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { validatorById } from '../../machine/active-config.ts';
+import { validatorById } from '../../execution/active-config.ts';
 import { validatorsAt } from './validator-sets.ts';
-import { putExpiring } from '../../machine/expiry.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { putExpiring } from '../../execution/expiry.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { cometChainId, readCometVote } from '../../ledger/cometbft/vote.ts';
 import { readSignedVote } from '../../ledger/signed-vote.ts';
 import type { VerifyEd25519 } from '../../ports/crypto.ts';

@@ -4,10 +4,10 @@ import { parseExemptions, parsePolicySpec } from '../../governance/policy-parse.
 import type { Policy, PolicySpec } from '../../governance/policy.ts';
 import { digestsOfPolicy } from '../../governance/requirement.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
-import type { PolicyDocument } from '../../machine/active-config.ts';
-import { invalidConfig } from '../../machine/config-refusal.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { policyKey, policyVersionKey } from '../../machine/state-keys.ts';
+import type { PolicyDocument } from '../../execution/active-config.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { policyKey, policyVersionKey } from '../../execution/state-keys.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 
 /** A proposal outlives this many votes on the exemptions of its policy. */

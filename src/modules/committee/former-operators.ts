@@ -1,8 +1,8 @@
 import type { ClusterRecord, OperatorWrites } from '../../types/chain.ts';
 import { canonicalText } from '../../codec/index.ts';
-import type { Execution } from '../../machine/execution.ts';
-import type { Expiring } from '../../machine/documents.ts';
-import { putExpiring } from '../../machine/expiry.ts';
+import type { Execution } from '../../execution/execution.ts';
+import type { Expiring } from '../../execution/documents.ts';
+import { putExpiring } from '../../execution/expiry.ts';
 import { formerOperatorsKey } from './state-keys.ts';
 
 /** The time to install the result of a vote. */

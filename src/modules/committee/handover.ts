@@ -3,7 +3,7 @@ import type { Validator } from '../../types/chain.ts';
 import type { HandoverPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { verifyCheckpoint } from '../../ledger/log/checkpoint.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { completeHandover, newestSet, setNumber } from './validator-sets.ts';
 
 /**

@@ -7,9 +7,9 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { votingOrgsMin, canVoteNow } from '../../governance/electors.ts';
 import { breakGlassOf, closeBreakGlass } from '../emergency/break-glass.ts';
 import { endBrakeOf } from '../emergency/brake.ts';
-import { checkRole, memberOf, organisation, organisations } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import { orgKey } from '../../machine/state-keys.ts';
+import { checkRole, memberOf, organisation, organisations } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { orgKey } from '../../execution/state-keys.ts';
 import { liveProposalIds, othersOfRelease, proposalById, saveProposal } from '../proposals/proposals.ts';
 import { recount, revokeIfLost, settle } from '../proposals/settle.ts';
 

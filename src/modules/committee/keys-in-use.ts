@@ -1,10 +1,10 @@
 import { keyMaterialOf } from '../../codec/ssh-key.ts';
 import type { Joiner, Member } from '../../types/chain.ts';
 import { keysOf } from '../../ledger/descriptor.ts';
-import { organisations } from '../../machine/active-config.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { organisations } from '../../execution/active-config.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { joinerKey, JOINERS_KEY } from './state-keys.ts';
-import { listOf } from '../../machine/lists.ts';
+import { listOf } from '../../execution/lists.ts';
 import { newestSet } from './validator-sets.ts';
 
 /** All registered keys, of members, nodes and joining nodes: no key may have two purposes, not even under another type. */

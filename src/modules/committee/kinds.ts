@@ -1,14 +1,14 @@
 import { needsSshsig } from '../../codec/ssh-key.ts';
 import { hasZoneFields } from '../../ledger/genesis-rules.ts';
-import type { SignerRule, MempoolCheck, Kinds } from '../../machine/kind.ts';
+import type { SignerRule, MempoolCheck, Kinds } from '../../execution/kind.ts';
 import type { KeyFreezePayload, ValidatorJoinPayload } from './types.ts';
-import { byMember, byNode } from '../../machine/signers.ts';
+import { byMember, byNode } from '../../execution/signers.ts';
 import { putExemptions } from './exemptions.ts';
 import { freezingKey } from './member-keys.ts';
 import type { ClusterRecord, Joiner } from '../../types/chain.ts';
 import { joinerKey } from './state-keys.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import type { Execution, ConfigKinds } from '../../machine/execution.ts';
+import type { Execution, ConfigKinds } from '../../execution/execution.ts';
 import { recordLastBlock } from './validator-sets.ts';
 import { executeKeyRotation, executeMemberKey } from './key-rotation.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

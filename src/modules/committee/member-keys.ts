@@ -7,10 +7,10 @@ import type { KeyFreezePayload } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { votingOrgsMin, canVoteNow } from '../../governance/electors.ts';
-import { memberOf, metaOf, organisation, organisations } from '../../machine/active-config.ts';
-import { versionAt } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { memberOf, metaOf, organisation, organisations } from '../../execution/active-config.ts';
+import { versionAt } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { formerKeysKey } from './state-keys.ts';
 import { removesFromTeam, shrinksTeam } from './teams.ts';
 

@@ -1,15 +1,15 @@
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { type MemberPut, votedVersion, isAboutRoles, isCompromised, forgetFormerKeys } from './member-keys.ts';
-import { checkReplaces, versionAt, invalidConfig } from '../../machine/config-refusal.ts';
+import { checkReplaces, versionAt, invalidConfig } from '../../execution/config-refusal.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import { keysInUse } from './keys-in-use.ts';
 import { MEMBERS_MAX } from '../../schema/limits.ts';
 import type { ConfigChanges, ConfigChange } from '../../types/config-change.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { canVoteNow, voters } from '../../governance/electors.ts';
-import { orgKey } from '../../machine/state-keys.ts';
+import { orgKey } from '../../execution/state-keys.ts';
 import type { OrgId } from '../../types/brand.ts';
-import { organisation } from '../../machine/active-config.ts';
+import { organisation } from '../../execution/active-config.ts';
 import { checkNamesUnused, pruneTeams } from './teams.ts';
 
 export function putMember(x: Execution, change: MemberPut): void {

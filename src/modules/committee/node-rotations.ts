@@ -3,8 +3,8 @@ import type { Validator } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { keysOf } from '../../ledger/descriptor.ts';
-import { versionAt } from '../../machine/config-refusal.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { versionAt } from '../../execution/config-refusal.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { rotationsKey } from './state-keys.ts';
 import { liveProposalIds, proposalById } from '../proposals/proposals.ts';
 

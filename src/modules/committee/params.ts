@@ -1,8 +1,8 @@
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges, ConfigChange } from '../../types/config-change.ts';
 import type { ChainParams } from '../../types/chain.ts';
-import { KEY } from '../../machine/state-keys.ts';
-import { checkReplaces, versionAt, invalidConfig } from '../../machine/config-refusal.ts';
+import { KEY } from '../../execution/state-keys.ts';
+import { checkReplaces, versionAt, invalidConfig } from '../../execution/config-refusal.ts';
 import { paramsOutOfRange, configPolicyOutOfRange, type OutOfRange } from '../../ledger/params-range.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 

@@ -1,12 +1,12 @@
 import { checkCondition } from '../../change/index.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { checkPolicyName, parsePolicySpec } from '../../governance/policy-parse.ts';
-import { checkReplaces } from '../../machine/config-refusal.ts';
-import { organisations, type PolicyDocument } from '../../machine/active-config.ts';
-import { policyKey, KEY } from '../../machine/state-keys.ts';
+import { checkReplaces } from '../../execution/config-refusal.ts';
+import { organisations, type PolicyDocument } from '../../execution/active-config.ts';
+import { policyKey, KEY } from '../../execution/state-keys.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { addToList, listOf, removeFromList } from '../../machine/lists.ts';
+import { addToList, listOf, removeFromList } from '../../execution/lists.ts';
 import { POLICIES_MAX } from '../../governance/policy.ts';
 import { noteAdoption } from '../baselines/adoption.ts';
 import { ChainError } from '../../errors/chain-error.ts';

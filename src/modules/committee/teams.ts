@@ -1,8 +1,8 @@
 import { voterIds } from '../../governance/teams/roster.ts';
-import { organisations, readPolicies } from '../../machine/active-config.ts';
-import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { organisations, readPolicies } from '../../execution/active-config.ts';
+import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { TEAMS_MAX } from '../../schema/limits.ts';
 import type { Team } from '../../types/chain.ts';
 import type { ConfigChange, ConfigChanges } from '../../types/config-change.ts';

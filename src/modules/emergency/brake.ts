@@ -6,11 +6,11 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isAbout } from '../../governance/match.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
-import { checkRole } from '../../machine/active-config.ts';
-import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { addDue, removeDue } from '../../machine/due.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { checkRole } from '../../execution/active-config.ts';
+import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { addDue, removeDue } from '../../execution/due.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { dueId, liveProposalIds, proposalById, saveProposal } from '../proposals/proposals.ts';
 import { BRAKES_KEY } from './state-keys.ts';
 

@@ -1,12 +1,12 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { byMember, byNode } from '../../machine/signers.ts';
+import { byMember, byNode } from '../../execution/signers.ts';
 import { executeBrake, moveBrake } from './brake.ts';
 import { executeBreakGlass, ratifiersWithout, ratifyBreakGlass, closeBreakGlass } from './break-glass.ts';
-import type { Kinds, DueRules } from '../../machine/kind.ts';
+import type { Kinds, DueRules } from '../../execution/kind.ts';
 import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
 import { executeRefund } from './refund.ts';
 import { issueTickets } from './tickets.ts';
-import type { ConfigKinds } from '../../machine/execution.ts';
+import type { ConfigKinds } from '../../execution/execution.ts';
 import type { OrgId } from '../../types/brand.ts';
 
 export const transactions = {

@@ -3,8 +3,8 @@
  * among those that the committee ratifies, and uses and refunds together never exceed what the member could have asked for.
  */
 import { ChainError } from '../../errors/chain-error.ts';
-import { organisation } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { organisation } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
 import type { OrgId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

@@ -4,8 +4,8 @@ import type { RecentUse } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { isEviction, hasRandomSuffix } from '../../change/index.ts';
 import { REVIEWS_PER_USE_MAX } from '../../schema/limits.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { objectKey } from '../admission/state-keys.ts';
 import { RECENT_USES_KEY } from './state-keys.ts';
 

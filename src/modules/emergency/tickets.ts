@@ -21,10 +21,10 @@ import {
   organisation,
   activePolicies,
   validatorById,
-} from '../../machine/active-config.ts';
-import { invalidConfig } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { txResult, type Chain, type Execution, type Outcome } from '../../machine/execution.ts';
+} from '../../execution/active-config.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { txResult, type Chain, type Execution, type Outcome } from '../../execution/execution.ts';
 import { keysOfMember } from '../committee/member-keys.ts';
 import { chainLeaf, checkContent } from '../admission/mutation.ts';
 import { endUndoneUses } from './repeated-reviews.ts';

@@ -1,4 +1,4 @@
-import type { ReadDocuments } from '../../machine/documents.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import type { CometPosition, ValidatorSet } from '../../types/chain.ts';
 import { newestSet, setAt, setNumber } from '../committee/validator-sets.ts';
 import { enginePeriods } from './periods.ts';

@@ -1,5 +1,5 @@
-import type { ConfigKinds } from '../../machine/execution.ts';
-import type { Kinds } from '../../machine/kind.ts';
+import type { ConfigKinds } from '../../execution/execution.ts';
+import type { Kinds } from '../../execution/kind.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { setEngine } from './move.ts';
 import { byNodeOrJoiner, executeEngineReady } from './report.ts';

@@ -1,8 +1,8 @@
 import { ChainError } from '../../errors/chain-error.ts';
-import { invalidConfig } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { quorumOf } from '../../math/quorum.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { EngineName, Validator } from '../../types/chain.ts';

@@ -1,4 +1,4 @@
-import type { Documents, ReadDocuments } from '../../machine/documents.ts';
+import type { Documents, ReadDocuments } from '../../execution/documents.ts';
 import type { EngineName } from '../../types/chain.ts';
 import { STORE_KEY } from '../store/state-keys.ts';
 import { engineReportKey, ENGINES_KEY } from './state-keys.ts';

@@ -1,11 +1,11 @@
 import { canonicalText } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { addressProblem } from '../../ledger/genesis-rules.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import type { SignerRule } from '../../machine/kind.ts';
-import { listOf } from '../../machine/lists.ts';
-import { byNode } from '../../machine/signers.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import type { SignerRule } from '../../execution/kind.ts';
+import { listOf } from '../../execution/lists.ts';
+import { byNode } from '../../execution/signers.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import type { Joiner, Validator } from '../../types/chain.ts';
 import { joinerKey, JOINERS_KEY } from '../committee/state-keys.ts';

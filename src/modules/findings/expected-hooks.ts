@@ -5,10 +5,10 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import { hookClientHash, RECORD_HOOK } from '../../change/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
-import { clusterRecord, observerNode, observersNeeded } from '../../machine/active-config.ts';
-import { checkReplaces, invalidConfig } from '../../machine/config-refusal.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import { newestVersionFirst } from '../../machine/resource-version.ts';
+import { clusterRecord, observerNode, observersNeeded } from '../../execution/active-config.ts';
+import { checkReplaces, invalidConfig } from '../../execution/config-refusal.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { newestVersionFirst } from '../../execution/resource-version.ts';
 import { expectedHooksKey } from './state-keys.ts';
 
 /**

@@ -4,7 +4,7 @@ import type { Finding, FindingFacts } from './types.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { domainHashHex } from '../../ledger/domain-hash.ts';
-import { newestVersionFirst } from '../../machine/resource-version.ts';
+import { newestVersionFirst } from '../../execution/resource-version.ts';
 
 /**
  * The part of a finding that a ratification accepts: the facts that at least `needed` organisations report. For a

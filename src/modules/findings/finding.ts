@@ -10,8 +10,8 @@ import {
   FINDINGS_OPEN_MAX,
   FINDINGS_UNCONFIRMED_MAX,
 } from '../../schema/limits.ts';
-import { observerNode, observersNeeded } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { observerNode, observersNeeded } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { findingKey, findingOfKey, openFindingsKey } from './state-keys.ts';
 
 /** Stored under `finding-of/...`: the latest finding of a kind and subject. */

@@ -1,9 +1,9 @@
-import { byNode } from '../../machine/signers.ts';
+import { byNode } from '../../execution/signers.ts';
 import { executeFinding } from './finding.ts';
 import { executeGuardSeen, announceHook } from './expected-hooks.ts';
-import type { Kinds } from '../../machine/kind.ts';
+import type { Kinds } from '../../execution/kind.ts';
 import { ratifyFinding } from './ratify.ts';
-import type { ConfigKinds } from '../../machine/execution.ts';
+import type { ConfigKinds } from '../../execution/execution.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeScopeSeen } from './scope-periods.ts';
 

@@ -1,6 +1,6 @@
 import { ChainError } from '../../errors/chain-error.ts';
-import { observerNode } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { observerNode } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { timelineKey } from './state-keys.ts';
 import { isOverdue, isTransition, lastState, mayHaveOpenZone } from './timeline.ts';

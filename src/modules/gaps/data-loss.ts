@@ -1,5 +1,5 @@
 import { ChainError } from '../../errors/chain-error.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { faultyMax } from '../../math/quorum.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { lossClaimKey, LOSSES_KEY } from './state-keys.ts';

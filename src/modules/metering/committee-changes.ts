@@ -1,10 +1,10 @@
 import type { OrgId } from '../../types/brand.ts';
 import { canVoteNow } from '../../governance/electors.ts';
-import { clusterRecords, organisation } from '../../machine/active-config.ts';
-import { invalidConfig } from '../../machine/config-refusal.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { listOf } from '../../machine/lists.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { clusterRecords, organisation } from '../../execution/active-config.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { listOf } from '../../execution/lists.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { readingsNeeded } from './median.ts';
 import { hasTariff, partiesOf, payersOf, scheduleOf } from './tariff.ts';
 

@@ -1,6 +1,6 @@
-import type { ConfigKinds } from '../../machine/execution.ts';
-import type { DueRules, Kinds } from '../../machine/kind.ts';
-import { byMember, byNode } from '../../machine/signers.ts';
+import type { ConfigKinds } from '../../execution/execution.ts';
+import type { DueRules, Kinds } from '../../execution/kind.ts';
+import { byMember, byNode } from '../../execution/signers.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeDispute, loserOf, putCorrection } from './remarks.ts';
 import { putTariff } from './tariff-change.ts';

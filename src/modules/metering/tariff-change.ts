@@ -1,8 +1,8 @@
 import type { ConfigChanges } from '../../types/config-change.ts';
 import type { Meter, ScheduledTariff, Tariff } from './types.ts';
-import { clusterByName } from '../../machine/active-config.ts';
-import { checkReplaces, invalidConfig, versionAt } from '../../machine/config-refusal.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { clusterByName } from '../../execution/active-config.ts';
+import { checkReplaces, invalidConfig, versionAt } from '../../execution/config-refusal.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { nextCommonStart } from './calendar.ts';
 import { meterKey, tariffsKey } from './state-keys.ts';
 import { tariffProblem } from './tariff-check.ts';

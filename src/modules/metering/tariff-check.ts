@@ -1,9 +1,9 @@
 import type { Pool, Tariff } from './types.ts';
 import { canonicalJson } from '../../codec/index.ts';
-import { clusterRecord } from '../../machine/active-config.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { listOf } from '../../machine/lists.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { clusterRecord } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { listOf } from '../../execution/lists.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { DAY_MS, HOUR_MS } from './calendar.ts';
 import { ITEMS_MAX } from './formats.ts';
 import { readingsNeeded } from './median.ts';

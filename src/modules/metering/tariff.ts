@@ -1,6 +1,6 @@
 import type { OrgId } from '../../types/brand.ts';
 import type { Account, Decimal, Pool, ScheduledTariff, Tariff } from './types.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { tariffsKey } from './state-keys.ts';
 
 /** One price for one account: a number in each reading, and a line of the statement unless that number is 0. */

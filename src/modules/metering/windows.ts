@@ -10,11 +10,11 @@ import type {
   WindowReadings,
 } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { clusterByName, observerNode } from '../../machine/active-config.ts';
-import { addDue, removeDue } from '../../machine/due.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import { listOf } from '../../machine/lists.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { clusterByName, observerNode } from '../../execution/active-config.ts';
+import { addDue, removeDue } from '../../execution/due.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { listOf } from '../../execution/lists.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { periodAt, periodName } from './calendar.ts';
 import { withWindow } from './median.ts';
 import { settlementOf } from './settlement.ts';

@@ -1,7 +1,7 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { byMember } from '../../machine/signers.ts';
+import { byMember } from '../../execution/signers.ts';
 import { executeNotarisation } from './notarisation.ts';
-import type { Kinds } from '../../machine/kind.ts';
+import type { Kinds } from '../../execution/kind.ts';
 
 export const transactions = {
   notarisation: {

@@ -1,6 +1,6 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { NotarisationPayload } from './types.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { fileKey } from './state-keys.ts';
 
 /** Stored under `file/<SHA-256 of the content>` for ever, so that a file without this document was never notarised. */

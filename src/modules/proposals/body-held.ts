@@ -1,7 +1,7 @@
 import type { BodyHeldPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { validatorById } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { validatorById } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { beginVotingIfHeld, proposalById } from './proposals.ts';
 import { settle } from './settle.ts';
 

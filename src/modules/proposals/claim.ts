@@ -1,8 +1,8 @@
 import type { Claim, ClaimPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
-import { checkRole, memberOf } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { checkRole, memberOf } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { checkApproversLeft } from './roster.ts';
 import { settle } from './settle.ts';

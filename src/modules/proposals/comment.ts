@@ -2,8 +2,8 @@ import type { LeafIndex } from '../../types/brand.ts';
 import type { CommentExcerpt, CommentPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isSamePerson } from '../../governance/author.ts';
-import { checkRole } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { checkRole } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { proposalById, saveProposal } from './proposals.ts';
 import { commentKey, COMMENTS_KEY } from './state-keys.ts';
 

@@ -1,7 +1,7 @@
 import type { Proposal } from './types.ts';
 import { endRatification } from '../emergency/break-glass.ts';
 import { isPostponed } from '../receipts/epoch.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { closeProposal, readProposal, saveProposal, stateOfChange, withUnused } from './proposals.ts';
 import { endReservation } from '../admission/reservation.ts';
 import { executeConfiguration, verdictOn } from './settle.ts';

@@ -1,4 +1,4 @@
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { endedKey, ENDED_KEY } from './state-keys.ts';
 
 export interface Queue {

@@ -1,4 +1,4 @@
-import { byMember, byNode } from '../../machine/signers.ts';
+import { byMember, byNode } from '../../execution/signers.ts';
 import { executeProposal } from './propose.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeReviews } from './reviews.ts';
@@ -7,10 +7,10 @@ import { executeClaim } from './claim.ts';
 import { executeComment } from './comment.ts';
 import { executeBallot } from './ballot.ts';
 import { executeWithdrawal } from './withdrawal.ts';
-import type { Kinds, DueRules } from '../../machine/kind.ts';
+import type { Kinds, DueRules } from '../../execution/kind.ts';
 import { runDeadline } from './deadlines.ts';
 import type { ProposalPayload } from './types.ts';
-import { type ConfigKinds, configKindOf } from '../../machine/execution.ts';
+import { type ConfigKinds, configKindOf } from '../../execution/execution.ts';
 
 export const transactions = {
   proposal: {

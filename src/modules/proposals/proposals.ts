@@ -14,10 +14,10 @@ import {
   unusedCount,
 } from '../../governance/transitions.ts';
 import { termsHashOf } from './terms.ts';
-import { metaOf, organisations } from '../../machine/active-config.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { addDue, removeDue } from '../../machine/due.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { metaOf, organisations } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { addDue, removeDue } from '../../execution/due.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { noteEnded } from './ended.ts';
 import {
   changeUseKey,
@@ -28,7 +28,7 @@ import {
   requesterKey,
   LIVE_PROPOSALS_KEY,
 } from './state-keys.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { withCurrentRoster } from './roster.ts';
 

@@ -9,11 +9,11 @@ import { configurationRequirement, deadlinesOf, requirementsOf } from '../../gov
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { hashOfReviews } from './review-hashes.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
-import { invalidConfig } from '../../machine/config-refusal.ts';
-import { checkRole, clusterByName, configPolicy, organisations, readPolicies } from '../../machine/active-config.ts';
+import { invalidConfig } from '../../execution/config-refusal.ts';
+import { checkRole, clusterByName, configPolicy, organisations, readPolicies } from '../../execution/active-config.ts';
 import { claimOf } from './claim.ts';
 import { delayOf, tryConfiguration } from './configuration.ts';
-import { done, type Execution, type Outcome, configKindOf } from '../../machine/execution.ts';
+import { done, type Execution, type Outcome, configKindOf } from '../../execution/execution.ts';
 import { votesForKeys } from '../committee/member-keys.ts';
 import { closeProposal, heldDigest, openProposal, useOf, type Draft } from './proposals.ts';
 import { endIfReplaced } from './reconcile.ts';

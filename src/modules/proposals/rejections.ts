@@ -1,8 +1,8 @@
 import { scopedDigest } from '../../codec/caller.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { addDue } from '../../machine/due.ts';
-import type { Execution } from '../../machine/execution.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { addDue } from '../../execution/due.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ChainParams } from '../../types/chain.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

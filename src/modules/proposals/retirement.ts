@@ -1,7 +1,7 @@
 import type { ChainParams } from '../../types/chain.ts';
 import type { Proposal } from './types.ts';
 import { queueOf, type Ended, type Queue } from './ended.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import {
   changeUseKey,
   commentKey,
@@ -12,7 +12,7 @@ import {
   targetsKey,
   ENDED_KEY,
 } from './state-keys.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { digestsOfProposal, readProposal, type DigestDocument } from './proposals.ts';
 import { dropReviews } from './reviews.ts';
 import { scopedDigest } from '../../codec/caller.ts';

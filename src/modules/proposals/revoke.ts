@@ -1,5 +1,5 @@
 import type { Proposal } from './types.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { saveProposal, withUnused } from './proposals.ts';
 
 /**

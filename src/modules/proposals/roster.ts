@@ -1,8 +1,8 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import { approversText, understaffedRequirement } from '../../governance/approvers.ts';
 import { idOf, narrowedRoster, rosterOf } from '../../governance/teams/roster.ts';
-import { organisations } from '../../machine/active-config.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
+import { organisations } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { teamsOf } from '../committee/teams.ts';
 import type { Proposal } from './types.ts';
 

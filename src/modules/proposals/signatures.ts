@@ -2,8 +2,8 @@ import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
 import { thresholdsOf } from '../../governance/electors.ts';
-import { organisations } from '../../machine/active-config.ts';
-import type { Execution } from '../../machine/execution.ts';
+import { organisations } from '../../execution/active-config.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { liveProposalIds, proposalById, saveProposal } from './proposals.ts';
 import { withCurrentRoster } from './roster.ts';
 

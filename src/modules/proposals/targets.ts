@@ -1,7 +1,7 @@
 import { canonicalText } from '../../codec/index.ts';
 import { domainHashHex } from '../../ledger/domain-hash.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import type { Execution } from '../../execution/execution.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
 import type { ChangeAttributes } from '../../types/change.ts';

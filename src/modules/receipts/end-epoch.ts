@@ -2,7 +2,7 @@ import type { Proposal } from '../proposals/types.ts';
 import { waitsForHandover } from '../proposals/configuration.ts';
 import { endVoting } from '../proposals/deadlines.ts';
 import { scheduleClosingTick, beginEpoch, epochOf, isEpochOver, cancelClosingTick } from './epoch.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { closeProposal, readProposal, saveProposal } from '../proposals/proposals.ts';
 import { enforce, verdictOn } from '../proposals/settle.ts';
 

@@ -4,10 +4,10 @@ import type { Proposal } from '../proposals/types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isQuorum } from '../../math/quorum.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { addDue, dueList, removeDue } from '../../machine/due.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { addDue, dueList, removeDue } from '../../execution/due.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { renewedKey, EPOCH_KEY } from './state-keys.ts';
 import { newestSet } from '../committee/validator-sets.ts';
 

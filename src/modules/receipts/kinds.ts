@@ -1,7 +1,7 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { byNode } from '../../machine/signers.ts';
+import { byNode } from '../../execution/signers.ts';
 import { executeEpoch, EPOCH_DUE } from './epoch.ts';
-import type { Kinds, DueRules } from '../../machine/kind.ts';
+import type { Kinds, DueRules } from '../../execution/kind.ts';
 
 export const transactions = {
   epoch: {

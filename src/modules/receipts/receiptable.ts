@@ -3,11 +3,11 @@ import type { Receiptable } from '../../ports/ledger-reader.ts';
 import { isChainError } from '../../errors/chain-error.ts';
 import { matchedPolicies } from '../../governance/match.ts';
 import type { DecodedTransaction } from '../../ledger/transaction.ts';
-import { hookNode, readPolicies } from '../../machine/active-config.ts';
-import type { DocumentReader } from '../../machine/documents.ts';
+import { hookNode, readPolicies } from '../../execution/active-config.ts';
+import type { DocumentReader } from '../../execution/documents.ts';
 import { epochOf, INCLUSION_WINDOW_BLOCKS } from './epoch.ts';
-import type { Chain } from '../../machine/execution.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import type { Chain } from '../../execution/execution.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import { isHeightBound, type HeightBoundMutation } from './height-bound.ts';
 import { isOfEpoch, byAttestingNode } from './time-limit.ts';
 

@@ -1,14 +1,14 @@
 import type { MutationPayload } from '../admission/types.ts';
 import type { Payload } from '../../types/transaction.ts';
 import { matchedPolicies } from '../../governance/match.ts';
-import { activePolicies } from '../../machine/active-config.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
+import { activePolicies } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { epochOf, INCLUSION_WINDOW_BLOCKS } from './epoch.ts';
-import type { Execution } from '../../machine/execution.ts';
+import type { Execution } from '../../execution/execution.ts';
 import { isHeightBound, type HeightBoundMutation } from './height-bound.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import type { SignerRule } from '../../machine/kind.ts';
-import { byNode } from '../../machine/signers.ts';
+import type { SignerRule } from '../../execution/kind.ts';
+import { byNode } from '../../execution/signers.ts';
 import { validatorsAt } from '../committee/validator-sets.ts';
 
 /**

@@ -3,7 +3,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { decodeCertificate, verifyCertificate } from '../../ledger/certificate.ts';
 import { blockIdOf } from '../../ledger/header.ts';
 import { precommitBytes } from '../../ledger/signed-vote.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import type { LeafIndex } from '../../types/brand.ts';
 import { storeRecordFor } from './definition.ts';
 import { STORE_ANCHOR_KEY } from './state-keys.ts';

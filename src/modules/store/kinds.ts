@@ -1,6 +1,6 @@
-import type { ConfigKinds } from '../../machine/execution.ts';
-import type { Kinds } from '../../machine/kind.ts';
-import { byNode } from '../../machine/signers.ts';
+import type { ConfigKinds } from '../../execution/execution.ts';
+import type { Kinds } from '../../execution/kind.ts';
+import { byNode } from '../../execution/signers.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeAnchor } from './anchor.ts';
 import { putStore } from './definition.ts';

@@ -1,8 +1,8 @@
 import { isOpenFinding } from '../../change/index.ts';
 import { fromBase64 } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { observerNode, observersNeeded } from '../../machine/active-config.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { observerNode, observersNeeded } from '../../execution/active-config.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import type { ClusterId, Hash, LeafIndex } from '../../types/brand.ts';
 import type { Validator } from '../../types/chain.ts';
 import { executeFinding } from '../findings/finding.ts';

@@ -1,7 +1,7 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { byNode } from '../../machine/signers.ts';
+import { byNode } from '../../execution/signers.ts';
 import { executeTaskResult } from './task.ts';
-import type { Kinds } from '../../machine/kind.ts';
+import type { Kinds } from '../../execution/kind.ts';
 
 export const transactions = {
   'task-result': {

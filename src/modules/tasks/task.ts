@@ -6,9 +6,9 @@ import { canonicalText } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { domainHashHex } from '../../ledger/domain-hash.ts';
 import { TASKS_MAX } from '../../schema/limits.ts';
-import { clusterByName, validatorById, keyMakerOf } from '../../machine/active-config.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
-import { done, type Execution, type Outcome } from '../../machine/execution.ts';
+import { clusterByName, validatorById, keyMakerOf } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { taskKey, TASKS_KEY } from './state-keys.ts';
 import { proposalById, useOf } from '../proposals/proposals.ts';
 

@@ -1,7 +1,7 @@
 import { isOpenFinding, RECORD_HOOK } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { revisionOf } from '../../kube/resource-version.ts';
-import { observersNeeded } from '../../machine/active-config.ts';
+import { observersNeeded } from '../../execution/active-config.ts';
 import { findingKey, findingOfKey, expectedHooksKey, openFindingsKey } from '../../modules/findings/state-keys.ts';
 import { timelineKey } from '../../modules/gaps/state-keys.ts';
 import type { LoggedTimeline } from '../../modules/gaps/types.ts';

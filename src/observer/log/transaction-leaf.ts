@@ -2,7 +2,7 @@ import type { NamedWrite } from '../audit/audit-event.ts';
 import { nativeBackend } from '../../crypto/index.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { INCLUSION_WINDOW_BLOCKS } from '../../modules/receipts/epoch.ts';
-import { naturalKeyKey } from '../../machine/state-keys.ts';
+import { naturalKeyKey } from '../../execution/state-keys.ts';
 import { decodeLeaf, transactionHash } from '../../ledger/index.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
 import { stateDocument } from '../../replica/state-document.ts';

@@ -3,7 +3,7 @@ import { soleNamespace } from '../../change/index.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { ClusterConfig } from '../../kube/kubeconfig.ts';
 import type { PodMetricsReader } from '../../kube/pod-metrics.ts';
-import type { ReadDocuments } from '../../machine/documents.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
 import { meterKey, readingsKey } from '../../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt, tariffFrom } from '../../modules/metering/tariff.ts';
 import type { Meter, WindowReadings } from '../../modules/metering/types.ts';

@@ -11,7 +11,7 @@ import { configTitle } from '../../client/config-title.ts';
 import { totalForPrograms } from '../../governance/progress/progress.ts';
 import { progressText } from '../../governance/progress/text.ts';
 import { unusedCount } from '../../governance/transitions.ts';
-import { KEY } from '../../machine/state-keys.ts';
+import { KEY } from '../../execution/state-keys.ts';
 import type { OpenFindings } from '../../modules/findings/finding.ts';
 import { findingKey, openFindingsKey } from '../../modules/findings/state-keys.ts';
 import type { Finding } from '../../modules/findings/types.ts';

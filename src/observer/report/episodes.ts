@@ -1,5 +1,5 @@
 /** Which finding an object belongs to. Observers decide this alone; the chain refuses a report that would put an object into a second open finding. */
-import { newestVersionFirst } from '../../machine/resource-version.ts';
+import { newestVersionFirst } from '../../execution/resource-version.ts';
 import type { Finding, FindingReport, FoundObject } from '../../modules/findings/types.ts';
 import { FINDING_EPISODES_OPEN_MAX, FINDING_OBJECTS_MAX } from '../../schema/limits.ts';
 import type { OrgId } from '../../types/brand.ts';

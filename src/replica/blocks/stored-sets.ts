@@ -1,5 +1,5 @@
 import { nativeBackend } from '../../crypto/index.ts';
-import { DocumentReader } from '../../machine/documents.ts';
+import { DocumentReader } from '../../execution/documents.ts';
 import { newestSet, setNumber } from '../../modules/committee/validator-sets.ts';
 import { StateTree } from '../../ledger/index.ts';
 import type { TreeSource } from '../../ports/state.ts';

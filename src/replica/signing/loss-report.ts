@@ -4,7 +4,7 @@ import { lossClaimKey } from '../../modules/gaps/state-keys.ts';
 import type { LossClaim } from '../../modules/gaps/types.ts';
 import type { Application } from '../../ports/application.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
-import { parseDocument } from '../../machine/documents.ts';
+import { parseDocument } from '../../execution/documents.ts';
 import type { Store } from '../../db/index.ts';
 import type { ValidatorId } from '../../types/brand.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';

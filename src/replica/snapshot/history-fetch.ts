@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
-import { createApplication, type LastBlock } from '../../app/application.ts';
+import { createApplication, type LastBlock } from '../../state-machine/application.ts';
 import { decodeBlock, decodeCertificate, type LoadedGenesis } from '../../ledger/index.ts';
 import { signBytes } from '../../vote-formats.ts';
 import type { Application, ExecutedBlock } from '../../ports/application.ts';

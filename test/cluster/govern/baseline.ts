@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { namespacePolicy } from '../../../cmd/kubectl-chain/policies/namespace-policy.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
-import { policyKey } from '../../../src/machine/state-keys.ts';
+import { policyKey } from '../../../src/execution/state-keys.ts';
 import { hasFinished } from '../../../src/modules/baselines/baseline-report.ts';
 import { baselineKey } from '../../../src/modules/baselines/state-keys.ts';
 import type { BaselineProgress } from '../../../src/modules/baselines/types.ts';

@@ -10,7 +10,7 @@ import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts
 import type { Policy } from '../../../src/governance/policy.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import { changeUseKey, proposalKey, LIVE_PROPOSALS_KEY } from '../../../src/modules/proposals/state-keys.ts';
-import { policyKey } from '../../../src/machine/state-keys.ts';
+import { policyKey } from '../../../src/execution/state-keys.ts';
 import { signTransaction, type CertifiedHead } from '../../../src/ledger/index.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { Hash, OrgId } from '../../../src/types/brand.ts';

@@ -1,6 +1,6 @@
 import { parseJson } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { orgKey } from '../../../src/machine/state-keys.ts';
+import { orgKey } from '../../../src/execution/state-keys.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { Member, Organisation } from '../../../src/types/chain.ts';

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parse, stringify } from 'yaml';
 import { parseJson } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { clusterKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../src/execution/state-keys.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
 import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';

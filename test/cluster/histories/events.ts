@@ -1,7 +1,7 @@
 import { createReadStream, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Policy } from '../../../src/governance/policy.ts';
-import { policyKey } from '../../../src/machine/state-keys.ts';
+import { policyKey } from '../../../src/execution/state-keys.ts';
 import { layoutOf } from '../../../tools/control-plane/layout.ts';
 import type { Prng } from '../../sim/world/prng.ts';
 import { stateOf } from '../harness/findings.ts';

@@ -5,7 +5,7 @@ import { connect } from 'node:tls';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { findingKey, expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { rotateCertificates, type CertificateStep } from '../../../src/operate/certificates-command.ts';
 import { parseJson } from '../../../src/codec/index.ts';
 import { makeNextKey } from '../../../src/operate/next-key.ts';

@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY } from '../../../src/machine/state-keys.ts';
+import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord, Validator } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RecordJson } from '../../../cmd/kubectl-chain/records/record.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { clusterKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import { allFindings, stateOf } from '../harness/findings.ts';

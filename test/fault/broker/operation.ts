@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { orgKey } from '../../../src/machine/state-keys.ts';
+import { orgKey } from '../../../src/execution/state-keys.ts';
 import { issueServerCertificate, type CertificatePem } from '../../../src/pki/certificates.ts';
 import type { Organisation } from '../../../src/types/chain.ts';
 import { basic, IDS, type Credentials } from '../harness/broker.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLAN_IDS } from '../../../src/broker/catalogue.ts';
-import { orgKey } from '../../../src/machine/state-keys.ts';
+import { orgKey } from '../../../src/execution/state-keys.ts';
 import type { Organisation } from '../../../src/types/chain.ts';
 import { basic, IDS, IDS_QUERY, type Credentials } from '../harness/broker.ts';
 import { broker, committee, governing, loggedFiles, sha256 } from './one-broker.ts';

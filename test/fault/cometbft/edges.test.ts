@@ -9,7 +9,7 @@ import { readNodeConfig } from '../../../src/config/config.ts';
 import { readSeed } from '../../../src/config/identity.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { Supervisor } from '../../../src/replica/cometbft/supervisor.ts';
 import { readNetwork, sentryView, type CometNetwork } from '../../../src/sentry/network.ts';
 import { exportVoteKey } from '../../../src/operate/export-vote-key.ts';

@@ -10,7 +10,7 @@ import { writeDump } from '../../../src/etcd/transfer/dump-file.ts';
 import { EtcdClient, keyBytes } from '../../../src/etcd/transfer/etcd-client.ts';
 import { accessTo, makeStoreCertificates } from '../../../src/etcd/transfer/setup.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { clusterKey } from '../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../src/execution/state-keys.ts';
 import { STORE_ANCHOR_KEY } from '../../../src/modules/store/state-keys.ts';
 import type { StoreAnchor } from '../../../src/modules/store/types.ts';
 import type { OrgId } from '../../../src/types/brand.ts';

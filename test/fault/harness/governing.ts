@@ -8,7 +8,7 @@ import { parseJson } from '../../../src/codec/index.ts';
 import { decodePrivateKeyPem, nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
-import { KEY } from '../../../src/machine/state-keys.ts';
+import { KEY } from '../../../src/execution/state-keys.ts';
 import { proposalKey } from '../../../src/modules/proposals/state-keys.ts';
 import { signTransaction } from '../../../src/ledger/index.ts';
 import { versionHash } from '../../../src/ledger/version-hash.ts';

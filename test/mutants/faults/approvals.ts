@@ -87,7 +87,7 @@ export const approvalFaults: readonly Fault[] = [
   },
   {
     fault: 'One observer alone can spend or free an approval.',
-    file: 'src/machine/active-config.ts',
+    file: 'src/execution/active-config.ts',
     find: 'faultyMax(validators) + 1',
     replace: 'faultyMax(validators)',
     test: admission,

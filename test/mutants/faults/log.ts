@@ -119,7 +119,7 @@ export const logFaults: readonly Fault[] = [
   },
   {
     fault: 'A block may carry a certificate of another engine, or of an earlier period on CometBFT.',
-    file: 'src/app/application.ts',
+    file: 'src/state-machine/application.ts',
     find: 'chain, crypto, lastComet);',
     replace: 'chain, crypto, block.lastCertificate.comet);',
     test: 'test/unit/modules/engine/engine.test.ts',

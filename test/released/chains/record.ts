@@ -1,6 +1,6 @@
 /** `npm run record-chain`: records the chain of the newest rules anew. */
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../src/ledger/app-version.ts';
-import { hashOf, sha256 } from '../../unit/app/test-chain.ts';
+import { hashOf, sha256 } from '../../unit/state-machine/test-chain.ts';
 import { DAY_MS, EDGE, node, Recorder, versionOf } from './recorder.ts';
 import { writeRecording } from './recording.ts';
 import { CHANGES } from './scenes/changes.ts';

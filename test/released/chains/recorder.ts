@@ -16,7 +16,7 @@ import {
   sha256,
   signerByKey,
   TestChain,
-} from '../../unit/app/test-chain.ts';
+} from '../../unit/state-machine/test-chain.ts';
 import type { RecordedBlock } from './recording.ts';
 
 export const MINUTE_MS = 60_000;

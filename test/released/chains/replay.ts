@@ -1,7 +1,7 @@
 import { signBytes } from '../../../src/consensus/sign-bytes.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { createApplication } from '../../../src/app/application.ts';
-import { MemorySource } from '../../unit/app/memory-source.ts';
+import { createApplication } from '../../../src/state-machine/application.ts';
+import { MemorySource } from '../../unit/state-machine/memory-source.ts';
 import type { Recording } from './recording.ts';
 
 export interface Replayed {

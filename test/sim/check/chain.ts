@@ -1,11 +1,11 @@
 import { signBytes } from '../../../src/consensus/index.ts';
-import { createApplication } from '../../../src/app/application.ts';
+import { createApplication } from '../../../src/state-machine/application.ts';
 import { blockIdOf, decodeBlock, encodeBlock, transactionHash } from '../../../src/ledger/index.ts';
 import type { Application, ExecutedBlock } from '../../../src/ports/application.ts';
 import type { CryptoBackend } from '../../../src/ports/crypto.ts';
 import type { LedgerReader } from '../../../src/ports/ledger-reader.ts';
 import type { Block, Certificate, Genesis, Validator } from '../../../src/types/chain.ts';
-import { MemorySource } from '../../unit/app/memory-source.ts';
+import { MemorySource } from '../../unit/state-machine/memory-source.ts';
 import type { SimNode } from '../world/node.ts';
 import { expectedSignBytes } from '../world/sign-bytes.ts';
 import type { CheckContext } from './context.ts';

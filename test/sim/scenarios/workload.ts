@@ -1,7 +1,7 @@
 import { changeDigests } from '../../../src/codec/change-digest.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import { signTransaction, transactionHash } from '../../../src/ledger/index.ts';
-import { policyKey } from '../../../src/machine/state-keys.ts';
+import { policyKey } from '../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { leafHash, rootOfLeafHashes } from '../../../src/ledger/index.ts';
 import { toHex } from '../../../src/codec/index.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
-import { alone, sha256 } from '../app/test-chain.ts';
+import { alone, sha256 } from '../state-machine/test-chain.ts';
 
 const chain = alone();
 while ((chain.blocks.at(-1)?.state.logSize ?? 0) < 300) chain.advance(1).block();

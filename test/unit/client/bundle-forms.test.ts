@@ -5,10 +5,10 @@ import { ChainReader } from '../../../src/client/reader.ts';
 import { fromHex, utf8Decode, utf8Encode } from '../../../src/codec/index.ts';
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
-import { tombstoneKey } from '../../../src/machine/state-keys.ts';
+import { tombstoneKey } from '../../../src/execution/state-keys.ts';
 import { formatTlogProof } from '../../../src/ledger/log/tlog-proof.ts';
 import { rotation, settled } from '../modules/committee/set-changes.ts';
-import { alone, changeOf, hashOf, sha256 } from '../app/test-chain.ts';
+import { alone, changeOf, hashOf, sha256 } from '../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from './fake-node.ts';
 
 const change = changeOf('v2', { namespace: 'dev' });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { openMemberDescriptor, signMemberDescriptor } from '../../../src/client/descriptor.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
-import { signerOf } from '../app/test-chain.ts';
+import { signerOf } from '../state-machine/test-chain.ts';
 
 test("nobody can register a member with somebody else's key", () => {
   const [ann, mallory] = [signerOf('ann of alpha'), signerOf('mallory')];

@@ -3,7 +3,7 @@ import { EndpointPool } from '../../../src/client/endpoint-pool.ts';
 import type { Answer, Transport } from '../../../src/client/transport.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { Hash } from '../../../src/types/brand.ts';
-import { hashOf } from '../app/test-chain.ts';
+import { hashOf } from '../state-machine/test-chain.ts';
 
 type Said = 'ok' | 'gone' | 'silent' | { readonly code: string };
 

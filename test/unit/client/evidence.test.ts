@@ -3,8 +3,8 @@ import { BUNDLE, handoverFile, verifyBundle, type BundleFiles } from '../../../s
 import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
-import { tombstoneKey } from '../../../src/machine/state-keys.ts';
-import { changeOf, hashOf, sha256, TestChain } from '../app/test-chain.ts';
+import { tombstoneKey } from '../../../src/execution/state-keys.ts';
+import { changeOf, hashOf, sha256, TestChain } from '../state-machine/test-chain.ts';
 import { rotation, settled } from '../modules/committee/set-changes.ts';
 import { FakeNode, FakeTransport } from './fake-node.ts';
 

@@ -37,7 +37,7 @@ import type { Hash, Height, OrgId, Round } from '../../../src/types/brand.ts';
 import type { Json } from '../../../src/types/json.ts';
 import type { HandoverPayload } from '../../../src/modules/committee/types.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
-import { sha256, signerByKey, type TestChain } from '../app/test-chain.ts';
+import { sha256, signerByKey, type TestChain } from '../state-machine/test-chain.ts';
 
 /** A node with a chain in memory: the real routes and the real state machine, without consensus, network and disk. */
 export class FakeNode implements ApiBackend {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { fileLastSeen, type LastSeen } from '../../../src/client/last-seen.ts';
-import { hashOf } from '../app/test-chain.ts';
+import { hashOf } from '../state-machine/test-chain.ts';
 
 let file: string;
 let warnings: string[];

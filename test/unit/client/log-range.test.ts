@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { blocksIn, type LogRange } from '../../../src/client/log-range.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
 import { entryBundle, type CertifiedHead } from '../../../src/ledger/index.ts';
-import { alone, changeOf } from '../app/test-chain.ts';
+import { alone, changeOf } from '../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport, type Tamper } from './fake-node.ts';
 
 const chain = alone().ready();

@@ -3,10 +3,10 @@ import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
-import { tombstoneKey } from '../../../src/machine/state-keys.ts';
+import { tombstoneKey } from '../../../src/execution/state-keys.ts';
 import type { Loose } from '../change/reviews.ts';
 import { rotation, settled } from '../modules/committee/set-changes.ts';
-import { alone, changeOf, hashOf, sha256, type TestChain } from '../app/test-chain.ts';
+import { alone, changeOf, hashOf, sha256, type TestChain } from '../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport, tampering, type Tamper } from './fake-node.ts';
 
 const endpoint = 'https://a.example';

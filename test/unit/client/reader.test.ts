@@ -7,13 +7,13 @@ import { isChainError } from '../../../src/errors/chain-error.ts';
 import { encodeArchived } from '../../../src/ledger/archive.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import { objectKey } from '../../../src/modules/admission/state-keys.ts';
-import { policyKey } from '../../../src/machine/state-keys.ts';
+import { policyKey } from '../../../src/execution/state-keys.ts';
 import { proposalKey } from '../../../src/modules/proposals/state-keys.ts';
 import { stateProofToJson } from '../../../src/ledger/index.ts';
 import type { ApiBackend, LeafProof, RecordQuery } from '../../../src/ports/api-backend.ts';
 import { encodeDetails, hashOfDetails } from '../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../src/types/brand.ts';
-import { attributesOf, changeOf, CLUSTER, hashOf, TestChain } from '../app/test-chain.ts';
+import { attributesOf, changeOf, CLUSTER, hashOf, TestChain } from '../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport, tampering, type Tamper } from './fake-node.ts';
 
 const { sha256 } = nativeBackend;

@@ -5,7 +5,7 @@ import { checkLongRequest } from '../../../src/node/long-request.ts';
 import type { Signer } from '../../../src/ports/crypto.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { Member } from '../../../src/types/chain.ts';
-import { alone, CLUSTER, hashOf, START_MS } from '../app/test-chain.ts';
+import { alone, CLUSTER, hashOf, START_MS } from '../state-machine/test-chain.ts';
 import { FIDO_P256, sshSigner } from '../crypto/ssh-signer.ts';
 
 const token = sshSigner(FIDO_P256, 'ann', { application: 'ssh:'.padEnd(128, 'x') });

@@ -8,7 +8,7 @@ import { makeServerCertificates } from '../../../src/pki/certificates.ts';
 import type { Hash, OrgId } from '../../../src/types/brand.ts';
 import type { Member } from '../../../src/types/chain.ts';
 import { expectCode } from '../codec/expect-code.ts';
-import { hashOf, signerOf } from '../app/test-chain.ts';
+import { hashOf, signerOf } from '../state-machine/test-chain.ts';
 
 const signer = signerOf('ann of alpha');
 const ann = { org: 'alpha' as OrgId, member: 'ann', signer };

@@ -4,7 +4,7 @@ import { ChainReader } from '../../../src/client/reader.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { HandoverProof } from '../../../src/ports/api-backend.ts';
 import { admit, join, rotation, settled } from '../modules/committee/set-changes.ts';
-import { changeOf, TestChain } from '../app/test-chain.ts';
+import { changeOf, TestChain } from '../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from './fake-node.ts';
 
 const endpoint = 'https://a.example';

@@ -5,7 +5,7 @@ import type { ValidatorId } from '../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { FakeNode } from '../client/fake-node.ts';
-import { CLUSTER, TestChain, type ChainOptions } from '../app/test-chain.ts';
+import { CLUSTER, TestChain, type ChainOptions } from '../state-machine/test-chain.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 export const keys = deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256);

@@ -8,7 +8,7 @@ import type { Height, Round } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { FakeNode, FakeTransport, tampering } from '../client/fake-node.ts';
 import { hashOf, signerOf } from '../ledger/fixtures.ts';
-import { notPersisted, persisted, TestChain } from '../app/test-chain.ts';
+import { notPersisted, persisted, TestChain } from '../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from './fake-terminal.ts';
 import { attested, deployment, newChain, refused, updateRequest } from './chain-fixtures.ts';
 

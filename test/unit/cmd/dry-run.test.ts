@@ -9,7 +9,7 @@ import type { ClusterId, Hash, OrgId, ValidatorId } from '../../../src/types/bra
 import type { JsonObject } from '../../../src/types/json.ts';
 import { FakeNode, FakeTransport } from '../client/fake-node.ts';
 import { findingBy } from '../modules/findings/findings.ts';
-import { CLUSTER, genesisOf, hashOf, ORGS } from '../app/test-chain.ts';
+import { CLUSTER, genesisOf, hashOf, ORGS } from '../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from './fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin } from './fake-terminal.ts';
 import { deployment, keys, newChain, refused } from './chain-fixtures.ts';

@@ -3,7 +3,7 @@ import { openRequest } from '../../../src/client/signed-request.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { AUDIENCE, type FakeNode } from '../client/fake-node.ts';
-import type { TestChain } from '../app/test-chain.ts';
+import type { TestChain } from '../state-machine/test-chain.ts';
 import type { World } from './fake-terminal.ts';
 import { attested } from './chain-fixtures.ts';
 

@@ -6,7 +6,7 @@ import { main } from '../../../cmd/kubectl-chain/main.ts';
 import type { KubectlResult, Terminal } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
 import type { Transport } from '../../../src/client/transport.ts';
 import { encodePrivateKeyPem } from '../../../src/crypto/index.ts';
-import { sha256, type TestChain } from '../app/test-chain.ts';
+import { sha256, type TestChain } from '../state-machine/test-chain.ts';
 
 export interface Ran {
   readonly code: number;

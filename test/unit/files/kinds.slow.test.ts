@@ -24,7 +24,7 @@ import { FakeNode, FakeTransport } from '../client/fake-node.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../cmd/fake-terminal.ts';
 import { newChain } from '../cmd/chain-fixtures.ts';
 import { descriptorOf } from '../modules/committee/set-changes.ts';
-import { signerOf, TestChain, validatorOf } from '../app/test-chain.ts';
+import { signerOf, TestChain, validatorOf } from '../state-machine/test-chain.ts';
 import { documentForms, textForms } from './forms.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { leafHash, verifyInclusion } from '../../../src/ledger/index.ts';
-import { sha256 } from '../app/test-chain.ts';
+import { sha256 } from '../state-machine/test-chain.ts';
 import { codeOf } from './refusal.ts';
 
 test('a log of one leaf has it at index 0 and nowhere else', () => {

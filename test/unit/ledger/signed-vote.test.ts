@@ -4,7 +4,7 @@ import { readSignedVote } from '../../../src/ledger/signed-vote.ts';
 import type { Height, Round } from '../../../src/types/brand.ts';
 import { toBase64 } from '../../../src/codec/index.ts';
 import type { Hash, ValidatorId } from '../../../src/types/brand.ts';
-import { alone, hashOf, signerOf } from '../app/test-chain.ts';
+import { alone, hashOf, signerOf } from '../state-machine/test-chain.ts';
 
 const bytes = signBytes(hashOf('chain'), {
   type: 'precommit',

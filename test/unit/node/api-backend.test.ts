@@ -4,7 +4,7 @@ import { keyIdOf } from '../../../src/crypto/index.ts';
 import { signRequest } from '../../../src/client/signed-request.ts';
 import { NodeApiBackend } from '../../../src/node/api-backend.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
-import { genesisOf, hashOf, signerOf, TestChain } from '../app/test-chain.ts';
+import { genesisOf, hashOf, signerOf, TestChain } from '../state-machine/test-chain.ts';
 
 const org = 'beta' as OrgId;
 const certificate = hashOf('certificate');

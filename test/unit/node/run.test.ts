@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { genesisBytes } from '../../../src/ledger/index.ts';
-import { genesisOf } from '../app/test-chain.ts';
+import { genesisOf } from '../state-machine/test-chain.ts';
 import { temporaryFolder } from '../replica/snapshot/snapshot-fixture.ts';
 
 const sources = join(import.meta.dirname, '..', '..', '..', 'src', 'node');

@@ -6,7 +6,7 @@ import type { Receiver } from '../../../src/config/receiver.ts';
 import { Notifier } from '../../../src/notify/notifier.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { findingBy } from '../modules/findings/findings.ts';
-import { alone, changeOf, CLUSTER, genesisOf, signerOf, type TestChain } from '../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, genesisOf, signerOf, type TestChain } from '../state-machine/test-chain.ts';
 import { ReceiverServer } from './receiver.ts';
 import { closeAccess, grantAccess, restart } from '../modules/access/grants.ts';
 

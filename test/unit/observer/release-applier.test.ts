@@ -7,7 +7,7 @@ import type { Hash } from '../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { ChangeUse, Proposal } from '../../../src/modules/proposals/types.ts';
 import { attested, deployment, updateRequest, type Written } from '../cmd/chain-fixtures.ts';
-import { CLUSTER } from '../app/test-chain.ts';
+import { CLUSTER } from '../state-machine/test-chain.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const update = updateRequest('v1', 'v2') as JsonObject;

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { reportTaskResults } from '../../../src/observer/task-results.ts';
 import { resultCommitmentOf, type Task } from '../../../src/modules/tasks/task.ts';
 import type { ClusterId, Hash, OrgId } from '../../../src/types/brand.ts';
-import { hashOf, sha256 } from '../app/test-chain.ts';
+import { hashOf, sha256 } from '../state-machine/test-chain.ts';
 
 const JOB = { namespace: 'prod-shop', name: 'report', uid: 'uid-1' };
 

@@ -9,7 +9,7 @@ import { storedSets } from '../../../src/replica/blocks/stored-sets.ts';
 import type { ExecutedBlock } from '../../../src/ports/application.ts';
 import type { Validator } from '../../../src/types/chain.ts';
 import { admit, join as joins, settled } from '../modules/committee/set-changes.ts';
-import { TestChain } from '../app/test-chain.ts';
+import { TestChain } from '../state-machine/test-chain.ts';
 import { certificateOf, entryOf, freePort, startNode } from '../net/nodes.ts';
 import { DecidedChain, Node } from '../replica/snapshot/snapshot-fixture.ts';
 

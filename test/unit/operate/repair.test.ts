@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { genesisBytes } from '../../../src/ledger/index.ts';
 import { runFsck } from '../../../src/operate/fsck.ts';
 import { problemOf } from '../../../src/operate/repair.ts';
-import { TestChain } from '../app/test-chain.ts';
+import { TestChain } from '../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../replica/snapshot/snapshot-fixture.ts';
 
 describe('P3: a store without problems is not rebuilt', () => {

@@ -6,7 +6,7 @@ import { upgradeMark } from '../../../src/ledger/app-version.ts';
 import { BodyRetention } from '../../../src/replica/body-retention.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { decide } from '../modules/committee/set-changes.ts';
-import { sha256, TestChain } from '../app/test-chain.ts';
+import { sha256, TestChain } from '../state-machine/test-chain.ts';
 import { hashOf, opened, temporaryFolder } from '../db/fixture.ts';
 
 const text = 'a name and an address';

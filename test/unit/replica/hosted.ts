@@ -9,7 +9,7 @@ import type { PeerHandlers } from '../../../src/ports/network.ts';
 import { openStore } from '../../../src/db/index.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import { quietLogger, quietMetrics } from '../../sim/world/quiet.ts';
-import { alone, signerOf, validatorOf, type TestChain } from '../app/test-chain.ts';
+import { alone, signerOf, validatorOf, type TestChain } from '../state-machine/test-chain.ts';
 import { temporaryFolder } from './snapshot/snapshot-fixture.ts';
 
 const nobody: Mesh['request'] = (to) =>

@@ -7,7 +7,7 @@ import { memoryLastSeen } from '../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../src/client/reader.ts';
 import { readNetwork, sentryView } from '../../../src/sentry/network.ts';
 import { sentryId } from '../../../src/sentry/run.ts';
-import { TestChain } from '../app/test-chain.ts';
+import { TestChain } from '../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport, tampering, type Tamper } from '../client/fake-node.ts';
 import { admit, join as joinSet, rotation, settled } from '../modules/committee/set-changes.ts';
 import { cometNode, move, onCometBft, report, reportOf } from '../modules/engine/moves.ts';

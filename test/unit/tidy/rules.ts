@@ -2,7 +2,7 @@
 
 const pure = ['types', 'errors', 'math', 'codec', 'ports'];
 /** What reads or executes the log. */
-const chain = ['schema', 'ledger', 'machine', 'modules'];
+const chain = ['schema', 'ledger', 'execution', 'modules'];
 const plain = [...pure, 'crypto', ...chain];
 /**
  * For each folder, the folders that it may import. `src/` is omitted. A subfolder that has its own entry counts as a separate folder. A folder
@@ -21,9 +21,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   change: [...pure, 'governance'],
   schema: [...pure, 'governance', 'change'],
   ledger: [...pure, 'governance', 'change', 'schema'],
-  machine: [...pure, 'governance', 'change', 'schema', 'ledger'],
-  modules: [...pure, 'governance', 'change', 'schema', 'ledger', 'machine'],
-  app: [...pure, 'governance', 'change', ...chain],
+  execution: [...pure, 'governance', 'change', 'schema', 'ledger'],
+  modules: [...pure, 'governance', 'change', 'schema', 'ledger', 'execution'],
+  'state-machine': [...pure, 'governance', 'change', ...chain],
   crypto: pure,
   files: ['types', 'errors', 'codec', 'governance'],
   db: [...pure, 'files'],
@@ -39,7 +39,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'replica/ordering': [...plain, 'vote-formats.ts', 'replica/pool', 'replica/blocks'],
   'replica/signing': [...plain, 'vote-formats.ts', 'db', 'config', 'replica/pool', 'replica/ordering'],
   'replica/receipts': [...plain, 'db', 'replica/pool', 'replica/signing'],
-  'replica/snapshot': [...plain, 'app', 'vote-formats.ts', 'db', 'client', 'replica/blocks'],
+  'replica/snapshot': [...plain, 'state-machine', 'vote-formats.ts', 'db', 'client', 'replica/blocks'],
   'replica/tendermint': [
     ...[...plain, 'consensus', 'db'],
     ...['replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing'],
@@ -50,7 +50,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   replica: [
     ...['replica/ordering', 'replica/tendermint', 'replica/cometbft'],
-    ...[...plain, 'app', 'change', 'vote-formats.ts', 'db', 'net', 'config'],
+    ...[...plain, 'state-machine', 'change', 'vote-formats.ts', 'db', 'net', 'config'],
     ...['replica/pool', 'replica/blocks', 'replica/signing', 'replica/receipts', 'replica/snapshot'],
   ],
   views: [...plain, 'change', 'governance', 'db', 'replica'],
@@ -65,7 +65,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   broker: [...plain, 'client', 'files', 'db', 'pki', 'config'],
   sentry: [...plain, 'client', 'files', 'db', 'config', 'replica/cometbft'],
   'etcd/ports.ts': [...pure, 'config', 'replica', 'replica/signing'],
-  'etcd/state': [...plain, 'app', 'etcd/ports.ts'],
+  'etcd/state': [...plain, 'state-machine', 'etcd/ports.ts'],
   'etcd/replica': [
     ...[...plain, 'vote-formats.ts', 'files', 'db', 'net', 'config', 'etcd/ports.ts', 'etcd/state'],
     ...['replica', 'replica/pool', 'replica/blocks', 'replica/ordering', 'replica/signing', 'replica/tendermint'],
@@ -76,7 +76,19 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...['replica', 'replica/signing', 'etcd/ports.ts', 'etcd/state', 'etcd/replica'],
   ],
   operate: [
-    ...[...plain, 'app', 'change', 'governance', 'pki', 'client', 'files', 'vote-formats.ts', 'db', 'net', 'config'],
+    ...[
+      ...plain,
+      'state-machine',
+      'change',
+      'governance',
+      'pki',
+      'client',
+      'files',
+      'vote-formats.ts',
+      'db',
+      'net',
+      'config',
+    ],
     ...['replica/blocks', 'replica/signing', 'etcd/replica', 'version.ts'],
   ],
   // It holds keys and trusts no node, so it loads no part of one.
@@ -84,7 +96,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
 };
 /** The composition roots, and what is no part of the product. */
 const mayImportAll = ['node', 'cmd', 'manifests', 'test', 'tools'];
-const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'app'];
+const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'state-machine'];
 /** Folders of the plugin: each may import those before it. The files directly in the plugin's folder come last. */
 const pluginFolders = [
   ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],

@@ -30,7 +30,7 @@ import {
 import type { Hash } from '../../../src/types/brand.ts';
 import { FakeNode, FakeTransport } from '../../unit/client/fake-node.ts';
 import { chain, genesisOf, payloads, sha256, signerOf, verifyEd25519 } from '../../unit/ledger/fixtures.ts';
-import { alone } from '../../unit/app/test-chain.ts';
+import { alone } from '../../unit/state-machine/test-chain.ts';
 import { verifier } from './verifier.ts';
 
 const SIZE = 300;

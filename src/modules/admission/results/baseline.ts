@@ -1,7 +1,7 @@
 import type { Policy } from '../../../governance/policy.ts';
-import type { ReadDocuments } from '../../../machine/documents.ts';
-import type { Execution } from '../../../machine/execution.ts';
-import { putExpiring } from '../../../machine/expiry.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { putExpiring } from '../../../execution/expiry.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
 import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import type { Proposal } from '../../proposals/types.ts';

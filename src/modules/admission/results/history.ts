@@ -2,7 +2,7 @@ import type { Hash, LeafIndex } from '../../../types/brand.ts';
 import type { ObjectPlace } from '../../../types/change.ts';
 import type { Proposal, Requirement } from '../../proposals/types.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
-import type { ReadDocuments } from '../../../machine/documents.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
 import { emptiedKey, resultKey } from '../state-keys.ts';
 
 /** The requirements of a policy. An edit of its other fields ends no approval. */

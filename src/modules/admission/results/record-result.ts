@@ -8,10 +8,10 @@ import { contentsOf } from '../../../governance/contents.ts';
 import { governs } from '../../../governance/match.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
-import { activePolicies } from '../../../machine/active-config.ts';
-import type { Execution } from '../../../machine/execution.ts';
-import { putExpiring } from '../../../machine/expiry.ts';
-import { newestVersionFirst } from '../../../machine/resource-version.ts';
+import { activePolicies } from '../../../execution/active-config.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { putExpiring } from '../../../execution/expiry.ts';
+import { newestVersionFirst } from '../../../execution/resource-version.ts';
 import {
   after,
   historyOf,

@@ -1,7 +1,7 @@
 import type { Sha256 } from '../../../ports/crypto.ts';
 import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
 import type { Proposal, Review } from '../../proposals/types.ts';
-import type { ReadDocuments } from '../../../machine/documents.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
 import { historyOf, validResultsOf, isFormOf, isOutdated, type ValidResults } from './history.ts';
 import { reviewedKey } from '../../proposals/state-keys.ts';
 import {

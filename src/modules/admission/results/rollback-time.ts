@@ -1,7 +1,7 @@
 import type { AttestedChange } from '../../../types/change.ts';
 import { isAbout } from '../../../governance/match.ts';
 import { brakesOf } from '../../emergency/brake.ts';
-import type { ReadDocuments } from '../../../machine/documents.ts';
+import type { ReadDocuments } from '../../../execution/documents.ts';
 import type { ValidResults } from './history.ts';
 
 /** The end of the time for a rollback. A brake refuses the rollback, so it stops this time too. */

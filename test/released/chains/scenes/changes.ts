@@ -9,7 +9,7 @@ import {
 import type { ProposedChange, ReleasePart } from '../../../../src/modules/proposals/types.ts';
 import { GovernedObject, type Content } from '../../../unit/modules/admission/results/governed-object.ts';
 import { pod, replicaSet, spooled } from '../../../unit/modules/admission/spools.ts';
-import { CLUSTER, hashOf, notPersisted, persisted, sha256, signerOf } from '../../../unit/app/test-chain.ts';
+import { CLUSTER, hashOf, notPersisted, persisted, sha256, signerOf } from '../../../unit/state-machine/test-chain.ts';
 import { DAY_MS, EDGE, HOUR_MS, MINUTE_MS, node, person, policyFor, type Recorder, type Scene } from '../recorder.ts';
 
 /** What a proposal says about these changes of one cluster. */

@@ -14,7 +14,7 @@ import {
 } from '../../../unit/modules/committee/member-keys.ts';
 import { descriptorOf, handover, of, rotation } from '../../../unit/modules/committee/set-changes.ts';
 import { ONE_OF_EACH, team, teamRemoval } from '../../../unit/modules/committee/teams.ts';
-import { CLUSTER, hashOf, signerOf, validatorOf } from '../../../unit/app/test-chain.ts';
+import { CLUSTER, hashOf, signerOf, validatorOf } from '../../../unit/state-machine/test-chain.ts';
 import { sshSigner } from '../../../unit/crypto/ssh-signer.ts';
 import { HOUR_MS, MINUTE_MS, node, person, policyFor, versionOf, type Recorder, type Scene } from '../recorder.ts';
 

@@ -1,6 +1,6 @@
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { ORGS, signerByKey } from '../../../unit/app/test-chain.ts';
+import { ORGS, signerByKey } from '../../../unit/state-machine/test-chain.ts';
 import { of } from '../../../unit/modules/committee/set-changes.ts';
 import { cometVoteOf, moveOf, reportOf } from '../../../unit/modules/engine/moves.ts';
 import { node, type Recorder, type Scene } from '../recorder.ts';

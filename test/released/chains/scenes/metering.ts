@@ -1,6 +1,6 @@
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { CLUSTER } from '../../../unit/app/test-chain.ts';
+import { CLUSTER } from '../../../unit/state-machine/test-chain.ts';
 import { meterOf, readingOf, tariffOf } from '../../../unit/modules/metering/metered-chain.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
 

@@ -9,7 +9,7 @@ import { findingBy, found, guardAt, openAt, replacesOf } from '../../../unit/mod
 import { GovernedObject } from '../../../unit/modules/admission/results/governed-object.ts';
 import { baselineReport, baseOf } from '../../../unit/modules/baselines/reports.ts';
 import { reportBy, type Steps } from '../../../unit/modules/gaps/reports.ts';
-import { CLUSTER, hashOf, persisted, sha256, signerOf } from '../../../unit/app/test-chain.ts';
+import { CLUSTER, hashOf, persisted, sha256, signerOf } from '../../../unit/state-machine/test-chain.ts';
 import { glassOf, issue, use } from '../../../unit/modules/emergency/tickets.ts';
 import { DAY_MS, EDGE, HOUR_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
 import { partFor, proposalOf } from './changes.ts';

@@ -2,7 +2,7 @@ import { configProposal } from '../../../../src/modules/proposals/config-proposa
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { payloads } from '../../../unit/ledger/fixtures.ts';
-import { CLUSTER, hashOf } from '../../../unit/app/test-chain.ts';
+import { CLUSTER, hashOf } from '../../../unit/state-machine/test-chain.ts';
 import { issue } from '../../../unit/modules/emergency/tickets.ts';
 import { MINUTE_MS, node, person, type Recorder, type Scene, type Unsigned } from '../recorder.ts';
 

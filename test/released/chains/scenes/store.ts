@@ -1,7 +1,7 @@
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
-import { hashOf, ORGS } from '../../../unit/app/test-chain.ts';
+import { hashOf, ORGS } from '../../../unit/state-machine/test-chain.ts';
 import { anchorOf, doubleSigningOf, refusalOf } from '../../../unit/modules/store/reports.ts';
 import { HOUR_MS, node, person, versionOf, type Recorder, type Scene } from '../recorder.ts';
 

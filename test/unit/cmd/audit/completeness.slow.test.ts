@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ProposalJson } from '../../../../cmd/kubectl-chain/proposals/proposal-json.ts';
 import type { RecordJson } from '../../../../cmd/kubectl-chain/records/record.ts';
-import { clusterKey } from '../../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { encodeDetails } from '../../../../src/modules/proposals/details.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { FakeTransport, tampering, type Tamper } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
-import { notPersisted, persisted, sha256, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { notPersisted, persisted, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 

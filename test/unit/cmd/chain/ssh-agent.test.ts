@@ -7,7 +7,7 @@ import { agentKeys, agentSign } from '../../../../cmd/kubectl-chain/chain/ssh-ag
 import { signedWith, signingKey } from '../../../../cmd/kubectl-chain/chain/signing-key.ts';
 import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { signerOf } from '../../app/test-chain.ts';
+import { signerOf } from '../../state-machine/test-chain.ts';
 
 const field = (bytes: Uint8Array | string): Buffer => {
   const content = Buffer.from(bytes as Uint8Array);

@@ -7,7 +7,7 @@ import { decodeDetails } from '../../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
-import type { ChainOptions, TestChain } from '../../app/test-chain.ts';
+import type { ChainOptions, TestChain } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { attested, deployment, newChain, updateRequest } from '../chain-fixtures.ts';

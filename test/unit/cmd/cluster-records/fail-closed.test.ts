@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { genesisOf, type ChainOptions } from '../../app/test-chain.ts';
+import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';

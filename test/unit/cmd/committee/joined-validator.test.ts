@@ -9,7 +9,7 @@ import type { NodeStatus } from '../../../../src/ports/api-backend.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeNode, FakeTransport, tampering } from '../../client/fake-node.ts';
 import { admit, decide, descriptorOf, join, joiner, of, settled } from '../../modules/committee/set-changes.ts';
-import { ORGS, sha256, type TestChain } from '../../app/test-chain.ts';
+import { ORGS, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 import { newChain, refused } from '../chain-fixtures.ts';
 

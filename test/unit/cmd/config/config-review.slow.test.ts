@@ -14,7 +14,7 @@ import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
-import { hashOf, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';
+import { hashOf, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, terminalOf, type World } from '../fake-terminal.ts';
 import * as samples from './config-samples.ts';
 import { requestAccess } from '../../modules/access/grants.ts';

@@ -2,7 +2,7 @@ import { rootCertificates } from 'node:tls';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { signDescriptor, keysOf, type NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
-import { userBindingKey, clusterKey, KEY } from '../../../../src/machine/state-keys.ts';
+import { userBindingKey, clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
@@ -23,7 +23,7 @@ import {
   signerOf,
   validatorOf,
   type TestChain,
-} from '../../app/test-chain.ts';
+} from '../../state-machine/test-chain.ts';
 import { report } from '../../modules/engine/moves.ts';
 import { pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { genesisOf } from '../../app/test-chain.ts';
+import { genesisOf } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { restart } from '../../modules/access/grants.ts';
 import { newChain } from '../chain-fixtures.ts';

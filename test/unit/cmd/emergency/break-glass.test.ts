@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { leading } from '../../modules/admission/results/results.ts';
-import { genesisOf } from '../../app/test-chain.ts';
+import { genesisOf } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';
 

@@ -3,7 +3,7 @@ import { readTicketRequest, ticketReply } from '../../../../src/codec/ticket-req
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { TicketUse } from '../../../../src/modules/emergency/types.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
-import { CLUSTER } from '../../app/test-chain.ts';
+import { CLUSTER } from '../../state-machine/test-chain.ts';
 import { fix, ticketed, use } from '../../modules/emergency/tickets.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ORGS } from '../../app/test-chain.ts';
+import { ORGS } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { admit, join, settled } from '../../modules/committee/set-changes.ts';
 import { move, moveOf, report, reportOf } from '../../modules/engine/moves.ts';

@@ -13,7 +13,7 @@ import {
   persisted,
   signerOf,
   type ChainOptions,
-} from '../../app/test-chain.ts';
+} from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { withRoles } from '../../modules/committee/member-keys.ts';
 import { decide, rotation, settled } from '../../modules/committee/set-changes.ts';

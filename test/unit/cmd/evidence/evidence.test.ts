@@ -7,7 +7,7 @@ import type { Archived } from '../../../../src/ledger/archive.ts';
 import { genesisBytes } from '../../../../src/ledger/index.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { decide, handover, rotation, settled } from '../../modules/committee/set-changes.ts';
-import { signerOf, TestChain } from '../../app/test-chain.ts';
+import { signerOf, TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { attested, deployment, newChain, updateRequest } from '../chain-fixtures.ts';
 

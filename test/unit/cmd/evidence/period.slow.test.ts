@@ -5,7 +5,7 @@ import { approvalText } from '../../../../cmd/kubectl-chain/evidence/approval-te
 import { toHex } from '../../../../src/codec/index.ts';
 import { inclusionProof } from '../../../../src/ledger/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { sha256 } from '../../app/test-chain.ts';
+import { sha256 } from '../../state-machine/test-chain.ts';
 import { fix, ticketed, use } from '../../modules/emergency/tickets.ts';
 import { cleanUp, newWorld } from '../fake-terminal.ts';
 import { Audited, eventfulPeriod } from '../report/quarter.ts';

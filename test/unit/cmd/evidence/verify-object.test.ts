@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
 import { spooled, written } from '../../modules/admission/spools.ts';
 import { baselineReport, baseOf } from '../../modules/baselines/reports.ts';
-import { notPersisted, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { notPersisted, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { attested, deployment, keys, newChain, updateRequest } from '../chain-fixtures.ts';

@@ -5,7 +5,7 @@ import { exemptionsFor, programLines, programsIn } from '../../../../cmd/kubectl
 import { writesText } from '../../../../cmd/kubectl-chain/exemptions/selectors.ts';
 import type { Survey } from '../../../../cmd/kubectl-chain/exemptions/survey.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { attributesOf } from '../../app/test-chain.ts';
+import { attributesOf } from '../../state-machine/test-chain.ts';
 
 const account = (name: string): string => `system:serviceaccount:ops:${name}`;
 const rule = (group: string, resource: string, verb = '*') => ({

@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
-import { clusterKey } from '../../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import { exemptionHint } from '../../../../webhook/exemption-hint.ts';
-import { attributesOf, changeOf, CLUSTER, type TestChain } from '../../app/test-chain.ts';
+import { attributesOf, changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { keys, newChain } from '../chain-fixtures.ts';

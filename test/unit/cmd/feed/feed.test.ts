@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FeedFolder, lockFolder } from '../../../../cmd/kubectl-chain/feed/feed-folder.ts';
-import { alone, changeOf } from '../../app/test-chain.ts';
+import { alone, changeOf } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, newWorld, pin } from '../fake-terminal.ts';
 

@@ -8,7 +8,7 @@ import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport, tampering } from '../../client/fake-node.ts';
 import { findingAt, findingBy, found } from '../../modules/findings/findings.ts';
-import { CLUSTER } from '../../app/test-chain.ts';
+import { CLUSTER } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';
 

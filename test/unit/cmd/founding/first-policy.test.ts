@@ -3,7 +3,15 @@ import { firstPolicy } from '../../../../cmd/kubectl-chain/founding/first-policy
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { alone, changeOf, genesisOf, sha256, signerOf, validatorOf, type TestChain } from '../../app/test-chain.ts';
+import {
+  alone,
+  changeOf,
+  genesisOf,
+  sha256,
+  signerOf,
+  validatorOf,
+  type TestChain,
+} from '../../state-machine/test-chain.ts';
 import { descriptorOf } from '../../modules/committee/set-changes.ts';
 
 const org = 'alpha' as OrgId;

@@ -3,7 +3,7 @@ import { templateLayer } from '../../../../cmd/kubectl-chain/gate/template-layer
 import { MutatorReports } from '../../../../cmd/kubectl-chain/gate/mutator-reports.ts';
 import { clusterReports } from '../../../../cmd/kubectl-chain/gate/observer-reports.ts';
 import { mutatorObject, textAt } from '../../../../src/change/index.ts';
-import { sha256 } from '../../app/test-chain.ts';
+import { sha256 } from '../../state-machine/test-chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const webhooks = (name: string, apiGroups: readonly string[], resources: readonly string[]): JsonObject => ({

@@ -15,7 +15,7 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { ClusterId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { CLUSTER, genesisOf } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';

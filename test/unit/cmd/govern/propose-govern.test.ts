@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { withTemplates } from '../../../../cmd/kubectl-chain/govern/store-templates.ts';
 import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
-import { genesisOf, type ChainOptions } from '../../app/test-chain.ts';
+import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';

@@ -16,7 +16,7 @@ import type { TicketUse } from '../../../../src/modules/emergency/types.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { verifier } from '../../../vectors/go/verifier.ts';
-import { CLUSTER } from '../../app/test-chain.ts';
+import { CLUSTER } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { memberOf } from '../../modules/committee/member-keys.ts';
 import { decide } from '../../modules/committee/set-changes.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { verifyBundle } from '../../../../src/client/bundle.ts';
 import { filesIn } from '../../../../cmd/kubectl-chain/terminal/files.ts';
-import { CLUSTER, genesisOf, ORGS, TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, ORGS, TestChain } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import * as metered from '../../modules/metering/metered-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
-import { hashOf, TestChain } from '../../app/test-chain.ts';
+import { hashOf, TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 
 const endpoint = 'https://a.example';

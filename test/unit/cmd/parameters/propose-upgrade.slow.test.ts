@@ -3,7 +3,7 @@ import type { StatusJson } from '../../../../cmd/kubectl-chain/status/status-jso
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../../src/ledger/index.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
-import { genesisOf, ORGS, sha256, TestChain } from '../../app/test-chain.ts';
+import { genesisOf, ORGS, sha256, TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { attested, newChain, updateRequest } from '../chain-fixtures.ts';
 

@@ -4,7 +4,7 @@ import { policyMatches } from '../../../../src/governance/match.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
-import { attributesOf } from '../../app/test-chain.ts';
+import { attributesOf } from '../../state-machine/test-chain.ts';
 
 const entry = { resources: [{ group: 'apps', resource: 'deployments/*' }], namespaces: ['prod-*'] };
 const require = { approvals: 2, requiredOrgs: ['beta'], veto: ['gamma'], excludeAuthor: 'org' };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
-import type { TestChain } from '../../app/test-chain.ts';
+import type { TestChain } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';
 

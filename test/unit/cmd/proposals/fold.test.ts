@@ -3,7 +3,7 @@ import { lineDiff } from '../../../../cmd/kubectl-chain/output/line-diff.ts';
 import { foldDiffs } from '../../../../cmd/kubectl-chain/proposals/fold.ts';
 import { renderDiff, verifyBody } from '../../../../src/change/index.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { sha256 } from '../../app/test-chain.ts';
+import { sha256 } from '../../state-machine/test-chain.ts';
 import { attested, deployment, updateRequest } from '../chain-fixtures.ts';
 
 function diffOf(oldObject: JsonObject | null, object: JsonObject): readonly string[] {

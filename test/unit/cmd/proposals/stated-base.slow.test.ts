@@ -5,7 +5,7 @@ import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
-import { persisted, sha256 } from '../../app/test-chain.ts';
+import { persisted, sha256 } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { attested, deployment, newChain, updateRequest, type Written } from '../chain-fixtures.ts';

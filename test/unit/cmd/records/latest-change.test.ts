@@ -13,7 +13,7 @@ import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { Decision } from '../../../../src/types/transaction.ts';
 import type { SpoolEntry } from '../../../../src/modules/admission/types.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { changeOf, CLUSTER } from '../../app/test-chain.ts';
+import { changeOf, CLUSTER } from '../../state-machine/test-chain.ts';
 import { pod, spooled, written } from '../../modules/admission/spools.ts';
 
 const object = { cluster: CLUSTER, group: '', resource: 'pods', namespace: 'prod-web', name: 'web-1-a' };

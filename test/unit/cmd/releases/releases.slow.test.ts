@@ -9,7 +9,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { FoundObject } from '../../../../src/modules/findings/types.ts';
 import type { ObservedResult } from '../../../../src/modules/admission/types.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
-import { CLUSTER, genesisOf, notPersisted, persisted, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, notPersisted, persisted, type TestChain } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { attested, deployment, keys, newChain, updateRequest } from '../chain-fixtures.ts';

@@ -5,7 +5,16 @@ import type { ProposedChange } from '../../../../src/modules/proposals/types.ts'
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { alone, changeOf, CLUSTER, genesisOf, ORGS, persisted, sha256, signerOf } from '../../app/test-chain.ts';
+import {
+  alone,
+  changeOf,
+  CLUSTER,
+  genesisOf,
+  ORGS,
+  persisted,
+  sha256,
+  signerOf,
+} from '../../state-machine/test-chain.ts';
 import { GovernedObject } from '../../modules/admission/results/governed-object.ts';
 import { SPEC } from '../../modules/admission/results/results.ts';
 import { pod, spooled, written } from '../../modules/admission/spools.ts';

@@ -6,7 +6,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { HEARTBEAT_MS } from '../../../../src/modules/gaps/timeline.ts';
 import type { NodeStatus } from '../../../../src/ports/api-backend.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { CLUSTER, ORGS, sha256 } from '../../app/test-chain.ts';
+import { CLUSTER, ORGS, sha256 } from '../../state-machine/test-chain.ts';
 import { FakeTransport, tampering } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { reportBy, zonedGenesis, type Steps } from '../../modules/gaps/reports.ts';

@@ -1,7 +1,7 @@
 import type { Summary } from '../../../../cmd/kubectl-chain/report/collect.ts';
 import type { Row } from '../../../../cmd/kubectl-chain/report/row.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { CLUSTER, genesisOf, persisted, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, persisted, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { findingBy, found } from '../../modules/findings/findings.ts';

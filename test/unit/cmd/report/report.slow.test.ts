@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { SpoolGap } from '../../../../src/modules/admission/types.ts';
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { CLUSTER, notPersisted } from '../../app/test-chain.ts';
+import { CLUSTER, notPersisted } from '../../state-machine/test-chain.ts';
 import { FakeTransport, tampering } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { fix, ticketed, use } from '../../modules/emergency/tickets.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { changeOf } from '../../app/test-chain.ts';
+import { changeOf } from '../../state-machine/test-chain.ts';
 import { spooled } from '../../modules/admission/spools.ts';
 import { cleanUp } from '../fake-terminal.ts';
 import { Audited } from './quarter.ts';

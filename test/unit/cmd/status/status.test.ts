@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { KEY } from '../../../../src/machine/state-keys.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
 import type { NodeStatus } from '../../../../src/ports/api-backend.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { CheckStatus } from '../../../../src/types/observing.ts';
@@ -9,7 +9,7 @@ import type { SpoolEntry } from '../../../../src/modules/admission/types.ts';
 import { FakeTransport, tampering } from '../../client/fake-node.ts';
 import { findingBy } from '../../modules/findings/findings.ts';
 import { pod, SPOOL, spooled } from '../../modules/admission/spools.ts';
-import { CLUSTER, START_MS } from '../../app/test-chain.ts';
+import { CLUSTER, START_MS } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
 import { keys, newChain } from '../chain-fixtures.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { storeHealth } from '../../../../cmd/kubectl-chain/status/store-health.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { CLUSTER, hashOf } from '../../app/test-chain.ts';
+import { CLUSTER, hashOf } from '../../state-machine/test-chain.ts';
 
 const proven = { record: { cluster: CLUSTER, chain: hashOf('store'), sinceHeight: 1 }, anchor: undefined };
 const replica = (state: string, sizeBytes = 1) => ({

@@ -4,7 +4,7 @@ import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { FakeTransport, type FakeNode } from '../../client/fake-node.ts';
-import { genesisOf, hashOf, ORGS, persisted, sha256, type TestChain } from '../../app/test-chain.ts';
+import { genesisOf, hashOf, ORGS, persisted, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { canonicalisesForMembers, clusterOf } from '../fake-cluster.ts';
 import { cleanUp, keyFile, newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 import { attested, keys, newChain } from '../chain-fixtures.ts';

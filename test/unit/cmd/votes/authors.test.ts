@@ -5,7 +5,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { freeze, memberOf, newKey, rotate } from '../../modules/committee/member-keys.ts';
-import { sha256, type ChainOptions } from '../../app/test-chain.ts';
+import { sha256, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 import { attested, newChain, refused, updateRequest } from '../chain-fixtures.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { refusedAnswer } from '../../../../webhook/messages.ts';
-import type { ChainOptions } from '../../app/test-chain.ts';
+import type { ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain, refused } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';

@@ -5,7 +5,7 @@ import { createWriteCheck } from '../../../../src/etcd/admission/write-check.ts'
 import type { KeyRange, KeyValue, ProposedWrite, Verdict, WriteCheck } from '../../../../src/etcd/ports.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, CLUSTER, genesisOf, hashOf, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, hashOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { context as anyCluster, type Plain } from '../../change/reviews.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 

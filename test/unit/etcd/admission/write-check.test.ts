@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BUILT_IN, folderOf, keyOf, parseKey } from '../../../../src/etcd/admission/keys.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import { CLUSTER } from '../../app/test-chain.ts';
+import { CLUSTER } from '../../state-machine/test-chain.ts';
 import type { Plain } from '../../change/reviews.ts';
 import { spooled } from '../../modules/admission/spools.ts';
 import { GATE, objectOf, Signer, withMetadata, withSpec } from './signer.ts';

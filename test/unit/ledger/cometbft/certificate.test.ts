@@ -17,7 +17,7 @@ import type { Height, Round } from '../../../../src/types/brand.ts';
 import type { Certificate, CometCommit, CometPosition, Validator } from '../../../../src/types/chain.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import { signBytes, verifyCertificate } from '../../../../src/vote-formats.ts';
-import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';
+import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 import { codeOf } from '../refusal.ts';
 import { cofactoredSigner, cometCertificate } from './certify.ts';
 import { certificate, signedHeader, txs, validators } from './recorded.ts';

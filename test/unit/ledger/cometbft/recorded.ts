@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fromBase64 } from '../../../../src/codec/index.ts';
 import { certificateOfCommit } from '../../../../src/ledger/cometbft/rpc-json.ts';
-import { ORGS, sha256, validatorOf } from '../../app/test-chain.ts';
+import { ORGS, sha256, validatorOf } from '../../state-machine/test-chain.ts';
 
 interface Recorded {
   readonly txs: readonly string[];

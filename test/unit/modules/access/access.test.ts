@@ -7,7 +7,7 @@ import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { CLUSTER, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import { CLUSTER, sha256, signerOf, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { applied, leading, SPEC } from '../admission/results/results.ts';
 import { decide } from '../committee/set-changes.ts';
 import { emergencyGenesis, engageBrake, HOUR_MS, openBreakGlass } from '../emergency/acts.ts';

@@ -3,7 +3,7 @@ import type { AccessGrant } from '../../../../src/modules/access/types.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { changeOf, CLUSTER, type TestChain } from '../../app/test-chain.ts';
+import { changeOf, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 
 export const GRANT: AccessGrant = {
   type: 'access-grant',

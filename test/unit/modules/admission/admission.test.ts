@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { changeOf, hashOf, notPersisted, persisted, TestChain } from '../../app/test-chain.ts';
+import { changeOf, hashOf, notPersisted, persisted, TestChain } from '../../state-machine/test-chain.ts';
 
 const matched = changeOf('image v2');
 const free = changeOf('image v2', { namespace: 'dev' });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alone, changeOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { emergencyGenesis, engageBrake, HOUR_MS } from '../emergency/acts.ts';
 import { GovernedObject } from './results/governed-object.ts';
 import { approve, codeOf, SPEC } from './results/results.ts';

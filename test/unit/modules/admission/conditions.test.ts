@@ -6,7 +6,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { upgradeMark } from '../../../../src/ledger/index.ts';
 import { approve } from './results/results.ts';
 import { decide } from '../committee/set-changes.ts';
-import { changeOf, sha256, TestChain } from '../../app/test-chain.ts';
+import { changeOf, sha256, TestChain } from '../../state-machine/test-chain.ts';
 
 const match = [{ resources: [{ group: 'apps', resource: 'deployments' }] }];
 const ship = { clusters: ['*'], match, when: "object.spec.phase == 'shipped'", require: { approvals: 1 } };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import { chainOf, codeOf, gone, leading, SPEC } from './results/results.ts';
-import { alone, changeOf, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 const asked = (name: string, more: object = {}): ReturnType<typeof leading> =>
   leading({ to: name }, { operation: 'CREATE', name, ...more });

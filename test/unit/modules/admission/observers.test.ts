@@ -4,7 +4,7 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { findingAt, findingBy } from '../findings/findings.ts';
 import { decide } from '../committee/set-changes.ts';
-import { alone, changeOf, notPersisted, persisted, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, notPersisted, persisted, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 const orgs = (...names: string[]) => names as OrgId[];
 const byAnn = changeOf('image v2', { user: 'ann@alpha' });

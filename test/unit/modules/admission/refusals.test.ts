@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClusterId, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER, START_MS, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, START_MS, type TestChain } from '../../state-machine/test-chain.ts';
 
 const HOUR_MS = 3_600_000;
 const summary = (more: object = {}) => ({

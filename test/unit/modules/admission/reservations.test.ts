@@ -14,7 +14,7 @@ import {
   persisted,
   sha256,
   type TestChain,
-} from '../../app/test-chain.ts';
+} from '../../state-machine/test-chain.ts';
 
 const change = changeOf('v2', { user: 'ann@alpha' });
 

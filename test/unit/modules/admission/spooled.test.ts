@@ -4,7 +4,7 @@ import { decodeLeaf } from '../../../../src/ledger/leaf.ts';
 import { auditEntries } from '../../../../src/ledger/audit-index.ts';
 import type { SpoolEntry } from '../../../../src/modules/admission/types.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER, hashOf, START_MS, TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, hashOf, START_MS, TestChain } from '../../state-machine/test-chain.ts';
 import { pod, replicaSet, SPOOL, spooled, written } from './spools.ts';
 
 const headOf = (chain: TestChain, spool = SPOOL) => chain.app.spoolHead('alpha', spool);

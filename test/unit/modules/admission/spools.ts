@@ -6,7 +6,7 @@ import type {
   SpoolEntry,
   SpooledRecordPayload,
 } from '../../../../src/modules/admission/types.ts';
-import { attributesOf, CLUSTER, hashOf, START_MS } from '../../app/test-chain.ts';
+import { attributesOf, CLUSTER, hashOf, START_MS } from '../../state-machine/test-chain.ts';
 
 export const SPOOL = '00112233445566778899aabbccddeeff';
 const controller = (name: string): string => `system:serviceaccount:kube-system:${name}`;

@@ -3,7 +3,7 @@ import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decide } from '../committee/set-changes.ts';
-import { alone, changeOf, hashOf, TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, hashOf, TestChain } from '../../state-machine/test-chain.ts';
 
 const amendment = (record: number, replaces: Hash | null = null): ConfigChange => ({
   type: 'amendment-put',

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { baselineProgress } from '../../../../src/modules/baselines/baseline-report.ts';
 import type { BaselineReportPayload } from '../../../../src/modules/baselines/types.ts';
 import { committedDocuments } from '../../../../src/replica/state-document.ts';
-import { alone, CLUSTER, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { GovernedObject, type Content } from '../admission/results/governed-object.ts';
 import { SPEC } from '../admission/results/results.ts';
 import { baselineReport, baseOf } from './reports.ts';

@@ -3,7 +3,7 @@ import type { BaselineObject, BaselineReportPayload } from '../../../../src/modu
 import { committedDocuments } from '../../../../src/replica/state-document.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { AttestedChange } from '../../../../src/types/change.ts';
-import { CLUSTER, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 
 /** The old object of a change, as an observer attests it. */
 export function baseOf({

@@ -5,7 +5,7 @@ import { configProposal } from '../../../../src/modules/proposals/config-proposa
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { BlockLeaf } from '../../../../src/types/leaf.ts';
-import { alone, CLUSTER, genesisOf, sha256, validatorOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, sha256, validatorOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { moveOf, onCometBft } from '../engine/moves.ts';
 import { current, decide, descriptorOf, handover, ids, largest, rotation } from './set-changes.ts';
 

@@ -7,7 +7,7 @@ import type { UserBinding, ClusterRecord, Genesis } from '../../../../src/types/
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { signDescriptor } from '../../../../src/ledger/descriptor.ts';
-import { alone, CLUSTER, genesisOf, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 
 const alpha = 'alpha' as OrgId;
 const INVALID = 'REFUSED GOVERNANCE_CONFIG_INVALID';

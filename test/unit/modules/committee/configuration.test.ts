@@ -5,7 +5,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import { policyDigest, versionHash } from '../../../../src/ledger/version-hash.ts';
-import { alone, changeOf, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const HOUR_MS = 3_600_000;
 const alpha = 'alpha' as OrgId;

@@ -3,7 +3,7 @@ import { toBase64 } from '../../../../src/codec/index.ts';
 import type { OrgId, PublicKeyHex } from '../../../../src/types/brand.ts';
 import { decideByAll, freeze, memberOf, newKey, removal, rotate, withRoles } from './member-keys.ts';
 import { rotation, settled } from './set-changes.ts';
-import { alone, ORGS, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, ORGS, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const DAY_MS = 86_400_000;
 const CONFLICT = 'REFUSED GOVERNANCE_CONFIG_CONFLICT';

@@ -8,7 +8,15 @@ import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { freeze, memberOf, newKey, rotate, verdict } from './member-keys.ts';
 import { decide } from './set-changes.ts';
-import { alone, changeOf, genesisOf, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import {
+  alone,
+  changeOf,
+  genesisOf,
+  sha256,
+  signerOf,
+  TestChain,
+  type ChainOptions,
+} from '../../state-machine/test-chain.ts';
 import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 
 const HOUR_MS = 3_600_000;

@@ -10,7 +10,7 @@ import * as limits from '../../../../src/schema/limits.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { verifier } from '../../../vectors/go/verifier.ts';
-import { alone, CLUSTER, genesisOf, sha256, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { attested, newChain, updateRequest } from '../../cmd/chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../../cmd/fake-terminal.ts';

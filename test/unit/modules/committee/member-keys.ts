@@ -5,7 +5,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { sha256, signerByKey, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { sha256, signerByKey, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 export const memberOf = (chain: TestChain, org: string, name: string): Member =>
   chain.app.organisation(org as OrgId)?.members.find((member) => member.name === name) as Member;

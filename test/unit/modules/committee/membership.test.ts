@@ -3,7 +3,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { descriptorOf, ids, of, rotation, settled } from './set-changes.ts';
-import { alone, CLUSTER, genesisOf, sha256, validatorOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, sha256, validatorOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const INVALID = 'REFUSED GOVERNANCE_CONFIG_INVALID';
 const OTHERS = ['alpha', 'beta', 'gamma'] as OrgId[];

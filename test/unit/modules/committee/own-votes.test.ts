@@ -4,7 +4,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { freeze, memberOf, newKey, removal, rotate, verdict, withRoles } from './member-keys.ts';
-import { alone, sha256, signerOf, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { alone, sha256, signerOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 
 const DAY_MS = 86_400_000;
 const delta = 'delta' as OrgId;

@@ -7,7 +7,7 @@ import { checkProposal } from '../../../../src/node/proposal-check.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { fullSpec, specOf } from '../../governance/policy-fixtures.ts';
-import { alone, genesisOf, TestChain } from '../../app/test-chain.ts';
+import { alone, genesisOf, TestChain } from '../../state-machine/test-chain.ts';
 
 const deployments = { resources: [{ group: 'apps', resource: 'deployments' }] };
 const pods = (resource: string) => ({ resources: [{ group: '', resource }] });

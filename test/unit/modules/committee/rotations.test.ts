@@ -6,7 +6,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decide, descriptorOf, ids, of, rotation, settled } from './set-changes.ts';
-import { CLUSTER, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import { CLUSTER, sha256, signerOf, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 
 const DAY_MS = 86_400_000;

@@ -8,7 +8,7 @@ import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { NodeKeyPurpose } from '../../../../src/modules/committee/types.ts';
-import { sha256, signerByKey, signerOf, validatorOf, type TestChain } from '../../app/test-chain.ts';
+import { sha256, signerByKey, signerOf, validatorOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 /** Changes of the validator set of a chain in one process, and their handovers. */
 

@@ -7,7 +7,16 @@ import type { Signer } from '../../../../src/ports/crypto.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { alone, CLUSTER, genesisOf, hashOf, sha256, signerByKey, signerOf, validatorOf } from '../../app/test-chain.ts';
+import {
+  alone,
+  CLUSTER,
+  genesisOf,
+  hashOf,
+  sha256,
+  signerByKey,
+  signerOf,
+  validatorOf,
+} from '../../state-machine/test-chain.ts';
 import { FIDO_ED25519, FIDO_P256, P256, sshSigner } from '../../crypto/ssh-signer.ts';
 import { fix, ticketed, use } from '../emergency/tickets.ts';
 import { freeze, newKey, rotationTo } from './member-keys.ts';

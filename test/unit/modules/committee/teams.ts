@@ -1,9 +1,9 @@
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import { parseDocument } from '../../../../src/machine/documents.ts';
+import { parseDocument } from '../../../../src/execution/documents.ts';
 import { TEAMS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Team } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { sha256, type TestChain } from '../../app/test-chain.ts';
+import { sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 export const ONE_OF_EACH = { approvers: [{ teams: ['database'] }, { teams: ['security'] }] };
 

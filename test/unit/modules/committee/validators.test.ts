@@ -22,7 +22,16 @@ import {
   rotation,
   settled,
 } from './set-changes.ts';
-import { alone, changeOf, CLUSTER, ORGS, sha256, signerOf, TestChain, validatorOf } from '../../app/test-chain.ts';
+import {
+  alone,
+  changeOf,
+  CLUSTER,
+  ORGS,
+  sha256,
+  signerOf,
+  TestChain,
+  validatorOf,
+} from '../../state-machine/test-chain.ts';
 
 describe('a node rotates its key', () => {
   test('and from the next height on the new one counts, and the old one does not', () => {

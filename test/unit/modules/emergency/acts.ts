@@ -5,7 +5,7 @@ import type { Genesis } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import { SPEC } from '../admission/results/results.ts';
-import { CLUSTER, genesisOf, sha256, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 
 export const HOUR_MS = 3_600_000;
 

@@ -3,7 +3,7 @@ import { brakesIn, brakeUntil, emergencyGenesis, engageBrake, HOUR_MS } from './
 import { GovernedObject } from '../admission/results/governed-object.ts';
 import { applied, approve, leading } from '../admission/results/results.ts';
 import { decide } from '../committee/set-changes.ts';
-import { alone, type TestChain } from '../../app/test-chain.ts';
+import { alone, type TestChain } from '../../state-machine/test-chain.ts';
 
 const newChain = (): TestChain => alone(emergencyGenesis()).ready();
 const change = leading({ to: 'v1' });

@@ -6,7 +6,15 @@ import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { applied, approve, leading, SPEC } from '../admission/results/results.ts';
-import { alone, ORGS, persisted, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import {
+  alone,
+  ORGS,
+  persisted,
+  sha256,
+  signerOf,
+  TestChain,
+  type ChainOptions,
+} from '../../state-machine/test-chain.ts';
 import { freeze } from '../committee/member-keys.ts';
 
 const MINUTE_MS = 60_000;

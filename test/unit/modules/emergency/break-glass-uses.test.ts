@@ -6,7 +6,7 @@ import type { ProposedChange } from '../../../../src/modules/proposals/types.ts'
 import { emergencyGenesis, HOUR_MS, openBreakGlass } from './acts.ts';
 import { GovernedObject } from '../admission/results/governed-object.ts';
 import { applied, approve, leading } from '../admission/results/results.ts';
-import { alone, hashOf, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { alone, hashOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 import { fix, glassOf } from './tickets.ts';
 
 const EMERGENCY = 'GOVERNANCE_BREAK_GLASS';

@@ -8,7 +8,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { applied, gone, leading, SPEC } from '../admission/results/results.ts';
 import { admit, decide, join } from '../committee/set-changes.ts';
-import { CLUSTER, genesisOf, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, sha256, signerOf, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
 
 const HOUR_MS = 3_600_000;
 const policies = [{ name: 'production', spec: SPEC }];

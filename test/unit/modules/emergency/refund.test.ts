@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import type { BreakGlass } from '../../../../src/modules/emergency/types.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, CLUSTER, genesisOf, signerOf } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, signerOf } from '../../state-machine/test-chain.ts';
 import { leading, SPEC } from '../admission/results/results.ts';
 import { stored } from '../metering/metered-chain.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { emergencyGenesis } from './acts.ts';
 import { decide } from '../committee/set-changes.ts';
-import { alone, START_MS, type TestChain } from '../../app/test-chain.ts';
+import { alone, START_MS, type TestChain } from '../../state-machine/test-chain.ts';
 import { DAY_MS, fix, issue, ticketed, ticketsOf, use } from './tickets.ts';
 
 const INVALID = 'REFUSED GOVERNANCE_CONFIG_INVALID';

@@ -5,7 +5,7 @@ import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { TicketUse } from '../../../../src/modules/emergency/types.ts';
 import { decide } from '../committee/set-changes.ts';
-import { CLUSTER, sha256, signerOf, TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, sha256, signerOf, TestChain } from '../../state-machine/test-chain.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { DAY_MS, fix, glassOf, issue, ticketed, ticketsOf, use } from './tickets.ts';
 import { memberOf } from '../committee/member-keys.ts';

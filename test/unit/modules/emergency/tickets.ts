@@ -6,7 +6,14 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { leading, SPEC } from '../admission/results/results.ts';
 import { decide } from '../committee/set-changes.ts';
-import { CLUSTER, genesisOf, signerOf, START_MS, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import {
+  CLUSTER,
+  genesisOf,
+  signerOf,
+  START_MS,
+  TestChain,
+  type ChainOptions,
+} from '../../state-machine/test-chain.ts';
 import { TICKETS_KEY } from '../../../../src/modules/emergency/state-keys.ts';
 
 export const DAY_MS = 86_400_000;

@@ -6,7 +6,16 @@ import { LIVE_BLOCKS } from '../../../../src/modules/committee/validator-sets.ts
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
 import type { Height, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate, CometPosition } from '../../../../src/types/chain.ts';
-import { alone, CLUSTER, hashOf, ORGS, sha256, signerOf, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import {
+  alone,
+  CLUSTER,
+  hashOf,
+  ORGS,
+  sha256,
+  signerOf,
+  TestChain,
+  type ChainOptions,
+} from '../../state-machine/test-chain.ts';
 import { cofactoredSigner, cometCertificate } from '../../ledger/cometbft/certify.ts';
 import { admit, decide, descriptorOf, ids, join, joiner, of, rotation, settled } from '../committee/set-changes.ts';
 import { cometNode, cometVoteOf, move, moveOf, onCometBft, report, reportOf } from './moves.ts';

@@ -4,7 +4,7 @@ import type { CometNode } from '../../../../src/modules/engine/types.ts';
 import type { Signer } from '../../../../src/ports/crypto.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { EngineName } from '../../../../src/types/chain.ts';
-import { hashOf, signerOf, validatorOf, type TestChain } from '../../app/test-chain.ts';
+import { hashOf, signerOf, validatorOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { decide, ids } from '../committee/set-changes.ts';
 
 /** Reports and moves of a chain in one process. On CometBFT it goes on making blocks, with certificates of algorithm 2. */

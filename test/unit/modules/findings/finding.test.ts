@@ -7,7 +7,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { FoundObject } from '../../../../src/modules/findings/types.ts';
 import { factsOf } from '../../../../src/modules/findings/finding-facts.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import { alone, CLUSTER, hashOf, ORGS, sha256, TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, hashOf, ORGS, sha256, TestChain } from '../../state-machine/test-chain.ts';
 import { findingAt, findingBy, found, guardAt, openAt, ratify, replacesOf } from './findings.ts';
 
 const seen = (node: string, sequence: number, entry: string, throughVersion = '40', client = hashOf('client')) => ({

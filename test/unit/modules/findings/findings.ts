@@ -1,8 +1,8 @@
 import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Finding, FoundObject, ExpectedHooks, FindingPayload } from '../../../../src/modules/findings/types.ts';
 import { factsHash, factsOf } from '../../../../src/modules/findings/finding-facts.ts';
-import { observersNeeded } from '../../../../src/machine/active-config.ts';
-import { CLUSTER, ORGS, sha256, type TestChain } from '../../app/test-chain.ts';
+import { observersNeeded } from '../../../../src/execution/active-config.ts';
+import { CLUSTER, ORGS, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 const observers = ORGS as readonly string[] as readonly OrgId[];
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { factsOf } from '../../../../src/modules/findings/finding-facts.ts';
-import { newestVersionFirst } from '../../../../src/machine/resource-version.ts';
+import { newestVersionFirst } from '../../../../src/execution/resource-version.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { findingAt, findingBy, found, guardAt, ratify } from './findings.ts';
 import { decide } from '../committee/set-changes.ts';
-import { alone, CLUSTER, genesisOf, hashOf, ORGS, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, hashOf, ORGS, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 test('a ratification accepts the objects that f+1 observers name, and no others', () => {
   const chain = alone();

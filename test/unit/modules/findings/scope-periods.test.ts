@@ -4,7 +4,7 @@ import { ClusterScopes } from '../../../../src/views/cluster-scopes.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { alone, CLUSTER, sha256, type ChainOptions } from '../../app/test-chain.ts';
+import { alone, CLUSTER, sha256, type ChainOptions } from '../../state-machine/test-chain.ts';
 
 function newCluster(options: ChainOptions = {}) {
   const chain = alone({ appVersion: 8, policies: [], ...options }).ready();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TRANSITIONS_MAX } from '../../../../src/modules/gaps/types.ts';
-import { alone, START_MS } from '../../app/test-chain.ts';
+import { alone, START_MS } from '../../state-machine/test-chain.ts';
 import { reportBy, timelineAt, zonedGenesis } from './reports.ts';
 
 test('a cluster that fails closed for all has no timelines', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, START_MS } from '../../app/test-chain.ts';
+import { alone, START_MS } from '../../state-machine/test-chain.ts';
 
 const claim = (node: string, height: number, sinceMs = START_MS) =>
   ({ kind: 'data-loss', node: node as ValidatorId, height, sinceMs, untilMs: 2 * START_MS, reason: 'fire' }) as const;

@@ -3,7 +3,7 @@ import type { CanaryState, LoggedTimeline } from '../../../../src/modules/gaps/t
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
-import { CLUSTER, genesisOf, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 export function zonedGenesis(): Genesis {
   const genesis = genesisOf({ appVersion: 8 });

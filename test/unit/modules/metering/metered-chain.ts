@@ -4,7 +4,7 @@ import { itemsOf, tariffAt } from '../../../../src/modules/metering/tariff.ts';
 import type { Meter, ScheduledTariff, Statement, Tariff } from '../../../../src/modules/metering/types.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { CLUSTER, hashOf, ORGS, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, hashOf, ORGS, type TestChain } from '../../state-machine/test-chain.ts';
 
 export const [alpha, beta, gamma, delta] = ORGS as readonly string[] as [OrgId, OrgId, OrgId, OrgId];
 export const HOUR_MS = 3_600_000;

@@ -13,7 +13,7 @@ import { itemsOf } from '../../../../src/modules/metering/tariff.ts';
 import type { Measured, Tariff } from '../../../../src/modules/metering/types.ts';
 import { STATE_VALUE_BYTES_MAX, VALIDATORS_MAX } from '../../../../src/schema/limits.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
-import { alone, CLUSTER } from '../../app/test-chain.ts';
+import { alone, CLUSTER } from '../../state-machine/test-chain.ts';
 import * as metered from './metered-chain.ts';
 
 const { adopt, firstStatement, readingOf, statementOf, tariffOf, voteOn, HOUR_MS } = metered;

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
-import { clusterKey } from '../../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { remarksKey } from '../../../../src/modules/metering/state-keys.ts';
 import type { Correction, Remarks, Tariff } from '../../../../src/modules/metering/types.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { CLUSTER, genesisOf, ORGS, sha256, signerOf, TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, genesisOf, ORGS, sha256, signerOf, TestChain } from '../../state-machine/test-chain.ts';
 import * as metered from './metered-chain.ts';
 
 const { adopt, byAll, firstStatement, meterOf, report, runUntil, scheduleIn, statementOf, stored } = metered;

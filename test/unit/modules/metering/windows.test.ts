@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { clusterKey } from '../../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { readingsKey } from '../../../../src/modules/metering/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { CLUSTER, hashOf, ORGS, sha256, TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, hashOf, ORGS, sha256, TestChain } from '../../state-machine/test-chain.ts';
 import * as metered from './metered-chain.ts';
 
 const { adopt, byAll, meterOf, readingOf, report, runUntil, statementOf, stored, tariffOf, voteOn } = metered;

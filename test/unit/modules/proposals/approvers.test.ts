@@ -6,7 +6,7 @@ import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
 import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { warningsOf } from '../../../../webhook/messages.ts';
-import { alone, changeOf, genesisOf, hashOf, sha256, signerOf } from '../../app/test-chain.ts';
+import { alone, changeOf, genesisOf, hashOf, sha256, signerOf } from '../../state-machine/test-chain.ts';
 import { decisionOf, leading, SPEC } from '../admission/results/results.ts';
 import { decideByAll, freeze, newKey, removal, withRoles } from '../committee/member-keys.ts';
 import { of } from '../committee/set-changes.ts';

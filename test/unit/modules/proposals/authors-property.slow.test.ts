@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
 import { decideByAll, freeze, votesRequired } from '../committee/member-keys.ts';
-import { alone, changeOf, ORGS } from '../../app/test-chain.ts';
+import { alone, changeOf, ORGS } from '../../state-machine/test-chain.ts';
 
 /**
  * A model that only remembers who signed what, beside the state machine. The adversary chooses the user names of requests, and the order of

@@ -4,7 +4,7 @@ import { upgradeMark } from '../../../../src/ledger/index.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decideByAll, freeze, removal, votesRequired } from '../committee/member-keys.ts';
-import { changeOf, genesisOf, ORGS, sha256, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import { changeOf, genesisOf, ORGS, sha256, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
 
 const specOf = (require: object) => ({ clusters: ['*'], match: [{}], require: { approvals: 1, ...require } });
 const optionsOf = (require: object, more: ChainOptions): ChainOptions => ({

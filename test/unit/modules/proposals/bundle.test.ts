@@ -11,7 +11,7 @@ import { decodeLeaf } from '../../../../src/ledger/leaf.ts';
 import { TX_BYTES_MAX } from '../../../../src/schema/limits.ts';
 import type { Proposal, ProposalDetails, ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { alone, changeOf, hashOf, notPersisted, persisted, sha256, TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, hashOf, notPersisted, persisted, sha256, TestChain } from '../../state-machine/test-chain.ts';
 
 const DAY_MS = 86_400_000;
 const rule = (namespace: string, more: object = {}) => ({

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { decideByAll, freeze, newKey, verdict } from '../committee/member-keys.ts';
 import { decide } from '../committee/set-changes.ts';
-import { alone, changeOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const change = changeOf('v2');
 const newChain = (appVersion = 7): TestChain => alone({ appVersion }).ready();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { validateGenesis } from '../../../../src/ledger/genesis-rules.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import { withRoles } from '../committee/member-keys.ts';
-import { alone, changeOf, genesisOf, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, genesisOf, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const ROLE = 'REFUSED GOVERNANCE_ROLE';
 const CAP = 'REFUSED GOVERNANCE_COMMENTS_CAP';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { alone, changeOf, persisted, type ChainOptions } from '../../app/test-chain.ts';
+import { alone, changeOf, persisted, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { GovernedObject } from '../admission/results/governed-object.ts';
 import { SPEC } from '../admission/results/results.ts';
 import { emergencyGenesis, HOUR_MS, openBreakGlass } from '../emergency/acts.ts';

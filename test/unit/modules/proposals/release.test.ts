@@ -9,7 +9,15 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { proposeRelease } from './releasing.ts';
 import { codeOf, leading, SPEC } from '../admission/results/results.ts';
-import { CLUSTER, genesisOf, hashOf, notPersisted, persisted, signerOf, TestChain } from '../../app/test-chain.ts';
+import {
+  CLUSTER,
+  genesisOf,
+  hashOf,
+  notPersisted,
+  persisted,
+  signerOf,
+  TestChain,
+} from '../../state-machine/test-chain.ts';
 import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 
 const SHOP = 'shop' as ClusterId;

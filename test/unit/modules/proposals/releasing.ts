@@ -7,7 +7,7 @@ import {
 } from '../../../../src/modules/proposals/details.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ProposalPayload, ProposedChange, ReleasePart } from '../../../../src/modules/proposals/types.ts';
-import { sha256, type TestChain } from '../../app/test-chain.ts';
+import { sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 let nonce = 0;
 

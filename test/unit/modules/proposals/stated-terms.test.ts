@@ -8,7 +8,7 @@ import type { ProposalPayload, ProposedChange } from '../../../../src/modules/pr
 import { removal } from '../committee/member-keys.ts';
 import { proposeRelease } from './releasing.ts';
 import { leading, SPEC } from '../admission/results/results.ts';
-import { alone, genesisOf, hashOf, persisted, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, genesisOf, hashOf, persisted, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 
 const policies = [{ name: 'production', spec: SPEC }];

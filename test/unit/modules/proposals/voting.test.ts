@@ -3,7 +3,7 @@ import type { Hash, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import { OPEN_PER_REQUESTER_MAX } from '../../../../src/modules/proposals/proposals.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { alone, changeOf, hashOf, ORGS, sha256, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, hashOf, ORGS, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const byCi = changeOf('image v2');
 const byAnn = changeOf('image v2', { user: 'ann@alpha' });

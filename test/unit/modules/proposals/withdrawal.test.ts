@@ -4,7 +4,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Brake } from '../../../../src/modules/emergency/types.ts';
 import { freeze, newKey, removal, votesRequired, withRoles } from '../committee/member-keys.ts';
-import { alone, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 const [alpha, beta] = ['alpha', 'beta'] as [OrgId, OrgId];
 const IMPOSSIBLE = 'REFUSED GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE';

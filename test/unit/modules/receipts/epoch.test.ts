@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { INCLUSION_WINDOW_BLOCKS } from '../../../../src/modules/receipts/epoch.ts';
-import { heightExpiryKey } from '../../../../src/machine/state-keys.ts';
+import { heightExpiryKey } from '../../../../src/execution/state-keys.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
-import { alone, changeOf, ORGS, sha256, TestChain, type ChainOptions } from '../../app/test-chain.ts';
+import { alone, changeOf, ORGS, sha256, TestChain, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { descriptorOf, join, joiner, rotation } from '../committee/set-changes.ts';
 import { EPOCH_KEY } from '../../../../src/modules/receipts/state-keys.ts';
 

@@ -5,7 +5,7 @@ import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ChainParams } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { decide } from '../committee/set-changes.ts';
-import { changeOf, sha256, TestChain } from '../../app/test-chain.ts';
+import { changeOf, sha256, TestChain } from '../../state-machine/test-chain.ts';
 import { EPOCH_KEY } from '../../../../src/modules/receipts/state-keys.ts';
 
 const marks = (...versions: number[]): ConfigChange[] =>

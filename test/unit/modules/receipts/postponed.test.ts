@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { KEY } from '../../../../src/machine/state-keys.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { removal } from '../committee/member-keys.ts';
 import { descriptorOf, of, rotation, settled } from '../committee/set-changes.ts';
-import { alone, changeOf, sha256, type ChainOptions, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, sha256, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
 
 const QUORUM = ['alpha', 'beta', 'gamma'];
 const begun = (options: ChainOptions = {}): TestChain =>

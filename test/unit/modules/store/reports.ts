@@ -7,7 +7,7 @@ import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import type { StoreRecord } from '../../../../src/modules/store/types.ts';
 import { stateDocument } from '../../../../src/replica/state-document.ts';
 import type { Hash, Height, OrgId, Round, ValidatorId } from '../../../../src/types/brand.ts';
-import { hashOf, sha256, signerByKey, type TestChain } from '../../app/test-chain.ts';
+import { hashOf, sha256, signerByKey, type TestChain } from '../../state-machine/test-chain.ts';
 
 const storeChainOf = ({ app }: TestChain): Hash => stateDocument<StoreRecord>(app, STORE_KEY)?.chain ?? hashOf('none');
 

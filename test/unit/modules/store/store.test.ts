@@ -7,7 +7,7 @@ import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state
 import type { StoreRecord } from '../../../../src/modules/store/types.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
-import { alone, CLUSTER, genesisOf, hashOf, sha256, START_MS, validatorOf } from '../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, hashOf, sha256, START_MS, validatorOf } from '../../state-machine/test-chain.ts';
 import { descriptorOf } from '../committee/set-changes.ts';
 import { findingBy } from '../findings/findings.ts';
 import { stored, voteOn } from '../metering/metered-chain.ts';

@@ -6,7 +6,7 @@ import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { proposeRelease } from '../proposals/releasing.ts';
 import { codeOf, leading, SPEC } from '../admission/results/results.ts';
-import { genesisOf, hashOf, ORGS, persisted, sha256, TestChain } from '../../app/test-chain.ts';
+import { genesisOf, hashOf, ORGS, persisted, sha256, TestChain } from '../../state-machine/test-chain.ts';
 import { RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
 
 /** Each belongs to an organisation, and alpha may prepare changes in all of them. */

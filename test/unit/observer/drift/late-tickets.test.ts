@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LateTickets } from '../../../../src/observer/drift/late-tickets.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { CLUSTER } from '../../app/test-chain.ts';
+import { CLUSTER } from '../../state-machine/test-chain.ts';
 import { ticketed } from '../../modules/emergency/tickets.ts';
 
 const web = { group: 'apps', resource: 'deployments', namespace: 'prod-web', name: 'web' };

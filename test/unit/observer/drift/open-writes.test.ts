@@ -4,7 +4,7 @@ import { requiredScope } from '../../../../src/governance/zone.ts';
 import { ungovernedOpenWrites } from '../../../../src/observer/drift/open-writes.ts';
 import { policiesOf } from '../../../../src/views/current-policies.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { alone, attributesOf, CLUSTER } from '../../app/test-chain.ts';
+import { alone, attributesOf, CLUSTER } from '../../state-machine/test-chain.ts';
 
 function rulesOf(selector: object, ...exclude: readonly object[]) {
   const spec = { clusters: ['*'], match: [selector], exclude, require: { approvals: 2 } };

@@ -5,7 +5,7 @@ import { HEARTBEAT_MS } from '../../../../src/modules/gaps/timeline.ts';
 import type { CanaryTimeline, Transition } from '../../../../src/modules/gaps/types.ts';
 import type { CanaryRound } from '../../../../src/observer/detectors/canary-detector.ts';
 import { LocalTimeline } from '../../../../src/observer/gaps/local-timeline.ts';
-import { alone } from '../../app/test-chain.ts';
+import { alone } from '../../state-machine/test-chain.ts';
 import { reportBy, timelineAt, zonedGenesis } from '../../modules/gaps/reports.ts';
 
 const REFUSED = { hasOpenZone: true, hasFailed: false, proofAgeMs: 100 };

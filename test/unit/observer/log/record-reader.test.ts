@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { AdmittedRecord } from '../../../../src/observer/drift/admitted-record.ts';
 import { RecordReader } from '../../../../src/observer/log/record-reader.ts';
 import { pod, spooled } from '../../modules/admission/spools.ts';
-import { alone, changeOf, CLUSTER } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 
 const { group, resource, namespace, name } = pod().attributes;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { leafOfTransaction } from '../../../../src/observer/log/transaction-leaf.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { alone, changeOf, hashOf } from '../../app/test-chain.ts';
+import { alone, changeOf, hashOf } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 
 test('P4: a write is found by the transaction that the hook named, however long the observer was away', async () => {

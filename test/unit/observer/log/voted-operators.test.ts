@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clusterKey } from '../../../../src/machine/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
 import { operatorsOf } from '../../../../src/views/voted-operators.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';

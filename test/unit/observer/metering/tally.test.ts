@@ -4,7 +4,7 @@ import type { ScheduledTariff, Tariff } from '../../../../src/modules/metering/t
 import { consumerOfClaim, consumerOfPod, factsOfNode } from '../../../../src/observer/metering/consumers.ts';
 import { amountsOf } from '../../../../src/observer/metering/pod-requests.ts';
 import { Tally } from '../../../../src/observer/metering/tally.ts';
-import { hashOf } from '../../app/test-chain.ts';
+import { hashOf } from '../../state-machine/test-chain.ts';
 import { tariffOf } from '../../modules/metering/metered-chain.ts';
 
 /** Times are seconds after 1970, and a window has 100. */

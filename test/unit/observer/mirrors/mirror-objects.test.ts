@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { mirrorsOf, OPEN_MAX, RECENT_MAX } from '../../../../src/observer/mirrors/mirror-objects.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER } from '../../state-machine/test-chain.ts';
 
 test('the newest open proposals and the newest of any state are shown, and none of another cluster', () => {
   const chain = alone().ready();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PendingDecisions } from '../../../../src/observer/persistence/pending-decisions.ts';
 import type { Hash, OrgId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER, persisted } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, persisted } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 import { emergencyGenesis, openBreakGlass } from '../../modules/emergency/acts.ts';
 

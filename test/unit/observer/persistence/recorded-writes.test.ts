@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { recordedWrites } from '../../../../src/observer/persistence/recorded-writes.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
-import { alone, changeOf, CLUSTER } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 
 test('an observer looks for the admitted changes of its cluster, each once, and for nothing else', async () => {

@@ -4,7 +4,7 @@ import { problemDefaults, type Problem } from '../../../../src/observer/detector
 import { ClusterFindings } from '../../../../src/observer/log/cluster-findings.ts';
 import { FindingReporter } from '../../../../src/observer/report/finding-reporter.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, CLUSTER, hashOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { findingAt, findingBy, found, openAt, ratify } from '../../modules/findings/findings.ts';
 
 const TEN_MINUTES = 600_000;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { signBytes } from '../../../../src/consensus/sign-bytes.ts';
-import { createApplication } from '../../../../src/app/application.ts';
+import { createApplication } from '../../../../src/state-machine/application.ts';
 import { encodeBlock, encodeCertificate } from '../../../../src/ledger/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { Mempool } from '../../../../src/replica/pool/mempool.ts';
@@ -8,8 +8,8 @@ import { serveRange, Syncer } from '../../../../src/replica/blocks/sync.ts';
 import { repushIntervalMs, TransactionGossip } from '../../../../src/replica/pool/transaction-gossip.ts';
 import type { ExecutedBlock } from '../../../../src/ports/application.ts';
 import type { Hash, Height, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone } from '../../app/test-chain.ts';
-import { MemorySource } from '../../app/memory-source.ts';
+import { alone } from '../../state-machine/test-chain.ts';
+import { MemorySource } from '../../state-machine/memory-source.ts';
 
 const peer = 'peer' as ValidatorId;
 

@@ -10,7 +10,7 @@ import { serveRange } from '../../../../src/replica/blocks/sync.ts';
 import { heightKind } from '../../../../src/replica/ordering/height-announcer.ts';
 import { openStore } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { alone, hashOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { onCometBft } from '../../modules/engine/moves.ts';
 import { hosted } from '../hosted.ts';
 import { temporaryFolder } from '../snapshot/snapshot-fixture.ts';

@@ -13,7 +13,7 @@ import { cometAddressOf, cometChainId, cometVoteBytes, PRECOMMIT } from '../../.
 import { leafHash, rootOfLeafHashes } from '../../../../src/ledger/log/merkle.ts';
 import { Frames } from '../../../../src/replica/cometbft/abci-server.ts';
 import type { Block } from '../../../../src/types/chain.ts';
-import { hashOf, sha256, signerByKey, type TestChain } from '../../app/test-chain.ts';
+import { hashOf, sha256, signerByKey, type TestChain } from '../../state-machine/test-chain.ts';
 
 /** The test speaks for CometBFT on both of its sockets. The process that the node starts only waits to be killed. */
 

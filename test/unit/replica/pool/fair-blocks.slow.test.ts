@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Mempool } from '../../../../src/replica/pool/mempool.ts';
 import { transactionHash } from '../../../../src/ledger/transaction.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { alone, changeOf, sha256, type TestChain } from '../../app/test-chain.ts';
+import { alone, changeOf, sha256, type TestChain } from '../../state-machine/test-chain.ts';
 
 const BLOCKS = 40;
 /** Far below the demand, and a block takes long: in a single queue, a change would time out before its turn. */

@@ -9,7 +9,7 @@ import {
 import type { CheckResult } from '../../../../src/ports/application.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { hashOf } from '../../app/test-chain.ts';
+import { hashOf } from '../../state-machine/test-chain.ts';
 
 const alpha = 'alpha' as ValidatorId;
 const push = (text: string): Uint8Array => Buffer.concat([Buffer.from([1]), Buffer.from(text)]);

@@ -4,7 +4,7 @@ import { TransactionGossip } from '../../../../src/replica/pool/transaction-goss
 import type { CheckResult } from '../../../../src/ports/application.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
-import { hashOf } from '../../app/test-chain.ts';
+import { hashOf } from '../../state-machine/test-chain.ts';
 
 const mallory = 'mallory' as ValidatorId;
 const alpha = 'alpha' as ValidatorId;

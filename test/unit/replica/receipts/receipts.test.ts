@@ -20,7 +20,7 @@ import { nodeDisk, type Spool } from '../../../../src/db/index.ts';
 import type { Epoch } from '../../../../src/modules/receipts/types.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
-import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';
+import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 
 const bytesOf = (name: string): Uint8Array => new TextEncoder().encode(name);
 const hashIn = (tx: Uint8Array): Hash => transactionHash(tx, sha256);

@@ -17,7 +17,7 @@ import { Receipts } from '../../../../src/replica/receipts/receipts.ts';
 import { nodeDisk } from '../../../../src/db/index.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Epoch } from '../../../../src/modules/receipts/types.ts';
-import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../app/test-chain.ts';
+import { hashOf, ORGS, sha256, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 
 const CHAIN = hashOf('chain');
 const VALIDATORS = ORGS as readonly string[] as readonly ValidatorId[];

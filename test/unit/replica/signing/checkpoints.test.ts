@@ -6,7 +6,7 @@ import { checkpointText } from '../../../../src/ledger/log/checkpoint.ts';
 import { Checkpoints } from '../../../../src/replica/signing/checkpoints.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
-import { hashOf, signerOf } from '../../app/test-chain.ts';
+import { hashOf, signerOf } from '../../state-machine/test-chain.ts';
 
 const origin = 'kubectl-chain.dev/test/0000000000000000';
 const startSeconds = 1_800_000_000;

@@ -8,7 +8,7 @@ import type { Signer } from '../../../../src/ports/crypto.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { AppState, Validator, ValidatorSet } from '../../../../src/types/chain.ts';
-import { ORGS, signerByKey, signerOf, validatorOf } from '../../app/test-chain.ts';
+import { ORGS, signerByKey, signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 
 const origin = 'demo';
 const roots = new Map([9, 12].map((size) => [size, size.toString(16).padStart(64, '0') as Hash]));

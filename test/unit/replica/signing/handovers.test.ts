@@ -5,7 +5,7 @@ import { Handovers } from '../../../../src/replica/signing/handovers.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { AppState, Validator, ValidatorSet } from '../../../../src/types/chain.ts';
-import { ORGS, signerByKey, validatorOf } from '../../app/test-chain.ts';
+import { ORGS, signerByKey, validatorOf } from '../../state-machine/test-chain.ts';
 
 const validators: readonly Validator[] = ORGS.map((org) => validatorOf(org));
 const set: ValidatorSet = { n: 1, fromHeight: 6, validators, checkpoint: null, handover: null };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Joining } from '../../../../src/replica/signing/joining.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { validatorOf } from '../../app/test-chain.ts';
+import { validatorOf } from '../../state-machine/test-chain.ts';
 
 /** The heights for which a joiner reports its result, while its peers are always `ahead` heights above it. */
 async function saidWhile(ahead: number): Promise<readonly number[]> {

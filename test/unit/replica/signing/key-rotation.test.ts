@@ -9,7 +9,7 @@ import type { ExecutedBlock } from '../../../../src/ports/application.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { TxResult } from '../../../../src/types/transaction.ts';
 import { of, rotation as rotationOf, settled as handedOver } from '../../modules/committee/set-changes.ts';
-import { signerOf, TestChain } from '../../app/test-chain.ts';
+import { signerOf, TestChain } from '../../state-machine/test-chain.ts';
 
 const drainMs = 60_000;
 const hash = 'ab'.repeat(32) as Hash;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { OwnTransactions } from '../../../../src/replica/signing/own-transactions.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { quietLogger } from '../../../sim/world/quiet.ts';
-import { signerOf, validatorOf } from '../../app/test-chain.ts';
+import { signerOf, validatorOf } from '../../state-machine/test-chain.ts';
 
 /** The first transaction of alpha, which holds one key, while the chain registers another one, or none. */
 function submitted(registered: readonly string[]) {

@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 import { signBytes } from '../../../../src/consensus/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { createApplication } from '../../../../src/app/application.ts';
+import { createApplication } from '../../../../src/state-machine/application.ts';
 import { decodeBlock, genesisHashOf, type LoadedGenesis } from '../../../../src/ledger/index.ts';
 import { committedBlock } from '../../../../src/replica/blocks/commit-pipeline.ts';
 import { HistoryFetch } from '../../../../src/replica/snapshot/history-fetch.ts';
@@ -20,7 +20,7 @@ import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { Block, Certificate } from '../../../../src/types/chain.ts';
 import { FakeNode } from '../../client/fake-node.ts';
 import { rememberingBackend } from '../../ledger/remembering.ts';
-import { changeOf, TestChain } from '../../app/test-chain.ts';
+import { changeOf, TestChain } from '../../state-machine/test-chain.ts';
 
 export interface DecidedBlock {
   readonly block: Block;

@@ -28,7 +28,7 @@ import { checkStore, openStoreForReading } from '../../../../src/db/index.ts';
 import { numberKey } from '../../../../src/db/lmdb/key.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash, Height } from '../../../../src/types/brand.ts';
-import { changeOf, genesisOf, TestChain } from '../../app/test-chain.ts';
+import { changeOf, genesisOf, TestChain } from '../../state-machine/test-chain.ts';
 import { admit, join, rotation, settled } from '../../modules/committee/set-changes.ts';
 import { stopClock } from '../../webhook/stopped-clock.ts';
 import { DecidedChain, type DecidedBlock, FakePeers, fetchHistory, fetchState, Node } from './snapshot-fixture.ts';

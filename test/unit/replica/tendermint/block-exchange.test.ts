@@ -6,7 +6,7 @@ import { Mempool } from '../../../../src/replica/pool/mempool.ts';
 import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import { blockIdOf } from '../../../../src/ledger/header.ts';
 import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
-import { alone } from '../../app/test-chain.ts';
+import { alone } from '../../state-machine/test-chain.ts';
 
 const committed = 'c0'.repeat(32) as Hash;
 const bytes = new Uint8Array([1, 2, 3]);

@@ -18,7 +18,7 @@ import { segmentName } from '../../../../src/db/wal/segments.ts';
 import { openStore, openWal, type CommittedBlock } from '../../../../src/db/index.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
-import { alone, genesisOf, signerOf, TestChain } from '../../app/test-chain.ts';
+import { alone, genesisOf, signerOf, TestChain } from '../../state-machine/test-chain.ts';
 import { testEngine } from './test-engine.ts';
 
 const { sha256 } = nativeBackend;

@@ -5,7 +5,7 @@ import type { PeerNetwork } from '../../../../src/ports/network.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
 import type { ConsensusMessage } from '../../../../src/types/consensus.ts';
-import { alone } from '../../app/test-chain.ts';
+import { alone } from '../../state-machine/test-chain.ts';
 import { testEngine } from './test-engine.ts';
 
 const ignore = (): void => undefined;

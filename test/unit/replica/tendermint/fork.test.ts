@@ -4,7 +4,7 @@ import { signBytes } from '../../../../src/consensus/index.ts';
 import { messageKind } from '../../../../src/replica/tendermint/inbox.ts';
 import type { Hash, Height, Round, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
-import { signerByKey } from '../../app/test-chain.ts';
+import { signerByKey } from '../../state-machine/test-chain.ts';
 import { hosted } from '../hosted.ts';
 
 it('P7: a node that received two quorums for one height signs nothing, also after a restart', async () => {

@@ -5,7 +5,7 @@ import { recoverBlocks } from '../../../../src/replica/tendermint/recovery.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
 import type { LoggedRecord } from '../../../../src/codec/consensus-wal.ts';
 import { quietLogger } from '../../../sim/world/quiet.ts';
-import { alone, TestChain } from '../../app/test-chain.ts';
+import { alone, TestChain } from '../../state-machine/test-chain.ts';
 
 /** Three blocks as a node logged them, and another node with the same genesis whose store has none of them. */
 function logged() {

@@ -12,7 +12,7 @@ import type { CommittedBlock } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { Certificate } from '../../../../src/types/chain.ts';
 import { quietLogger } from '../../../sim/world/quiet.ts';
-import { signerOf, type TestChain } from '../../app/test-chain.ts';
+import { signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 
 const { sha256, verifyEd25519 } = nativeBackend;
 const ignore = (): void => undefined;

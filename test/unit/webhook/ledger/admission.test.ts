@@ -7,7 +7,7 @@ import type { Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { MutationPayload } from '../../../../src/modules/admission/types.ts';
 import type { TxResult } from '../../../../src/types/transaction.ts';
-import { changeOf, hashOf, signerOf } from '../../app/test-chain.ts';
+import { changeOf, hashOf, signerOf } from '../../state-machine/test-chain.ts';
 import { testLedger, type Deps } from './test-ledger.ts';
 
 const tx = hashOf('tx');

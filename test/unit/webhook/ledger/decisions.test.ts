@@ -5,7 +5,7 @@ import type { Json } from '../../../../src/types/json.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { emergencyGenesis, engageBrake } from '../../modules/emergency/acts.ts';
 import { applied, leading } from '../../modules/admission/results/results.ts';
-import { alone, hashOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { testLedger, type Deps } from './test-ledger.ts';
 
 const tx = hashOf('tx');

@@ -8,7 +8,7 @@ import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { ChangeAttestation } from '../../../../src/types/change.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { MutationPayload } from '../../../../src/modules/admission/types.ts';
-import { changeOf, hashOf, signerOf } from '../../app/test-chain.ts';
+import { changeOf, hashOf, signerOf } from '../../state-machine/test-chain.ts';
 import { testLedger, type Deps } from './test-ledger.ts';
 
 /** A node's access to the log with a simulated clock; `open`: digests with an open proposal. */

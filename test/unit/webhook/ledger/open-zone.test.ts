@@ -7,7 +7,7 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { FailClosed } from '../../../../src/types/chain.ts';
 import { OpenZone } from '../../../../webhook/ledger/open-zone.ts';
 import { OutageDetector } from '../../../../webhook/ledger/outage-detector.ts';
-import { alone, changeOf, CLUSTER, genesisOf, hashOf } from '../../app/test-chain.ts';
+import { alone, changeOf, CLUSTER, genesisOf, hashOf } from '../../state-machine/test-chain.ts';
 import { pod, spooled } from '../../modules/admission/spools.ts';
 import { ADMITTED } from '../fixture.ts';
 

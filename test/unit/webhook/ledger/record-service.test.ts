@@ -11,7 +11,7 @@ import type { RecordOutcome } from '../../../../src/ports/record-ledger.ts';
 import { Spool } from '../../../../src/db/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import type { RecordedChange, SpooledRecordPayload } from '../../../../src/modules/admission/types.ts';
-import { alone, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../../app/test-chain.ts';
+import { alone, CLUSTER, hashOf, sha256, signerOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { pod } from '../../modules/admission/spools.ts';
 
 const keyId = hashOf('cluster key');

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { AdmissionOutcome } from '../../../../src/ports/admission-ledger.ts';
 import { Replays } from '../../../../webhook/ledger/replays.ts';
-import { changeOf, hashOf } from '../../app/test-chain.ts';
+import { changeOf, hashOf } from '../../state-machine/test-chain.ts';
 
 const RECORDED: AdmissionOutcome = { kind: 'admitted', height: 1, leaf: 1, proposal: null, tx: hashOf('tx') };
 const review = (admissionUid: string, content = 'v1') => ({ ...changeOf(content), admissionUid });

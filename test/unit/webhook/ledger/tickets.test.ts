@@ -4,7 +4,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import { TicketService } from '../../../../webhook/ledger/tickets.ts';
-import { CLUSTER, type TestChain } from '../../app/test-chain.ts';
+import { CLUSTER, type TestChain } from '../../state-machine/test-chain.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { fix, glassOf, issue, ticketed, ticketsOf, use } from '../../modules/emergency/tickets.ts';
 

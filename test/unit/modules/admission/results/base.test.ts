@@ -6,7 +6,7 @@ import {
   hashOfDetails,
   policiesOf,
 } from '../../../../../src/modules/proposals/details.ts';
-import { parseDocument } from '../../../../../src/machine/documents.ts';
+import { parseDocument } from '../../../../../src/execution/documents.ts';
 import { witnessedKey } from '../../../../../src/modules/admission/state-keys.ts';
 import { upgradeMark } from '../../../../../src/ledger/index.ts';
 import { hashOfReviews, objectHash, reviewsOf } from '../../../../../src/modules/proposals/review-hashes.ts';
@@ -17,7 +17,7 @@ import type { Brake } from '../../../../../src/modules/emergency/types.ts';
 import type { ProposalPayload } from '../../../../../src/modules/proposals/types.ts';
 import { GovernedObject, STAMP, type Content } from './governed-object.ts';
 import { gone, SPEC } from './results.ts';
-import { alone, CLUSTER, genesisOf, notPersisted, sha256, type TestChain } from '../../../app/test-chain.ts';
+import { alone, CLUSTER, genesisOf, notPersisted, sha256, type TestChain } from '../../../state-machine/test-chain.ts';
 import { BRAKES_KEY } from '../../../../../src/modules/emergency/state-keys.ts';
 
 const MINUTE_MS = 60_000;

@@ -4,7 +4,15 @@ import type { ValidatorId } from '../../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
 import { SPEC } from './results.ts';
-import { alone, CLUSTER, hashOf, notPersisted, persisted, sha256, type TestChain } from '../../../app/test-chain.ts';
+import {
+  alone,
+  CLUSTER,
+  hashOf,
+  notPersisted,
+  persisted,
+  sha256,
+  type TestChain,
+} from '../../../state-machine/test-chain.ts';
 
 const { hmacSha256 } = nativeBackend;
 const keys = deriveClusterKeys(new Uint8Array(32).fill(7), sha256, hmacSha256);

@@ -7,7 +7,7 @@ import { stateDocument } from '../../../../../src/replica/state-document.ts';
 import type { ChangeAttributes } from '../../../../../src/types/change.ts';
 import { GovernedObject, STAMP, type Content } from './governed-object.ts';
 import { applied, approve, chainOf, decisionOf, leading, SPEC } from './results.ts';
-import { changeOf, notPersisted, sha256 } from '../../../app/test-chain.ts';
+import { changeOf, notPersisted, sha256 } from '../../../state-machine/test-chain.ts';
 
 const HOUR_MS = 3_600_000;
 const [V1, V2, V3, EVIL] = ['v1', 'v2', 'v3', 'evil'].map((image): Content => ({ image })) as [

@@ -4,7 +4,7 @@ import type { ClusterId, ValidatorId } from '../../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../../src/types/config-change.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
 import { gone, leading, SPEC } from './results.ts';
-import { alone, genesisOf, hashOf, notPersisted, ORGS, persisted } from '../../../app/test-chain.ts';
+import { alone, genesisOf, hashOf, notPersisted, ORGS, persisted } from '../../../state-machine/test-chain.ts';
 
 /**
  * Every governed object is as approved, or as somebody left it who needed no vote. Beside the chain there are an API

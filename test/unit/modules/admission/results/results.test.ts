@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { applied, approve, chainOf, codeOf, decisionOf, gone, leading, SPEC } from './results.ts';
-import { changeOf, TestChain } from '../../../app/test-chain.ts';
+import { changeOf, TestChain } from '../../../state-machine/test-chain.ts';
 
 describe('an approved result', () => {
   test('needs one vote, however often and by whatever request it is asked for', () => {

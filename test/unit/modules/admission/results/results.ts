@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { changeDigests } from '../../../../../src/codec/change-digest.ts';
 import type { ChangeAttributes, ResultMarks } from '../../../../../src/types/change.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
-import { changeOf, hashOf, sha256, TestChain } from '../../../app/test-chain.ts';
+import { changeOf, hashOf, sha256, TestChain } from '../../../state-machine/test-chain.ts';
 
 /** Two votes for what anybody but the administrator does in production. */
 export const SPEC = {

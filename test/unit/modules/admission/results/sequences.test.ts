@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { applied, approve, chainOf, decisionOf, gone, leading, SPEC } from './results.ts';
 import { spooled, written } from '../spools.ts';
-import { changeOf, hashOf, notPersisted, TestChain } from '../../../app/test-chain.ts';
+import { changeOf, hashOf, notPersisted, TestChain } from '../../../state-machine/test-chain.ts';
 
 const ADMIN = { user: 'admin' } as const;
 const LATER_MS = 2 * 3_600_000;

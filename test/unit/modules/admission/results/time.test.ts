@@ -3,7 +3,7 @@ import type { OrgId } from '../../../../../src/types/brand.ts';
 import { GovernedObject } from './governed-object.ts';
 import { decideByAll } from '../../committee/member-keys.ts';
 import { SPEC } from './results.ts';
-import { ORGS } from '../../../app/test-chain.ts';
+import { ORGS } from '../../../state-machine/test-chain.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { applied, approve, chainOf, codeOf, decisionOf, gone, leading, SPEC } from './results.ts';
-import { changeOf, notPersisted } from '../../../app/test-chain.ts';
+import { changeOf, notPersisted } from '../../../state-machine/test-chain.ts';
 
 const ADMIN = { user: 'admin' } as const;
 const LATER_MS = 2 * 3_600_000;

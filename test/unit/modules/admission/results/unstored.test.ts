@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
 import { applied, approve, chainOf, decisionOf, gone, leading } from './results.ts';
-import { notPersisted, type TestChain } from '../../../app/test-chain.ts';
+import { notPersisted, type TestChain } from '../../../state-machine/test-chain.ts';
 
 const ADMIN = { user: 'admin' } as const;
 const LATER_MS = 2 * 3_600_000;

@@ -1,9 +1,9 @@
 import * as modules from '../modules/kinds.ts';
-import type { Kinds, DueRules, Kind } from '../machine/kind.ts';
+import type { Kinds, DueRules, Kind } from '../execution/kind.ts';
 import { mergeTables } from '../schema/merge-tables.ts';
-import type { ConfigKinds, Execution } from '../machine/execution.ts';
+import type { ConfigKinds, Execution } from '../execution/execution.ts';
 import type { Payload } from '../types/transaction.ts';
-import { takeDue } from '../machine/due.ts';
+import { takeDue } from '../execution/due.ts';
 
 /** These assignments do not compile while a module lacks a kind that its `types.ts` declares. */
 const kinds: Kinds = mergeTables(modules, 'transactions');

@@ -3,10 +3,10 @@ import type { Payload } from '../types/transaction.ts';
 import type { Sha256 } from '../ports/crypto.ts';
 import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from '../ledger/domain-hash.ts';
-import type { Expiring, ExpiringByHeight, ReadDocuments } from '../machine/documents.ts';
+import type { Expiring, ExpiringByHeight, ReadDocuments } from '../execution/documents.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { kindOf } from './kinds.ts';
-import { naturalKeyKey } from '../machine/state-keys.ts';
+import { naturalKeyKey } from '../execution/state-keys.ts';
 import { ChainError } from '../errors/chain-error.ts';
 
 /** Stored under `nk/<hash>`, until the transaction could not be executed any more. */

@@ -4,9 +4,9 @@ import type { CheckResult } from '../ports/application.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
 import { checkNaturalKey, naturalKeyOf } from './natural-key.ts';
 import { checkTerms, signerOf, checkRules } from './admit-tx.ts';
-import type { TxSigner, MempoolCheck } from '../machine/kind.ts';
+import type { TxSigner, MempoolCheck } from '../execution/kind.ts';
 import { BLOCKS_AHEAD_MAX } from '../modules/receipts/epoch.ts';
-import type { Execution } from '../machine/execution.ts';
+import type { Execution } from '../execution/execution.ts';
 import { kindOf } from './kinds.ts';
 
 /** A trial has no leaf, because nothing of it is kept. */

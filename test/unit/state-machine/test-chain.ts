@@ -1,7 +1,7 @@
 import { nativeBackend, signerFromSeed } from '../../../src/crypto/index.ts';
 import { changeDigests } from '../../../src/codec/change-digest.ts';
 import { signBytes } from '../../../src/consensus/sign-bytes.ts';
-import { createApplication } from '../../../src/app/application.ts';
+import { createApplication } from '../../../src/state-machine/application.ts';
 import { certificateHashOf } from '../../../src/ledger/certificate.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import { signTransaction } from '../../../src/ledger/transaction.ts';
@@ -31,7 +31,7 @@ import {
   titleOf,
 } from '../../../src/modules/proposals/details.ts';
 import { reviewsOf } from '../../../src/modules/proposals/review-hashes.ts';
-import { KEY, policyKey } from '../../../src/machine/state-keys.ts';
+import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import type { Leaf } from '../../../src/types/leaf.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { ObservedResult } from '../../../src/modules/admission/types.ts';

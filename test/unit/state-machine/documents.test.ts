@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { utf8Encode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { DocumentReader, Documents } from '../../../src/machine/documents.ts';
+import { DocumentReader, Documents } from '../../../src/execution/documents.ts';
 import type { StateOverlay } from '../../../src/ledger/state/state-overlay.ts';
 import { StateTree } from '../../../src/ledger/state/state-tree.ts';
 import { MemorySource } from './memory-source.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { TxCache } from '../../../src/app/tx-cache.ts';
+import { TxCache } from '../../../src/state-machine/tx-cache.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../../src/types/brand.ts';
 import { alone, genesisOf, signerOf } from './test-chain.ts';
 

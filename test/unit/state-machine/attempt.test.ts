@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { nativeBackend } from '../../../src/crypto/index.ts';
-import { beginExecution } from '../../../src/app/execute-block.ts';
-import { attempt, type Chain } from '../../../src/machine/execution.ts';
-import { dropExpired, putExpiring, storeExpiring } from '../../../src/machine/expiry.ts';
+import { beginExecution } from '../../../src/state-machine/execute-block.ts';
+import { attempt, type Chain } from '../../../src/execution/execution.ts';
+import { dropExpired, putExpiring, storeExpiring } from '../../../src/execution/expiry.ts';
 import { StateTree } from '../../../src/ledger/state/state-tree.ts';
 import { MemorySource } from './memory-source.ts';
 

@@ -2,13 +2,13 @@ import { SINCE_VERSION } from '../types/rules.ts';
 import type { Validator } from '../types/chain.ts';
 import type { Payload } from '../types/transaction.ts';
 import { ChainError } from '../errors/chain-error.ts';
-import type { ReadDocuments } from '../machine/documents.ts';
+import type { ReadDocuments } from '../execution/documents.ts';
 import { hasReceipts } from '../modules/receipts/epoch.ts';
-import type { Execution } from '../machine/execution.ts';
+import type { Execution } from '../execution/execution.ts';
 import { isHeightBound } from '../modules/receipts/height-bound.ts';
 import { checkInclusionWindow, hasTimeLimit } from '../modules/receipts/time-limit.ts';
 import { kindOf } from './kinds.ts';
-import type { TxSigner } from '../machine/kind.ts';
+import type { TxSigner } from '../execution/kind.ts';
 
 /**
  * How far notAfterMs may be in the future, which bounds how long natural keys are kept. A webhook answers within 10 s;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mempoolEntryOf } from '../../../src/app/check-tx.ts';
+import { mempoolEntryOf } from '../../../src/state-machine/check-tx.ts';
 import type { Payload } from '../../../src/types/transaction.ts';
 import type { ValidatorId } from '../../../src/types/brand.ts';
 import { changeOf, TestChain } from './test-chain.ts';

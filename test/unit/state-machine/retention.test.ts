@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { reviewPageKey } from '../../../src/modules/proposals/state-keys.ts';
-import { isRefusal } from '../../../src/machine/refusal.ts';
+import { isRefusal } from '../../../src/execution/refusal.ts';
 import { hashOfReviews } from '../../../src/modules/proposals/review-hashes.ts';
 import type { OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import { alone, changeOf, CLUSTER, hashOf, sha256, START_MS, type TestChain } from './test-chain.ts';

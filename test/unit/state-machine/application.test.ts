@@ -3,7 +3,7 @@ import type { Hash, Height, OrgId, ValidatorId } from '../../../src/types/brand.
 import type { Block, BlockHeader } from '../../../src/types/chain.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { signBytes } from '../../../src/consensus/sign-bytes.ts';
-import { createApplication } from '../../../src/app/application.ts';
+import { createApplication } from '../../../src/state-machine/application.ts';
 import { txRootOf } from '../../../src/ledger/block.ts';
 import { configProposal } from '../../../src/modules/proposals/config-proposal.ts';
 import { appHashOf } from '../../../src/ledger/header.ts';
