@@ -4,7 +4,7 @@ import type { Answer } from './answer.ts';
 import { inspectEviction } from './eviction.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
-import { attest, empty } from './steps/attest.ts';
+import { attest, empty } from './steps/require-change.ts';
 import { bootstrap } from './steps/bootstrap.ts';
 import { canary } from './steps/canary.ts';
 import { decide } from './steps/decide.ts';

@@ -12,7 +12,7 @@ import type { Certificate } from '../types/chain.ts';
 import { ClockCheck } from './clock-check.ts';
 import { realWorld, type HostOptions } from './host-options.ts';
 import { missingChanges } from './missing-changes.ts';
-import { Parts, type Opened } from './parts.ts';
+import { Parts, type Opened } from './components.ts';
 import type { Mempool } from './pool/mempool.ts';
 import { QueueTime } from './pool/queue-time.ts';
 import type { Submitter } from './pool/submitter.ts';

@@ -103,7 +103,7 @@ describe('each rule finds a planted violation', () => {
 
   it.each([
     ['src/node/node.ts', '../consensus/index.ts'],
-    ['src/replica/parts.ts', './tendermint/open.ts'],
+    ['src/replica/components.ts', './tendermint/open.ts'],
     ['src/replica/host.ts', './tendermint/engine.ts'],
     ['src/operate/fsck.ts', '../codec/consensus-wal.ts'],
     ['cmd/chain-node.ts', '../src/types/consensus.ts'],
