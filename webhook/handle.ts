@@ -4,13 +4,14 @@ import type { Answer } from './answer.ts';
 import { inspectEviction } from './eviction.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
-import { attest, empty } from './steps/require-change.ts';
 import { bootstrap } from './steps/bootstrap.ts';
 import { canary } from './steps/canary.ts';
 import { decide } from './steps/decide.ts';
 import { decideOrSpool } from './steps/decide-or-spool.ts';
 import { dryRun } from './steps/dry-run.ts';
+import { empty } from './steps/empty.ts';
 import { exclude } from './steps/exclude.ts';
+import { requireChange } from './steps/require-change.ts';
 import { ticket } from './steps/ticket.ts';
 import type { ReviewState, Step, StepContext } from './steps/step.ts';
 import { withTimeout } from './with-timeout.ts';
@@ -18,7 +19,7 @@ import { invalidAnswer, podUnreadAnswer, silentAnswer } from './messages.ts';
 
 /** In this order; the first answer counts. */
 const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun];
-const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, attest, bootstrap, decide];
+const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;
 

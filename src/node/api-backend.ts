@@ -63,7 +63,7 @@ interface Deps {
   readonly checkpoints: Checkpoints;
   readonly status: () => NodeStatus;
   /** Why no transaction can be decided now, or null. */
-  readonly obstacle: () => ChainError | null;
+  readonly notReadyReason: () => ChainError | null;
   /** Resolves to true when every change that any hook allowed before the call is in the log, and to false if nobody knows. */
   readonly allowedAreRecorded: () => Promise<boolean>;
   /** SHA-256 of the certificates that callers of the API saw. */
@@ -203,8 +203,8 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   async submit(envelope: Uint8Array): ReturnType<ApiBackend['submit']> {
-    const { submitter, obstacle, now, reader, store, allowedAreRecorded } = this.#deps;
-    const blocked = obstacle();
+    const { submitter, notReadyReason, now, reader, store, allowedAreRecorded } = this.#deps;
+    const blocked = notReadyReason();
     if (blocked !== null) throw blocked;
     // A mutation is a webhook's attestation. Only its own node may submit them, never an API client.
     const kind = reader.kindOf(envelope);
@@ -331,8 +331,8 @@ export class NodeApiBackend implements ApiBackend {
 
   /** Without a quorum nobody can say so, and nobody waits for it. */
   async #allowedAreRecorded(): Promise<boolean> {
-    const { allowedAreRecorded, obstacle } = this.#deps;
-    return obstacle() !== null || allowedAreRecorded();
+    const { allowedAreRecorded, notReadyReason } = this.#deps;
+    return notReadyReason() !== null || allowedAreRecorded();
   }
 
   async checkpoint(fresh: boolean): Promise<string> {

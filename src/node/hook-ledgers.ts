@@ -75,8 +75,8 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
     warn,
   };
   const quorum = {
-    obstacle: () => host.obstacle(),
-    unobstructed: (limitMs: number) => host.unobstructed(limitMs),
+    notReadyReason: () => host.notReadyReason(),
+    waitUntilReady: (limitMs: number) => host.waitUntilReady(limitMs),
     putBody,
     now,
   };
@@ -105,7 +105,7 @@ function knownOutage(deps: Deps): ErrorCode | undefined {
   const { host, cluster, self } = deps;
   if (host.app.cluster(cluster)?.hooks.some(({ orgs }) => orgs.includes(self.org)) !== true) return 'LEDGER_NOT_A_HOOK';
   if (host.halted !== null) return 'NODE_NOT_READY';
-  if (host.obstacle()?.code === 'NO_QUORUM') return 'NO_QUORUM';
+  if (host.notReadyReason()?.code === 'NO_QUORUM') return 'NO_QUORUM';
   return missingNodes(deps).missingHooks.length > 0 ? 'WEBHOOK_HOOK_DOWN' : undefined;
 }
 

@@ -201,7 +201,7 @@ export class HookService {
       reader: host.app,
       appVersion: () => host.app.info().appVersion,
       local: host.store.local,
-      obstacle: () => host.obstacle(),
+      notReadyReason: () => host.notReadyReason(),
       submit: (content) => own.submit(content),
       now: () => Date.now(),
       warn: (message, details) => log.warn(details, message),
@@ -222,7 +222,7 @@ export class HookService {
       bounds,
       reader: host.app,
       submitter: host.submitter,
-      obstacle: () => host.obstacle(),
+      notReadyReason: () => host.notReadyReason(),
       now: () => Date.now(),
       metrics: {
         recorded: (outcome) => metrics.records.inc({ outcome }),
@@ -241,7 +241,7 @@ export class HookService {
   async #writeSummary(cluster: ClusterId): Promise<void> {
     const { own, host } = this.#deps;
     const summary = this.#refusals.due(Date.now());
-    if (summary === undefined || host.obstacle() !== null) return;
+    if (summary === undefined || host.notReadyReason() !== null) return;
     const outcome = await own.submit({ kind: 'refusals', cluster, ...summary });
     if (outcome.kind === 'committed') this.#refusals.written(summary);
   }

@@ -191,7 +191,7 @@ export class ChainNode {
           ends: this.#expiry,
           store: this.#store?.status() ?? null,
         }),
-      obstacle: () => host.obstacle(),
+      notReadyReason: () => host.notReadyReason(),
       allowedAreRecorded: () => host.allowedAreRecorded(),
       apiCertificates: () => this.#api.certificates,
       now,

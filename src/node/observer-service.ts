@@ -180,7 +180,7 @@ export class ObserverService {
   #observerDeps(cluster: ClusterId, access: () => ClusterConfig): ObserverDeps {
     const { config, cluster: settings, self, host, own, bodies, admission, metrics, log } = this.#deps;
     const warn = (message: string, details: object): void => log.warn(details, message);
-    const isCurrent = (): boolean => host.obstacle() === null && host.catchingUpTo === null;
+    const isCurrent = (): boolean => host.notReadyReason() === null && host.catchingUpTo === null;
     return {
       config: { ...config, cluster: settings },
       cluster,

@@ -13,7 +13,7 @@ import type { ConsensusHost } from '../replica/host.ts';
 import type { ObserverService } from './observer-service.ts';
 import { version } from '../version.ts';
 
-interface Parts {
+interface StatusSources {
   readonly config: NodeConfig;
   readonly self: Validator;
   readonly genesis: LoadedGenesis;
@@ -27,24 +27,24 @@ interface Parts {
 }
 
 /** The status that a node reports about itself. */
-export function nodeStatus(parts: Parts): NodeStatus {
-  const { host, hook, ends } = parts;
+export function nodeStatus(sources: StatusSources): NodeStatus {
+  const { host, hook, ends } = sources;
   const { ready, reasons } = hook.ready();
   const warnings = [host.fenceReason, host.clockReason, missingHistory(host.store.gap), ...ends.warnings()];
   return {
-    ...hostStatus(parts),
+    ...hostStatus(sources),
     ready,
     notReady: [...reasons, ...warnings.filter((reason) => reason !== '')],
-    cluster: clusterStatus(parts),
-    store: parts.store,
-    observes: parts.config.observe.map(({ name }, i) => ({
+    cluster: clusterStatus(sources),
+    store: sources.store,
+    observes: sources.config.observe.map(({ name }, i) => ({
       name,
-      observing: parts.observers[i + 1]?.status() ?? null,
+      observing: sources.observers[i + 1]?.status() ?? null,
     })),
   };
 }
 
-function clusterStatus({ config, hook, observers, clusterKeys }: Parts): NodeStatus['cluster'] {
+function clusterStatus({ config, hook, observers, clusterKeys }: StatusSources): NodeStatus['cluster'] {
   const { cluster } = config;
   if (cluster === undefined) return null;
   const observing = observers[0].status();
@@ -95,7 +95,7 @@ function hostStatus({
   host,
   self,
   genesis: { genesis, hash },
-}: Parts): Omit<NodeStatus, 'ready' | 'notReady' | 'cluster' | 'observes' | 'store'> {
+}: StatusSources): Omit<NodeStatus, 'ready' | 'notReady' | 'cluster' | 'observes' | 'store'> {
   const { quorum } = host;
   const { gap } = host.store;
   const info = host.app.info();

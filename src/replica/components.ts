@@ -47,7 +47,7 @@ export interface Opened {
  * The parts of a host and their connections. The constructor lists the parts in the order of their creation; each
  * `#create` method shows what one part needs and whom it calls. Callbacks may use parts that are created later.
  */
-export class Parts {
+export class ReplicaComponents {
   readonly app: Application & LedgerReader;
   readonly mempool = new Mempool();
   readonly mesh: Mesh;

@@ -12,7 +12,7 @@ import type { Certificate } from '../types/chain.ts';
 import { ClockCheck } from './clock-check.ts';
 import { realWorld, type HostOptions } from './host-options.ts';
 import { missingChanges } from './missing-changes.ts';
-import { Parts, type Opened } from './components.ts';
+import { ReplicaComponents, type Opened } from './components.ts';
 import type { Mempool } from './pool/mempool.ts';
 import { QueueTime } from './pool/queue-time.ts';
 import type { Submitter } from './pool/submitter.ts';
@@ -22,14 +22,14 @@ import type { SnapshotProgress } from './snapshot/snapshot-fetch.ts';
 import { openTendermint } from './tendermint/open.ts';
 
 const housekeepingMs = 1_000;
-const obstacleCheckMs = 20;
+const readyCheckMs = 20;
 /** A node that is at most this many blocks behind catches up before a change must be answered. */
 const fewBlocks = 50;
 /** An expired transaction stays this long, so that a block of about the same time can still record it as expired. */
 const expiryGraceMs = 10_000;
 
 /**
- * Orders transactions with the other nodes and keeps the blocks: consensus, ledger, store and mesh of a node. `Parts`
+ * Orders transactions with the other nodes and keeps the blocks: consensus, ledger, store and mesh of a node. `ReplicaComponents`
  * shows how they are connected; this class starts, stops and watches them.
  */
 export class ConsensusHost {
@@ -40,7 +40,7 @@ export class ConsensusHost {
   readonly mempool: Mempool;
   readonly #options: HostOptions;
   readonly #receiptSpool: Spool;
-  readonly #parts: Parts;
+  readonly #components: ReplicaComponents;
   readonly #clock = new ClockCheck();
   readonly #queueTime = new QueueTime();
   readonly #settling = new Set<() => void>();
@@ -62,7 +62,7 @@ export class ConsensusHost {
       const completeness = await ReceiptCompleteness.open(store.local, receiptSpool.id);
       const createCometBft = await openCometBft(options, store);
       const host = new ConsensusHost(options, { store, createOrdering, createCometBft, receiptSpool, completeness });
-      await host.#parts.engine.recover();
+      await host.#components.engine.recover();
       store.opened();
       return host;
     } catch (error) {
@@ -74,20 +74,20 @@ export class ConsensusHost {
   private constructor(options: HostOptions, opened: Opened) {
     this.#options = options;
     this.#receiptSpool = opened.receiptSpool;
-    this.#parts = new Parts(options, opened, (...committed) => this.#committed(...committed));
+    this.#components = new ReplicaComponents(options, opened, (...committed) => this.#committed(...committed));
     this.store = opened.store;
-    this.app = this.#parts.app;
-    this.mesh = this.#parts.mesh;
-    this.submitter = this.#parts.submitter;
-    this.mempool = this.#parts.mempool;
+    this.app = this.#components.app;
+    this.mesh = this.#components.mesh;
+    this.submitter = this.#components.submitter;
+    this.mempool = this.#components.mempool;
   }
 
   async start(): Promise<void> {
     this.#followPeers();
-    this.#parts.haltState.checkVersion(this.app);
+    this.#components.haltState.checkVersion(this.app);
     await this.mesh.start();
     this.#join();
-    this.#parts.catchingUp.start();
+    this.#components.catchingUp.start();
     this.#housekeeping = setInterval(() => {
       this.#maintainPool();
       this.#measure();
@@ -96,7 +96,7 @@ export class ConsensusHost {
 
   /** A height that began fenced stays fenced. So the engine waits for the fence if the chain may be new, or cannot decide without this node. */
   #join(): void {
-    const { engine, fence } = this.#parts;
+    const { engine, fence } = this.#components;
     const { height, validators } = this.app.info();
     if (fence === null || (height > 0 && faultyMax(validators.length) > 0)) engine.start();
     fence?.resolve().then((through) => {
@@ -107,7 +107,7 @@ export class ConsensusHost {
   }
 
   #maintainPool(): void {
-    const { gossip, receipts } = this.#parts;
+    const { gossip, receipts } = this.#components;
     gossip.repush();
     receipts.check();
     for (const { hash } of this.mempool.expire(Date.now(), expiryGraceMs)) gossip.forget(hash);
@@ -124,7 +124,7 @@ export class ConsensusHost {
     metrics.releaseChanges.reset();
     for (const { cluster, state, count } of missingChanges(this.app))
       metrics.releaseChanges.inc({ cluster, state }, count);
-    metrics.cometBftDown.set(this.#parts.engine.isExternalDown ? 1 : 0);
+    metrics.cometBftDown.set(this.#components.engine.isExternalDown ? 1 : 0);
     metrics.mempool.set(mempool.size);
     for (const [buffer, entries] of Object.entries(this.buffers())) metrics.buffers.set({ buffer }, entries);
     metrics.peersConnected.set(mesh.connected().length);
@@ -141,7 +141,7 @@ export class ConsensusHost {
   }
 
   #committed(executed: ExecutedBlock, { round }: Certificate, isSynced: boolean): void {
-    const { gossip, haltState } = this.#parts;
+    const { gossip, haltState } = this.#components;
     const { header } = executed.block;
     if (!isSynced) this.#queueTime.decided(executed.txs.length, this.mempool.size, Date.now());
     if (!isSynced && round === 0) this.#clock.note(header, this.#options.self.id, Date.now());
@@ -149,7 +149,7 @@ export class ConsensusHost {
     haltState.checkVersion(this.app);
     for (const { hash } of executed.txs) gossip.forget(hash);
     this.submitter.onCommitted(executed);
-    this.#parts.receipts.onCommitted(executed);
+    this.#components.receipts.onCommitted(executed);
     for (const done of [...this.#settling]) done();
     this.#options.metrics.height.set(header.height);
     this.#options.metrics.logSize.set(executed.state.logSize);
@@ -158,11 +158,11 @@ export class ConsensusHost {
 
   /** Stops taking part. Everything decided is durable when it resolves. */
   async stop(): Promise<void> {
-    const { fence, gossip, engine, catchingUp, signatures, pipeline } = this.#parts;
+    const { fence, gossip, engine, catchingUp, signatures, pipeline } = this.#components;
     clearInterval(this.#housekeeping);
     fence?.stop();
     gossip.stop();
-    this.#parts.receipts.stop();
+    this.#components.receipts.stop();
     engine.stop();
     await catchingUp.stop();
     await signatures.close();
@@ -180,7 +180,7 @@ export class ConsensusHost {
    * the other stops signing.
    */
   stopSigning(height: number): void {
-    const { engine, haltState } = this.#parts;
+    const { engine, haltState } = this.#components;
     if (haltState.duplicateSigner !== '') return;
     engine.stopSigning();
     haltState.foundDuplicateSigner(height);
@@ -190,23 +190,23 @@ export class ConsensusHost {
   get fenceReason(): string {
     if (this.#options.identity.voteSeed === null && this.app.info().comet === undefined)
       return 'it does not vote: the chain runs on the embedded engine, and only its remote signer has the vote key';
-    return this.#parts.engine.fenceReason || this.lostHistoryReason;
+    return this.#components.engine.fenceReason || this.lostHistoryReason;
   }
 
   /** Whether its engine is a process that has not joined the others yet. */
   get isEngineStarting(): boolean {
-    return this.#parts.engine.isStarting;
+    return this.#components.engine.isStarting;
   }
 
   /** Why this node may have signed more than it knows of; empty if it knows. */
   get lostHistoryReason(): string {
-    const { haltState, fence } = this.#parts;
+    const { haltState, fence } = this.#components;
     return haltState.duplicateSigner || (fence?.reason ?? '');
   }
 
   /** Why this node signs nothing more until an operator acts; null if nothing is wrong. */
   get halted(): string | null {
-    return this.#parts.halted;
+    return this.#components.halted;
   }
 
   /** The problem of this node's clock, judged by the blocks of the others; empty if none is known. */
@@ -215,16 +215,16 @@ export class ConsensusHost {
   }
 
   get certificate(): Certificate | null {
-    return this.#parts.applier.lastCertificate;
+    return this.#components.applier.lastCertificate;
   }
 
   get round(): number {
-    return this.#parts.engine.round;
+    return this.#components.engine.round;
   }
 
   /** Resolves when the current height is decided here, immediately on an idle chain, and after `limitMs` at the latest. */
   settled(limitMs: number): Promise<void> {
-    if (this.#parts.engine.isIdle) return Promise.resolve();
+    if (this.#components.engine.isIdle) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
         clearTimeout(timer);
@@ -241,14 +241,14 @@ export class ConsensusHost {
    * What this node submits afterwards comes after all of them.
    */
   allowedAreRecorded(limitMs?: number): Promise<boolean> {
-    return this.#parts.receipts.settled(limitMs);
+    return this.#components.receipts.settled(limitMs);
   }
 
   /** Resolves when a transaction could be submitted, and after `limitMs` at the latest. */
-  async unobstructed(limitMs: number): Promise<void> {
+  async waitUntilReady(limitMs: number): Promise<void> {
     const untilMs = performance.now() + limitMs;
-    while (this.obstacle() !== null && this.halted === null && performance.now() < untilMs)
-      await sleep(obstacleCheckMs);
+    while (this.notReadyReason() !== null && this.halted === null && performance.now() < untilMs)
+      await sleep(readyCheckMs);
   }
 
   /**
@@ -262,7 +262,7 @@ export class ConsensusHost {
 
   /** Entries of each buffer in memory. The names are labels of a metric. None may grow without limit through messages of peers or over time. */
   buffers(): Readonly<Record<string, number>> {
-    const { engine, applier, mempool, gossip, submitter } = this.#parts;
+    const { engine, applier, mempool, gossip, submitter } = this.#components;
     return {
       ...engine.footprint,
       untold: applier.unreported,
@@ -270,22 +270,22 @@ export class ConsensusHost {
       gossip: gossip.size,
       pushes: gossip.waiting,
       waiters: submitter.waiting,
-      receipts: this.#parts.receipts.size,
+      receipts: this.#components.receipts.size,
     };
   }
 
   get proposer(): ValidatorId | null {
-    return this.#parts.engine.proposer;
+    return this.#components.engine.proposer;
   }
 
   /** Height that peers are at while this node catches up; null otherwise. */
   get catchingUpTo(): number | null {
-    return this.#parts.catchingUp.target;
+    return this.#components.catchingUp.target;
   }
 
   /** Progress of fetching a state. */
   get snapshot(): SnapshotProgress | null {
-    return this.#parts.catchingUp.snapshot;
+    return this.#components.catchingUp.snapshot;
   }
 
   get quorum(): { readonly needed: number; readonly connected: number } {
@@ -293,7 +293,7 @@ export class ConsensusHost {
   }
 
   /** Why a transaction that is submitted now cannot be decided; null if it can. */
-  obstacle(): ChainError | null {
+  notReadyReason(): ChainError | null {
     if (this.halted !== null) return new ChainError('NODE_NOT_READY', { reason: this.halted });
     const { needed, connected } = this.quorum;
     if (connected < needed) return new ChainError('NO_QUORUM', { connected, needed });

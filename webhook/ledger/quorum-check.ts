@@ -9,9 +9,9 @@ const waitMaxMs = 2_000;
 
 interface Deps {
   /** Null if this node may submit; otherwise the reason why it certainly cannot get a decision now. */
-  readonly obstacle: () => ChainError | null;
-  /** Resolves when there is no obstacle any more, or after this time. */
-  readonly unobstructed: (limitMs: number) => Promise<void>;
+  readonly notReadyReason: () => ChainError | null;
+  /** Resolves when the node is ready, or after this time. */
+  readonly waitUntilReady: (limitMs: number) => Promise<void>;
   readonly tickets?: Pick<TicketService, 'isReady' | 'spend'>;
   readonly outage?: (user: string) => Outage;
   readonly putBody: PutBody;
@@ -28,12 +28,12 @@ export class QuorumCheck {
 
   /** Undefined if the chain can decide. */
   async outcomeOf({ attestation, body, deadlineMs }: ReviewedChange): Promise<AdmissionOutcome | undefined> {
-    const { obstacle, unobstructed, tickets, outage, putBody, now } = this.#deps;
+    const { notReadyReason, waitUntilReady, tickets, outage, putBody, now } = this.#deps;
     // A node that was paused or just lost its peers reconnects within a second. If it refused the change at once, the node of the other hook would
     // wait for this one's attestation until its deadline. With a ticket, nobody waits for a quorum: a busy object would change meanwhile.
-    if (obstacle() !== null && tickets?.isReady(attestation.attributes.user) !== true)
-      await unobstructed(Math.min(waitMaxMs, (deadlineMs - now()) * waitShare));
-    const code = obstacle()?.code;
+    if (notReadyReason() !== null && tickets?.isReady(attestation.attributes.user) !== true)
+      await waitUntilReady(Math.min(waitMaxMs, (deadlineMs - now()) * waitShare));
+    const code = notReadyReason()?.code;
     if (code === undefined) return undefined;
     const keepBody = (): Promise<void> => putBody(attestation.bodyHash, body);
     const used = code === 'NO_QUORUM' ? await tickets?.spend(attestation, keepBody) : undefined;

@@ -74,7 +74,7 @@ interface Deps {
   readonly reader: Pick<LedgerReader, 'spoolHead' | 'spoolTotals'>;
   readonly submitter: Pick<Submitter, 'submit'>;
   /** Null if a transaction may get a decision now. */
-  readonly obstacle: () => ChainError | null;
+  readonly notReadyReason: () => ChainError | null;
   readonly now: () => number;
   readonly metrics: RecordMetrics;
   readonly warn: (message: string, details: object) => void;
@@ -237,7 +237,7 @@ export class RecordService implements RecordLedger {
         if (this.#deps.spool.count === 0) await this.#sleep(undefined);
         await this.#gather();
         if (this.#stopped || this.#deps.spool.count === 0) continue;
-        if (this.#deps.obstacle() !== null || !(await this.#commitBatch())) await this.#sleep(retryMs);
+        if (this.#deps.notReadyReason() !== null || !(await this.#commitBatch())) await this.#sleep(retryMs);
       } catch (error) {
         this.#deps.warn('the spool could not be anchored', { reason: (error as Error).message });
         await this.#sleep(retryMs);

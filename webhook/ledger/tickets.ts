@@ -43,7 +43,7 @@ interface Deps {
     names(prefix: string): readonly string[];
   };
   /** Null if a transaction may get a decision now. */
-  readonly obstacle: () => ChainError | null;
+  readonly notReadyReason: () => ChainError | null;
   readonly submit: (content: Used & { readonly kind: 'mutation' }) => Promise<SubmitOutcome>;
   readonly now: () => number;
   readonly warn: (message: string, details: object) => void;
@@ -77,9 +77,9 @@ export class TicketService {
 
   /** Tells a user which tickets this node has, or makes one ready for the next change. */
   answer(user: string, use: TicketUse | null): string {
-    const { org, now, obstacle } = this.#deps;
+    const { org, now, notReadyReason } = this.#deps;
     const reply = (word: TicketReply['word'], text: string): string => ticketReply({ org, timeMs: now(), word, text });
-    if (obstacle()?.code !== 'NO_QUORUM')
+    if (notReadyReason()?.code !== 'NO_QUORUM')
       return reply('refuses', 'the chain has a quorum; use kubectl chain breakglass open');
     if (use === null) return reply('has', this.unused(user).join(' '));
     const problem = this.#problem(user, use);
@@ -194,7 +194,7 @@ export class TicketService {
     if (this.#isRecording || this.#deps.now() < this.#retryMs) return;
     this.#isRecording = true;
     try {
-      for (const name of this.#kept) if (this.#deps.obstacle() === null) await this.#recordOne(name);
+      for (const name of this.#kept) if (this.#deps.notReadyReason() === null) await this.#recordOne(name);
     } catch (error) {
       this.#retryMs = this.#deps.now() + retryAfterMs;
       this.#deps.warn('the use of a ticket could not be recorded', { reason: (error as Error).message });

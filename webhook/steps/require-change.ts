@@ -1,26 +1,6 @@
-import { LAST_APPLIED_PATH } from '../../src/change/index.ts';
 import { unavailableAnswer } from '../messages.ts';
-import { recordChange } from '../record.ts';
 import type { Step } from './step.ts';
 
 /** Without the cluster key there is no commitment, so the chain can decide nothing. */
-export const attest: Step = ({ review: { change } }) =>
+export const requireChange: Step = ({ review: { change } }) =>
   change === undefined ? unavailableAnswer('WEBHOOK_NO_CLUSTER_KEY') : undefined;
-
-/**
- * Server-side apply repeats its request every few minutes: if nothing changes, nothing is recorded. A new last-applied-configuration alone goes to the
- * spool: a decision would ask for a vote on an empty diff, or make the rest of the object look admitted.
- */
-export const empty: Step = ({ review: { change }, deadlineMs }, { records }) => {
-  if (change?.empty !== true) return undefined;
-  if (change.dryRun || change.setsLastApplied !== true) return { outcome: 'empty' };
-  const attributes = { ...change.attestation.attributes, paths: [LAST_APPLIED_PATH] };
-  const recorded = recordChange(
-    { ...change, attestation: { ...change.attestation, attributes } },
-    [],
-    deadlineMs,
-    records,
-  );
-  // The spool puts its losses on the log.
-  return recorded.catch(() => ({ outcome: 'lost' }));
-};

@@ -15,7 +15,7 @@ import { clusterRecord } from '../../execution/active-config.ts';
  */
 const WAITING_PER_HOOK_MAX = 16;
 
-export interface Witness {
+export interface PendingAttestation {
   readonly hook: string;
   readonly org: OrgId;
   readonly tx: Hash;
@@ -26,7 +26,7 @@ export interface Witness {
 }
 
 interface PairDocument extends Expiring {
-  readonly waiting: readonly Witness[];
+  readonly waiting: readonly PendingAttestation[];
 }
 
 /**
@@ -37,9 +37,9 @@ export function pairWitness(
   x: Execution,
   cluster: ClusterRecord,
   attestation: ChangeAttestation,
-  witness: Witness,
+  witness: PendingAttestation,
   hasLimit: () => boolean,
-): readonly Witness[] | undefined {
+): readonly PendingAttestation[] | undefined {
   const others = cluster.hooks.filter((hook) => hook.name !== witness.hook);
   if (others.length === 0) return [];
   const key = pairKey(x.chain.changeHashes.pairHash(attestation));
@@ -63,25 +63,25 @@ export function pairWitness(
 }
 
 /** Witnesses of this change that wait in the log for those of other hooks. */
-export function waitingWitnesses(docs: DocumentReader, key: Hash, timeMs: number): readonly Witness[] {
+export function waitingWitnesses(docs: DocumentReader, key: Hash, timeMs: number): readonly PendingAttestation[] {
   return (docs.get<PairDocument>(pairKey(key))?.waiting ?? []).filter(
     ({ notAfterMs, untilHeight }) => untilHeight !== undefined || notAfterMs >= timeMs,
   );
 }
 
-function isGone(x: Execution, { notAfterMs, untilHeight }: Witness, hasLimit: () => boolean): boolean {
+function isGone(x: Execution, { notAfterMs, untilHeight }: PendingAttestation, hasLimit: () => boolean): boolean {
   if (untilHeight === undefined) return notAfterMs < x.timeMs;
   return untilHeight < x.height || (notAfterMs < x.timeMs && hasLimit());
 }
 
-function servesHook(cluster: ClusterRecord, { hook, org }: Witness): boolean {
+function servesHook(cluster: ClusterRecord, { hook, org }: PendingAttestation): boolean {
   return cluster.hooks.some((candidate) => candidate.name === hook && candidate.orgs.includes(org));
 }
 
-function putWaiting(x: Execution, key: string, waiting: readonly Witness[]): void {
+function putWaiting(x: Execution, key: string, waiting: readonly PendingAttestation[]): void {
   const untilHeight = Math.max(...waiting.map((w) => w.untilHeight ?? -1));
   if (waiting.length === 0) x.docs.delete(key);
-  // No time ends it.
+  // Expires by height only.
   else if (untilHeight >= 0)
     putUntilHeight(x, key, { untilMs: Number.MAX_SAFE_INTEGER, untilHeight, waiting } as PairDocument &
       ExpiringByHeight);

@@ -28,9 +28,9 @@ function hookOf(chain: TestChain, more: Partial<Deps> = {}, outcome?: SubmitOutc
     reader: chain.app,
     putBody: done,
     bodyOrgs: () => [],
-    obstacle: () => null,
+    notReadyReason: () => null,
     settled: done,
-    unobstructed: done,
+    waitUntilReady: done,
     isBehind: () => false,
     queuedMs: () => null,
     allowedAreRecorded: () => Promise.resolve(true),
@@ -120,7 +120,7 @@ describe('new refusals of one user', () => {
 });
 
 describe('without a quorum', () => {
-  const obstacle = () => new ChainError('NO_QUORUM', { connected: 2, needed: 3 });
+  const notReadyReason = () => new ChainError('NO_QUORUM', { connected: 2, needed: 3 });
   const deskOf = (isReady: boolean): NonNullable<Deps['tickets']> => ({
     answer: (user) => `tickets of ${user}`,
     isReady: () => isReady,
@@ -131,13 +131,13 @@ describe('without a quorum', () => {
     [false, 1],
     [true, 0],
   ])('a change waits for the peers unless a ticket is ready: %s', async (isReady, waits) => {
-    const unobstructed = vi.fn<Deps['unobstructed']>(() => Promise.resolve());
-    await hookOf(newChain(), { obstacle, unobstructed, tickets: deskOf(isReady) }).decide(governed);
-    expect(unobstructed).toHaveBeenCalledTimes(waits);
+    const waitUntilReady = vi.fn<Deps['waitUntilReady']>(() => Promise.resolve());
+    await hookOf(newChain(), { notReadyReason, waitUntilReady, tickets: deskOf(isReady) }).decide(governed);
+    expect(waitUntilReady).toHaveBeenCalledTimes(waits);
   });
 
   test('a user can ask the hook for tickets', () => {
-    expect(hookOf(newChain(), { obstacle, tickets: deskOf(false) }).ledger.ticketAnswer?.('ann', null)).toBe(
+    expect(hookOf(newChain(), { notReadyReason, tickets: deskOf(false) }).ledger.ticketAnswer?.('ann', null)).toBe(
       'tickets of ann',
     );
   });

@@ -52,8 +52,8 @@ function node(more: Partial<Deps> = {}) {
     },
     clusterKey: () => undefined,
     putBody: () => Promise.resolve(),
-    obstacle: () => null,
-    unobstructed: () => Promise.resolve(),
+    notReadyReason: () => null,
+    waitUntilReady: () => Promise.resolve(),
     isBehind: () => false,
     witnessed: ({ digest }: ChangeAttestation) => Promise.resolve(seen.witnessed.has(digest.diff)),
     queuedMs: () => null,
@@ -214,7 +214,7 @@ describe('a replayed review', () => {
   it('a request that was never submitted may be repeated', async () => {
     let isBlocked = true;
     const { seen, decide } = node({
-      obstacle: () => (isBlocked ? new ChainError('NO_QUORUM', { connected: 1, needed: 3 }) : null),
+      notReadyReason: () => (isBlocked ? new ChainError('NO_QUORUM', { connected: 1, needed: 3 }) : null),
     });
     expect((await decide(review('v2', 'u'))).kind).toBe('unavailable');
     isBlocked = false;
@@ -230,8 +230,8 @@ describe('a node that has just lost its peers', () => {
     let isBack = false;
     let waitedMs = 0;
     const { decide } = node({
-      obstacle: () => (isBack ? null : gone()),
-      unobstructed: (limitMs) => {
+      notReadyReason: () => (isBack ? null : gone()),
+      waitUntilReady: (limitMs) => {
         waitedMs = limitMs;
         isBack = true;
         return Promise.resolve();
@@ -239,7 +239,7 @@ describe('a node that has just lost its peers', () => {
     });
     expect((await decide(review('v2', 'u'))).kind).toBe('refused');
     expect(waitedMs).toBe(2_000);
-    const { decide: still } = node({ obstacle: gone });
+    const { decide: still } = node({ notReadyReason: gone });
     expect(await still(review('v2', 'u'))).toEqual({ kind: 'unavailable', code: 'NO_QUORUM' });
   });
 });

@@ -75,7 +75,7 @@ async function begin(bounds: SpoolBounds = SPOOL_BOUNDS_DEFAULT): Promise<Record
       spoolTotals: (of) => chain.app.spoolTotals(of),
     },
     submitter: { submit },
-    obstacle: () => (hasQuorum ? null : new ChainError('NO_QUORUM', { connected: 1, needed: 3 })),
+    notReadyReason: () => (hasQuorum ? null : new ChainError('NO_QUORUM', { connected: 1, needed: 3 })),
     now: () => Date.now(),
     metrics: { recorded: (outcome) => void outcomes.push(outcome), spool: () => undefined },
     warn: (message) => void warnings.push(message),

@@ -43,7 +43,7 @@ function node(org: string, disk = new Disk()) {
     reader: chain.app,
     appVersion: () => chain.app.info().appVersion,
     local: disk,
-    obstacle: () => (isLost ? lost : null),
+    notReadyReason: () => (isLost ? lost : null),
     submit: async (content) => {
       const tx = chain.sign({ ...content, node: org as ValidatorId });
       const check = chain.app.checkTx(tx, chain.nowMs);
