@@ -58,9 +58,9 @@ test('every page that code or a manifest names exists', () => {
   expect(missing).toEqual([]);
 });
 
-test('the README or the architecture links to every page of the manual', () => {
-  const linked = ['README.md', 'docs/internals/architecture.md'].flatMap((index) =>
+test('the index or the architecture links to every page of the manual', () => {
+  const linked = ['docs/README.md', 'docs/internals/architecture.md'].flatMap((index) =>
     found(read(index), /\]\(([^)#]+)/g).map((link) => join(dirname(index), link)),
   );
-  expect(pages.filter((page) => page.startsWith('docs/') && !linked.includes(page))).toEqual([]);
+  expect(pages.filter((page) => page.startsWith('docs/') && !linked.includes(page))).toEqual(['docs/README.md']);
 });
