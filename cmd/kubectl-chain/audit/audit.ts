@@ -2,7 +2,7 @@ import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import type { RecordQuery } from '../../../src/client/history.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { isFiltered, queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
-import { poller } from '../chain/poll.ts';
+import { poller } from '../chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../chain/session.ts';
 import { printList, printOne } from '../output/print.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../records/record-reference.ts';

@@ -1,7 +1,7 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../src/ledger/index.ts';
 import { periodOf } from '../audit/audit-filters.ts';
-import { poller } from '../chain/poll.ts';
+import { poller } from '../chain/tolerant-reader.ts';
 import { followCommittee, withSession, type Session } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { Decisions } from '../report/decisions.ts';

@@ -8,7 +8,7 @@ import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { nodeStatuses } from '../chain/committee-nodes.ts';
 import { acceptedFile, nodeDescriptors } from '../chain/node-descriptors.ts';
-import { isUnavailable } from '../chain/poll.ts';
+import { isUnavailable } from '../chain/tolerant-reader.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import type { GlobalOptions } from '../output/options.ts';

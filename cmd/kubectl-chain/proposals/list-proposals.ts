@@ -1,6 +1,6 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { identityOf, type Identity } from '../chain/identity.ts';
-import { poller } from '../chain/poll.ts';
+import { poller } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { isTable, printList, printOne } from '../output/print.ts';

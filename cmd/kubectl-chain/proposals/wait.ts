@@ -1,7 +1,7 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import { poller } from '../chain/poll.ts';
+import { poller } from '../chain/tolerant-reader.ts';
 import { durationOption, withSession } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';

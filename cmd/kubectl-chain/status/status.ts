@@ -1,5 +1,5 @@
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
-import { isUnavailable } from '../chain/poll.ts';
+import { isUnavailable } from '../chain/tolerant-reader.ts';
 import { isSameAddress } from '../chain/published-nodes.ts';
 import { durationOption, openSession, type Session } from '../chain/session.ts';
 import { emergencyLines, ticketLines } from '../emergency/emergencies.ts';

@@ -1,7 +1,7 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { mapConcurrently } from '../../chain/concurrency.ts';
-import { poller } from '../../chain/poll.ts';
+import { poller } from '../../chain/tolerant-reader.ts';
 import type { Session } from '../../chain/session.ts';
 import { describeProposal, type ProposalJson } from '../../proposals/proposal-json.ts';
 import { loadProposal } from '../../proposals/proposal.ts';
