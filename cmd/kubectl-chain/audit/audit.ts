@@ -2,7 +2,7 @@ import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import type { RecordQuery } from '../../../src/client/history.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { isFiltered, queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
-import { poller } from '../chain/tolerant-reader.ts';
+import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../chain/session.ts';
 import { printList, printOne } from '../output/print.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../records/record-reference.ts';
@@ -14,6 +14,7 @@ import {
   referenceText,
   type RecordJson,
 } from '../records/record.ts';
+import { poll } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { mergeUndecided, undecidedNote } from './undecided-lines.ts';
@@ -22,7 +23,7 @@ const limitDefault = 50;
 const limitMax = 100_000;
 /** Records that are requested at once while searching for lines. */
 const pageMax = 500;
-const followEveryMs = 2_000;
+const FOLLOW_EVERY_MS = 2_000;
 export async function audit(terminal: Terminal, words: readonly string[], options: AuditOptions): Promise<void> {
   await withReadSession(terminal, options, async (session, isFresh) => {
     const [first = ''] = words;
@@ -193,11 +194,11 @@ async function show(session: Session, found: SearchResult, options: AuditOptions
 /** Prints records that are newer than the shown ones, until it is interrupted. */
 async function follow(session: Session, query: Query, found: SearchResult, options: AuditOptions): Promise<never> {
   let { newest } = found;
-  const poll = poller(session);
-  for (;;) {
-    await session.terminal.sleep(followEveryMs);
-    const next = await poll(() => find(session, query, pageMax, options));
-    if (next === undefined) continue;
+  const tryRead = tolerantReader(session);
+  await session.terminal.sleep(FOLLOW_EVERY_MS);
+  return poll<never>(session.terminal, FOLLOW_EVERY_MS, async () => {
+    const next = await tryRead(() => find(session, query, pageMax, options));
+    if (next === undefined) return;
     const fresh = next.lines.filter(({ index }) => index > newest);
     if (fresh.length > 0) await printList(session.terminal, { ...options, isContinued: true }, recordView, fresh);
     if (next.hasMore && fresh.length === pageMax)
@@ -205,7 +206,7 @@ async function follow(session: Session, query: Query, found: SearchResult, optio
         `warning: records between ${newest} and ${fresh.at(-1)?.index} came too fast, and are not shown\n`,
       );
     newest = Math.max(newest, next.newest);
-  }
+  });
 }
 
 function limitOf({ limit }: AuditOptions): number {

@@ -2,18 +2,18 @@ import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { Session } from './session.ts';
 import { printable } from '../terminal/printable.ts';
 
-const confirmEveryMs = 60_000;
+const CONFIRM_EVERY_MS = 60_000;
 
 /**
  * Reading for a command that runs for hours. If no node answers, it says so once, and returns undefined: the command reads again later. A node that
  * halted still returns its last state, so a quorum confirms the newest state from time to time; older answers are then refused.
  */
-export function poller({ terminal, reader }: Session): <T>(read: () => Promise<T>) => Promise<T | undefined> {
+export function tolerantReader({ terminal, reader }: Session): <T>(read: () => Promise<T>) => Promise<T | undefined> {
   let confirmedMs = terminal.nowMs();
   let isDown = false;
   return async (read) => {
     try {
-      if (terminal.nowMs() - confirmedMs >= confirmEveryMs) {
+      if (terminal.nowMs() - confirmedMs >= CONFIRM_EVERY_MS) {
         confirmedMs = terminal.nowMs();
         await reader.freshness();
       }

@@ -17,6 +17,7 @@ import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposa
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { fetchBody } from '../records/bodies.ts';
 import { confirm } from '../terminal/confirm.ts';
+import { pollUntil } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -156,12 +157,8 @@ async function checkCreatable(kube: KubeApi, change: ProposedChange, body: Verif
 
 /** Throws CLI_APPLY. */
 async function untilDeleted(terminal: Terminal, kube: KubeApi, change: ProposedChange, id: number): Promise<void> {
-  const untilMs = terminal.nowMs() + DELETION_WAIT_MS;
-  while (!(await isStored(kube, change))) {
-    if (terminal.nowMs() > untilMs)
-      throw refused(change, `it is still terminating; to create it when it is gone: kubectl chain apply ${id}`);
-    await terminal.sleep(POLL_MS);
-  }
+  if (!(await pollUntil(terminal, DELETION_WAIT_MS, () => isStored(kube, change), POLL_MS)))
+    throw refused(change, `it is still terminating; to create it when it is gone: kubectl chain apply ${id}`);
 }
 
 /** Sends one request by kubectl, with the user's own credentials. Throws CLI_APPLY, CLI_KUBECTL. */

@@ -1,12 +1,13 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { CertifiedHead } from '../../../src/ledger/index.ts';
 import { periodOf } from '../audit/audit-filters.ts';
-import { poller } from '../chain/tolerant-reader.ts';
+import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { followCommittee, withSession, type Session } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { Decisions } from '../report/decisions.ts';
 import { RETRY_MS } from '../report/object-history.ts';
 import { NodeSource } from '../report/source/node-source.ts';
+import { poll } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { FeedFolder, lockFolder } from './feed-folder.ts';
@@ -20,11 +21,11 @@ export interface FeedOptions extends GlobalOptions {
   readonly follow?: boolean;
 }
 
-const followEveryMs = 1_000;
+const FOLLOW_EVERY_MS = 1_000;
 /** Lines for one sync of the disk. */
-const batchMax = 1_000;
+const BATCH_MAX = 1_000;
 /** A handover that is stuck must not stop the feed. */
-const dueWaitMaxMs = 60_000;
+const DUE_WAIT_MAX_MS = 60_000;
 
 interface Position {
   readonly source: NodeSource;
@@ -95,11 +96,11 @@ async function stream(
     for await (const logged of at.source.blocks({ from: at.next, to: logSize })) {
       const { timeMs } = logged.block;
       // The outcome of a vote belongs to the block at which it was due.
-      if (timeMs >= dueMs && head.header.timeMs - dueMs < dueWaitMaxMs) break;
+      if (timeMs >= dueMs && head.header.timeMs - dueMs < DUE_WAIT_MAX_MS) break;
       const lines = await at.narrator.linesOf(logged);
       if (timeMs >= (sinceMs ?? 0))
         batch.push(...lines.filter((line) => cursor === undefined || isAfter(line, cursor)));
-      if (batch.length >= batchMax) await flush();
+      if (batch.length >= BATCH_MAX) await flush();
       at.next = logged.index + 1;
     }
     await flush();
@@ -109,11 +110,10 @@ async function stream(
   const { isFresh, reason } = await reader.freshness();
   if (!isFresh) terminal.stderr(`note: cannot confirm that this is the newest state: ${printable(reason)}\n`);
   if (follow !== true) return catchUp();
-  const poll = poller(session);
-  for (;;) {
-    await poll(catchUp);
-    await terminal.sleep(followEveryMs);
-  }
+  const tryRead = tolerantReader(session);
+  return poll<never>(terminal, FOLLOW_EVERY_MS, async () => {
+    await tryRead(catchUp);
+  });
 }
 
 /** A little before the first wanted line, so that a retry is known as one. */

@@ -19,12 +19,13 @@ import {
 } from '../node/objects/parts.ts';
 import { hookObjects } from '../node/objects/shared.ts';
 import { DEFAULT_VALUES } from '../node/values.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse, type NodeSecrets } from './exchange.ts';
 import { applyAll, namespaceManifest } from './pod-node.ts';
 
 const rbac = 'rbac.authorization.k8s.io';
-const tokenMaxMs = 60_000;
+const TOKEN_MAX_MS = 60_000;
 
 export interface ClusterSide {
   readonly namespace: string;
@@ -80,17 +81,16 @@ export async function hostAccess(
   const shown = await kube.run(['config', 'view', '--minify', '--flatten', '--output=jsonpath={.clusters[0].cluster}']);
   const cluster = JSON.parse(Buffer.from(shown).toString('utf8')) as JsonObject;
   const caData = textAt(cluster, 'certificate-authority-data');
-  const untilMs = terminal.nowMs() + tokenMaxMs;
-  for (;;) {
+  return poll(terminal, 250, async ({ elapsedMs }) => {
     const token = await secretValue(kube, namespace, tokenName(org), 'token');
     if (token !== '') return { token, server, caData, tlsServerName: textAt(cluster, 'tls-server-name') };
-    if (terminal.nowMs() > untilMs)
+    if (elapsedMs() > TOKEN_MAX_MS)
       refuse(
         `the cluster has not put a token into the Secret ${namespace}/${tokenName(org)}`,
         'Check that kube-controller-manager runs, and run this command again.',
       );
-    await terminal.sleep(250);
-  }
+    return undefined;
+  });
 }
 
 /** Failovers that exist keep their port, because firewalls are open for it. */

@@ -26,6 +26,7 @@ import { confirmedSettings, type GateSettings } from '../installed-gate/settings
 import { hookHost } from '../node/objects/parts.ts';
 import { refuse, type Invitation } from './exchange.ts';
 import { acceptedInvitation } from './invite.ts';
+import { poll } from '../terminal/poll.ts';
 
 const { sha256 } = nativeBackend;
 const CATCH_UP_MAX_MS = 180_000;
@@ -111,13 +112,15 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
 /** An admitted node becomes a validator by itself, soon after its start. */
 async function untilCaughtUp({ terminal, reader }: Session, orgs: readonly string[]): Promise<void> {
   let reported = '';
-  for (const untilMs = terminal.nowMs() + CATCH_UP_MAX_MS; terminal.nowMs() < untilMs; await terminal.sleep(1_000)) {
+  await poll(terminal, 1_000, async ({ elapsedMs }) => {
+    if (elapsedMs() >= CATCH_UP_MAX_MS) return false;
     const joiners = documentOf<string[]>((await reader.state([JOINERS_KEY])).values, JOINERS_KEY) ?? [];
     const behind = orgs.filter((org) => joiners.includes(org)).join(', ');
-    if (behind === '') return;
+    if (behind === '') return true;
     if (behind !== reported) terminal.stderr(`waiting for ${behind} to catch up\n`);
     reported = behind;
-  }
+    return undefined;
+  });
 }
 
 /** Neither the store nor observers of earlier releases know concealed addresses. Returns the version of the rules. */

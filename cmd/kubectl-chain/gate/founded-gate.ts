@@ -13,6 +13,7 @@ import { withSession, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { readIfExists, writePrivately } from '../terminal/home.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export interface FoundedGate {
@@ -25,7 +26,7 @@ export interface FoundedGate {
   readonly orgs?: readonly string[];
 }
 
-const nodesMaxMs = 180_000;
+const NODES_MAX_MS = 180_000;
 
 const gateFile = (home: string, genesisHash: string): string => join(home, 'founding', `${genesisHash}.gate.json`);
 
@@ -80,21 +81,20 @@ export function rememberAuthorities({ home, chain }: Session, webhookCa: string)
 
 /** A gate without its nodes would refuse every change. Throws CLI_FOUNDING. */
 export async function untilServed(terminal: Terminal, options: GlobalOptions, gate: FoundedGate): Promise<void> {
-  const untilMs = terminal.nowMs() + nodesMaxMs;
   let reported = '';
-  for (;;) {
+  await poll(terminal, 1_000, async ({ elapsedMs }) => {
     const missing =
       (await hooksWithoutPod(new KubeApi(terminal, options), gate)) || (await nodesNotReady(terminal, options));
-    if (missing === '') return;
-    if (terminal.nowMs() > untilMs)
+    if (missing === '') return true;
+    if (elapsedMs() > NODES_MAX_MS)
       throw new ChainError('CLI_FOUNDING', {
         problem: `the gate was not installed: no answer from ${missing}`,
         remedy: `Every organisation must run \`kubectl chain join\` and start its node. See \`kubectl chain status\` and \`kubectl get pods -n ${gate.namespace}\`, then run this command again.`,
       });
     if (missing !== reported) terminal.stderr(`waiting for ${missing}\n`);
     reported = missing;
-    await terminal.sleep(1_000);
-  }
+    return undefined;
+  });
 }
 
 async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate): Promise<string> {

@@ -17,6 +17,7 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { CONFIGURATIONS, entryOf, isGate, nameOf } from '../installed-gate/configurations.ts';
 import { deleting, refusalOf, write } from '../installed-gate/writes.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import type { InstallPlan } from './install-plan.ts';
 import { unreachableHook } from './unreachable-hook.ts';
@@ -156,12 +157,10 @@ class Probe {
     const [root, apiVersion] = kind === 'Lease' ? ['apis', 'coordination.k8s.io/v1'] : ['api', 'v1'];
     const path = `/${root}/${apiVersion}/namespaces/${this.#plan.probeNamespace}/${kind.toLowerCase()}s?dryRun=All`;
     const object = { apiVersion, kind, metadata: { name, labels: { [PROBE_LABEL]: label } } };
-    const untilMs = this.#terminal.nowMs() + timeoutMs;
-    for (;;) {
+    return poll(this.#terminal, POLL_MS, async ({ elapsedMs }) => {
       const answer = (await refusalOf(this.#post(path, object))) ?? '';
-      if (isFinal(answer) || this.#terminal.nowMs() >= untilMs) return answer;
-      await this.#terminal.sleep(POLL_MS);
-    }
+      return isFinal(answer) || elapsedMs() >= timeoutMs ? answer : undefined;
+    });
   }
 
   #post(path: string, object: object): Promise<unknown> {

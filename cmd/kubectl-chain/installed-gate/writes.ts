@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { utf8Decode } from '../../../src/codec/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export const FIELD_MANAGER = 'kubectl-chain';
@@ -59,12 +60,12 @@ export async function gateVerdict(kube: KubeApi, { args, stdin }: Write): Promis
 
 /** The API server still enforces a deleted or replaced policy or webhook for a moment, and has its name in the refusal. */
 export async function writeOnceLifted(terminal: Terminal, kube: KubeApi, name: string, what: Write): Promise<string> {
-  for (let attempt = 1; ; attempt += 1) {
+  return poll(terminal, RETRY_MS, async ({ attempt }) => {
     try {
       return await write(kube, what);
     } catch (error) {
       if (attempt === ATTEMPTS_MAX || !(error as Error).message.includes(name)) throw error;
-      await terminal.sleep(RETRY_MS);
+      return undefined;
     }
-  }
+  });
 }

@@ -5,10 +5,10 @@ import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../installed-gate/configurations.ts';
+import { pollUntil } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import { uninterrupted } from '../terminal/signals.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { pollUntil } from './rollout.ts';
 
 const CONDITION = 'node-repair';
 const PROPAGATION_TIMEOUT_MS = 30_000;

@@ -4,13 +4,14 @@ import { nodeConfigSchema } from '../../../src/config/config.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { Pod } from '../../../src/kube/objects.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { pollUntil } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { getObjects, isForbidden } from './installed.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
 import { refuse } from './refuse.ts';
-import { failureOf, lastWarning, pollUntil } from './rollout.ts';
+import { failureOf, lastWarning } from './rollout.ts';
 import type { NodeSpec } from './values.ts';
 
 const PROBE_RESOURCES = { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } };

@@ -2,6 +2,7 @@
 import type { Pod, StatefulSet } from '../../../src/kube/objects.ts';
 import type { ObjectMeta } from '../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { pollUntil } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { getObjects } from './installed.ts';
 import { refuse } from './refuse.ts';
@@ -9,22 +10,10 @@ import { refuse } from './refuse.ts';
 /** The cluster may have to create a machine and a volume, and pull the image. */
 export const START_TIMEOUT_MS = 300_000;
 const CONTROLLER_TIMEOUT_MS = 60_000;
-const POLL_INTERVAL_MS = 1_000;
 const REVISION_LABEL = 'controller-revision-hash';
 const FATAL_REASON = /Image|CrashLoopBackOff|ContainerError/;
 
 type Named = Pick<ObjectMeta, 'name' | 'namespace'>;
-
-/** False if the condition still does not hold after the timeout. */
-export async function pollUntil(
-  terminal: Terminal,
-  timeoutMs: number,
-  holds: () => Promise<boolean>,
-): Promise<boolean> {
-  for (const untilMs = terminal.nowMs() + timeoutMs; !(await holds()); await terminal.sleep(POLL_INTERVAL_MS))
-    if (terminal.nowMs() > untilMs) return false;
-  return true;
-}
 
 const isPodReady = (pod: Pod): boolean =>
   pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;

@@ -1,6 +1,6 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { identityOf, type Identity } from '../chain/identity.ts';
-import { poller } from '../chain/tolerant-reader.ts';
+import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
@@ -16,6 +16,7 @@ import {
   terminalStates,
   type LoadedProposal,
 } from './proposal.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export interface ProposalsOptions extends ListOptions, KeyOptions {
@@ -25,8 +26,8 @@ export interface ProposalsOptions extends ListOptions, KeyOptions {
   readonly limit?: string;
 }
 
-const limitDefault = 50;
-const watchEveryMs = 2_000;
+const LIMIT_DEFAULT = 50;
+const WATCH_EVERY_MS = 2_000;
 
 export async function proposals(
   terminal: Terminal,
@@ -81,16 +82,16 @@ async function find(
   const ids = isLive ? live.toReversed() : Array.from({ length: last }, (_, i) => last - i);
   const fitting: LoadedProposal[] = [];
   const unavailable: number[] = [];
-  for (let at = 0; at < ids.length && fitting.length <= limit; at += limitDefault) {
-    const asked = ids.slice(at, at + limitDefault);
+  for (let at = 0; at < ids.length && fitting.length <= limit; at += LIMIT_DEFAULT) {
+    const asked = ids.slice(at, at + LIMIT_DEFAULT);
     const loaded = await loadProposals(reader, asked, false);
     unavailable.push(...asked.filter((id) => !loaded.some(({ proposal }) => proposal.id === id)));
     fitting.push(...loaded.filter(fits));
   }
   const shown = fitting.slice(0, limit);
   const found: LoadedProposal[] = [];
-  for (let at = 0; at < shown.length; at += limitDefault) {
-    const page = shown.slice(at, at + limitDefault);
+  for (let at = 0; at < shown.length; at += LIMIT_DEFAULT) {
+    const page = shown.slice(at, at + LIMIT_DEFAULT);
     found.push(
       ...(inFull
         ? await loadProposals(
@@ -134,21 +135,20 @@ async function watch(
   load: () => Promise<readonly LoadedProposal[]>,
 ): Promise<never> {
   const shown = new Map<number, string>();
-  const poll = poller(session);
+  const tryRead = tolerantReader(session);
   let isFirst = true;
-  for (;;) {
-    const loaded = await poll(load);
+  return poll<never>(session.terminal, WATCH_EVERY_MS, async () => {
+    const loaded = await tryRead(load);
     const changed = (loaded ?? []).map(describeProposal).filter((item) => shown.get(item.id) !== JSON.stringify(item));
     for (const item of changed) shown.set(item.id, JSON.stringify(item));
     if (!isFirst && changed.length > 0)
       await printList(session.terminal, { ...options, isContinued: true }, proposalView, changed);
     if (loaded !== undefined) isFirst = false;
-    await session.terminal.sleep(watchEveryMs);
-  }
+  });
 }
 
 function limitOf(text: string | undefined): number {
-  if (text === undefined) return limitDefault;
+  if (text === undefined) return LIMIT_DEFAULT;
   if (!/^[1-9]\d{0,5}$/.test(text))
     throw new ChainError('CLI_USAGE', { problem: `--limit ${text}: must be a whole number above 0` });
   return Number(text);

@@ -1,12 +1,13 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
-import { poller } from '../chain/tolerant-reader.ts';
+import { tolerantReader } from '../chain/tolerant-reader.ts';
 import { durationOption, withSession } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { executionOf } from './proposal-json.ts';
 import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from './proposal.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export interface WaitOptions extends GlobalOptions {
@@ -15,8 +16,8 @@ export interface WaitOptions extends GlobalOptions {
   readonly output?: string;
 }
 
-const pollEveryMs = 500;
-const timeoutDefaultMs = 30_000;
+const POLL_EVERY_MS = 500;
+const TIMEOUT_DEFAULT_MS = 30_000;
 
 /** The progress of an approval that ended, for example `LAPSED` or `EXECUTED 2, LAPSED 1`; otherwise the state of the proposal. */
 function stateOf(proposal: Proposal): string {
@@ -44,28 +45,22 @@ export async function wait(terminal: Terminal, words: readonly string[], options
     throw new ChainError('CLI_USAGE', {
       problem: `--for=${options.for}: must be the state of a proposal, such as approved`,
     });
-  const timeoutMs = durationOption('--timeout', options.timeout, timeoutDefaultMs);
+  const timeoutMs = durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
   const deadline = terminal.nowMs() + timeoutMs;
   await withSession(terminal, options, async (session) => {
-    const poll = poller(session);
+    const tryRead = tolerantReader(session);
     let isAnswered = false;
     for (const id of ids) {
       const what = `proposal/${id}`;
-      for (;;) {
+      const reached = await poll(terminal, POLL_EVERY_MS, async () => {
         const read = (): Promise<LoadedProposal> => loadProposal(session.reader, id, false);
         // Silence is an error only at the beginning, when the address may be wrong, and at the end.
-        const found = await (isAnswered && terminal.nowMs() < deadline ? poll(read) : read());
-        if (found === undefined) {
-          await terminal.sleep(pollEveryMs);
-          continue;
-        }
+        const found = await (isAnswered && terminal.nowMs() < deadline ? tryRead(read) : read());
+        if (found === undefined) return undefined;
         isAnswered = true;
         const { proposal } = found;
         const state = stateOf(proposal);
-        if (hasReached(wanted, proposal)) {
-          await printOutcome(terminal, options, what, 'condition met', { state });
-          break;
-        }
+        if (hasReached(wanted, proposal)) return state;
         if (!isLive(proposal)) throw new ChainError('CLI_WAIT_ENDED', { what, state, wanted });
         if (terminal.nowMs() >= deadline)
           throw new ChainError('CLI_WAIT_TIMEOUT', {
@@ -73,8 +68,9 @@ export async function wait(terminal: Terminal, words: readonly string[], options
             state: `it is ${state}`,
             seconds: Math.round(timeoutMs / 1_000),
           });
-        await terminal.sleep(pollEveryMs);
-      }
+        return undefined;
+      });
+      await printOutcome(terminal, options, what, 'condition met', { state: reached });
     }
   });
 }

@@ -16,6 +16,7 @@ import { replicaView } from './store-health.ts';
 import { votingView } from './voting-times.ts';
 import { installedGate, STORE_WAY_OUT, wayOut } from './way-out.ts';
 import { exitCode } from '../terminal/exit-code.ts';
+import { poll } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -24,9 +25,9 @@ export interface StatusOptions extends ListOptions {
   readonly timeout?: string;
 }
 
-const pollEveryMs = 500;
-const watchEveryMs = 2_000;
-const timeoutDefaultMs = 60_000;
+const POLL_EVERY_MS = 500;
+const WATCH_EVERY_MS = 2_000;
+const TIMEOUT_DEFAULT_MS = 60_000;
 
 const view: View<StatusJson> = {
   kind: 'Status',
@@ -54,8 +55,8 @@ const engineColumn: Column<StatusJson> = { header: 'ENGINE', cell: ({ engine }) 
 export async function status(terminal: Terminal, options: StatusOptions): Promise<number> {
   if (options.waitFor !== undefined && options.waitFor !== 'healthy')
     throw new ChainError('CLI_USAGE', { problem: `--wait-for=${options.waitFor}: must be healthy` });
-  const deadline = terminal.nowMs() + durationOption('--timeout', options.timeout, timeoutDefaultMs);
-  for (;;) {
+  const deadline = terminal.nowMs() + durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
+  const check = async () => {
     // A new session each time: a node that lied or was unreachable before may have recovered.
     const session = await openSession(terminal, options);
     const checked = await checkHealth(session, terminal.nowMs())
@@ -70,11 +71,11 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       })
       .finally(() => session.reader.close());
     const isEarly = options.waitFor !== undefined && terminal.nowMs() < deadline;
-    if (checked === undefined || (isEarly && (!checked.found.healthy || checked.isSettling))) {
-      await terminal.sleep(pollEveryMs);
-      continue;
-    }
-    const { found } = checked;
+    if (checked === undefined || (isEarly && (!checked.found.healthy || checked.isSettling))) return undefined;
+    return { session, found: checked.found };
+  };
+  return poll(terminal, WATCH_EVERY_MS, async () => {
+    const { session, found } = await poll(terminal, POLL_EVERY_MS, check);
     await show(terminal, options, found);
     if (isTable(options) && found.health === 'unavailable')
       terminal.stderr(found.store === undefined ? wayOut(await installedGate(session)) : STORE_WAY_OUT);
@@ -82,11 +83,11 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',
         state: found.alarms[0] ?? found.reasons[0] ?? found.health,
-        seconds: Math.round(durationOption('--timeout', options.timeout, timeoutDefaultMs) / 1_000),
+        seconds: Math.round(durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS) / 1_000),
       });
     if (options.watch !== true) return found.health === 'unavailable' ? exitCode.noQuorum : exitCode.ok;
-    await terminal.sleep(watchEveryMs);
-  }
+    return undefined;
+  });
 }
 
 function missingLine({ missing, validators, quorum }: StatusJson): string {

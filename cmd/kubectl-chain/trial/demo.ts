@@ -2,12 +2,13 @@ import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { audit } from '../audit/audit.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import type { GlobalOptions } from '../output/options.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { keyName, organisations, ownOrganisation, type Trial } from './layout.ts';
 import { vote } from '../votes/vote.ts';
 
-const decidesWithinMs = 60_000;
-const againMs = 1_000;
+const DECIDES_WITHIN_MS = 60_000;
+const AGAIN_MS = 1_000;
 
 /** Shows a change that needs two votes, with each command as a user would type it. */
 export async function runDemo(
@@ -53,15 +54,14 @@ async function kubectlOutput(
   args: readonly string[],
   expected: (refusal: string) => boolean = () => false,
 ): Promise<string> {
-  const untilMs = terminal.nowMs() + decidesWithinMs;
-  for (;;) {
+  return poll(terminal, AGAIN_MS, async ({ elapsedMs }) => {
     try {
       return Buffer.from(await kube.run(args)).toString('utf8');
     } catch (error) {
       if (!isChainError(error, 'CLI_KUBECTL')) throw error;
       if (expected(error.payload.reason)) return error.payload.reason;
-      if (terminal.nowMs() > untilMs) throw error;
-      await terminal.sleep(againMs);
+      if (elapsedMs() > DECIDES_WITHIN_MS) throw error;
+      return undefined;
     }
-  }
+  });
 }

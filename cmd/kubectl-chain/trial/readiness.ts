@@ -3,16 +3,17 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import { version } from '../../../src/version.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { organisations, type Trial } from './layout.ts';
 
-const pollEveryMs = 1_000;
-const startMaxMs = 240_000;
+const POLL_EVERY_MS = 1_000;
+const START_MAX_MS = 240_000;
 /** The cluster may have to create a volume or a node first. */
-const unscheduledMaxMs = 60_000;
+const UNSCHEDULED_MAX_MS = 60_000;
 
-const imageReasons = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'];
-const brokenReasons = ['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError', 'CrashLoopBackOff'];
+const IMAGE_REASONS = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'];
+const BROKEN_REASONS = ['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError', 'CrashLoopBackOff'];
 
 interface PodStatus {
   readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
@@ -23,39 +24,38 @@ interface PodStatus {
 
 /** Returns when every node answers. Throws CLI_TRIAL with the reason of Kubernetes if a pod does not start. */
 export async function untilNodesReady(terminal: Terminal, kube: KubeApi, trial: Trial, image: string): Promise<void> {
-  const startedMs = terminal.nowMs();
   let reported = -1;
-  for (;;) {
+  await poll(terminal, POLL_EVERY_MS, async ({ elapsedMs }) => {
     const pods = await itemsOf(kube, `/api/v1/namespaces/${trial.namespace}/pods`);
     const ready = pods.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True').length;
-    if (ready === organisations.length) return;
+    if (ready === organisations.length) return true;
     if (ready !== reported) terminal.stderr(`  ${ready} of ${organisations.length} nodes are ready\n`);
     reported = ready;
-    const waitedMs = terminal.nowMs() - startedMs;
+    const waitedMs = elapsedMs();
     for (const pod of pods) await refuseBroken(kube, pod, image, waitedMs);
-    if (waitedMs > startMaxMs || (pods.length === 0 && waitedMs > unscheduledMaxMs))
+    if (waitedMs > START_MAX_MS || (pods.length === 0 && waitedMs > UNSCHEDULED_MAX_MS))
       throw new ChainError('CLI_TRIAL', {
         problem: `${ready} of ${organisations.length} nodes are ready after ${Math.round(waitedMs / 1000)} s`,
         remedy: (await warningsIn(kube, trial)) || 'Kubernetes reports no reason; the machine may be too slow.',
       });
-    await terminal.sleep(pollEveryMs);
-  }
+    return undefined;
+  });
 }
 
 async function refuseBroken(kube: KubeApi, pod: JsonObject, image: string, waitedMs: number): Promise<void> {
   const name = `pod ${textAt(pod, 'metadata', 'name')}`;
   const { containerStatuses = [] } = (pod['status'] ?? {}) as PodStatus;
   for (const { reason = '', message = '' } of containerStatuses.map(({ state }) => state?.waiting ?? {})) {
-    if (imageReasons.includes(reason))
+    if (IMAGE_REASONS.includes(reason))
       throw new ChainError('CLI_TRIAL', { problem: `${name}: ${reason}: ${message}`, remedy: imageHelp(image) });
-    if (brokenReasons.includes(reason))
+    if (BROKEN_REASONS.includes(reason))
       throw new ChainError('CLI_TRIAL', {
         problem: `${name} does not start: ${reason}: ${(await containerLog(kube, pod)) || message}`,
         remedy: `The image ${image} must have the same release as this plugin, ${version}.`,
       });
   }
   const scheduled = conditionOf(pod, 'PodScheduled');
-  if (scheduled?.status === 'False' && waitedMs > unscheduledMaxMs)
+  if (scheduled?.status === 'False' && waitedMs > UNSCHEDULED_MAX_MS)
     throw new ChainError('CLI_TRIAL', {
       problem: `Kubernetes cannot schedule ${name}: ${scheduled.message ?? ''}`,
       remedy: `The trial needs four volumes of 1 GiB: see \`kubectl get storageclass,persistentvolume\`, and choose another class with --storage-class.`,

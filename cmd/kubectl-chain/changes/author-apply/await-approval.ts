@@ -1,11 +1,12 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { mapConcurrently } from '../../chain/concurrency.ts';
-import { poller } from '../../chain/tolerant-reader.ts';
+import { tolerantReader } from '../../chain/tolerant-reader.ts';
 import type { Session } from '../../chain/session.ts';
 import { describeProposal, type ProposalJson } from '../../proposals/proposal-json.ts';
 import { loadProposal } from '../../proposals/proposal.ts';
 import { endedError } from '../../proposals/rejections.ts';
+import { poll } from '../../terminal/poll.ts';
 import { printable } from '../../terminal/printable.ts';
 
 const POLL_MS = 1_000;
@@ -17,15 +18,14 @@ export async function awaitApproval(
   timeoutMs: number,
 ): Promise<readonly Proposal[]> {
   const { terminal, reader } = session;
-  const poll = poller(session);
-  const untilMs = terminal.nowMs() + timeoutMs;
+  const tryRead = tolerantReader(session);
   let before: readonly Proposal[] = [];
   let shown: readonly string[] = [];
-  for (; ; await terminal.sleep(POLL_MS)) {
-    const isLast = terminal.nowMs() >= untilMs;
+  return poll(terminal, POLL_MS, async ({ elapsedMs }) => {
+    const isLast = elapsedMs() >= timeoutMs;
     const read = () => mapConcurrently(ids, 1, (id) => loadProposal(reader, id, false));
-    const loaded = await (isLast ? read() : poll(read));
-    if (loaded === undefined) continue;
+    const loaded = await (isLast ? read() : tryRead(read));
+    if (loaded === undefined) return undefined;
     const described = loaded.map(describeProposal);
     const lines = described.flatMap(linesOf);
     for (const line of lines) if (!shown.includes(line)) terminal.stderr(`${printable(line)}\n`);
@@ -41,7 +41,8 @@ export async function awaitApproval(
         seconds: Math.round(timeoutMs / 1_000),
       });
     [before, shown] = [proposals, lines];
-  }
+    return undefined;
+  });
 }
 
 function checkAlive(proposal: Proposal, before: Proposal): void {

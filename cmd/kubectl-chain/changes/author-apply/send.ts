@@ -8,6 +8,7 @@ import { KubeApi } from '../../cluster/kube-api.ts';
 import type { ClusterRequests, PredictedRequest } from '../../prediction/canonical.ts';
 import { isTerminating, optionsApproved } from '../../prediction/deletion.ts';
 import { confirm } from '../../terminal/confirm.ts';
+import { poll, pollUntil } from '../../terminal/poll.ts';
 import { printable } from '../../terminal/printable.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import { DELETION_WAIT_MS } from '../apply.ts';
@@ -46,7 +47,7 @@ export async function applyApproved(
     const left = (await target.predict()).filter((request) => !sent.has(keyOf(request)));
     return planSteps(target, identity, left, approved);
   };
-  for (let attempt = 1; ; attempt += 1) {
+  return poll(terminal, POLL_MS, async ({ attempt }) => {
     const steps = await whenFree(terminal, plan);
     // Without a proposal, the author has not been asked yet.
     if (attempt === 1 && approved.length === 0 && steps.length > 0) {
@@ -67,24 +68,24 @@ export async function applyApproved(
         terminal.stderr('note: the same command continues with what is not applied yet\n');
         throw error;
       }
-      await terminal.sleep(POLL_MS);
+      return undefined;
     }
-  }
+  });
 }
 
 const titleOf = ({ attributes }: Step): string => printable(changeTitle(attributes));
 
 /** Plans again until no earlier request holds an approval. Throws CLI_NOT_APPLIED. */
 async function whenFree(terminal: Terminal, plan: () => Promise<readonly Step[]>): Promise<readonly Step[]> {
-  for (let waitedMs = 0; ; waitedMs += HELD_POLL_MS) {
+  return poll(terminal, HELD_POLL_MS, async ({ attempt }) => {
     const steps = await plan();
     const held = steps.find(({ isHeld }) => isHeld);
     if (held === undefined) return steps;
     const reason = `an earlier request holds the approval of ${titleOf(held)}`;
-    if (waitedMs >= HELD_WAIT_MS) throw new ChainError('CLI_NOT_APPLIED', { reason });
-    if (waitedMs === 0) terminal.stderr(`note: ${reason}; waiting about 65 s for it\n`);
-    await terminal.sleep(HELD_POLL_MS);
-  }
+    if ((attempt - 1) * HELD_POLL_MS >= HELD_WAIT_MS) throw new ChainError('CLI_NOT_APPLIED', { reason });
+    if (attempt === 1) terminal.stderr(`note: ${reason}; waiting about 65 s for it\n`);
+    return undefined;
+  });
 }
 
 const isDefinition = ({ resource: { group, resource } }: PredictedRequest): boolean =>
@@ -109,12 +110,9 @@ async function send(terminal: Terminal, kube: KubeApi, step: Step): Promise<void
     return;
   }
   if (manifest === undefined) throw new Error(`${titleOf(step)} was predicted for another tool than kubectl`);
-  const untilMs = terminal.nowMs() + DELETION_WAIT_MS;
-  while (request.recreates !== undefined && isTerminating(await kube.get(path))) {
-    if (terminal.nowMs() > untilMs)
-      throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is still terminating` });
-    await terminal.sleep(POLL_MS);
-  }
+  const isGone = async (): Promise<boolean> => !isTerminating(await kube.get(path));
+  if (request.recreates !== undefined && !(await pollUntil(terminal, DELETION_WAIT_MS, isGone, POLL_MS)))
+    throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is still terminating` });
   const warnings = await kube.warnings([...manifest.command, '--filename=-'], canonicalText(manifest.object));
   terminal.stderr(warnings.map((line) => `${printable(line)}\n`).join(''));
   if (isDefinition(request))

@@ -1,10 +1,11 @@
 import type { Container, Pod } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../cluster/kube-api.ts';
+import { pollUntil } from '../../terminal/poll.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import { getObjects } from '../installed.ts';
 import { containerSettings, podSettings } from '../objects/parts.ts';
 import { refuse } from '../refuse.ts';
-import { failureOf, lastWarning, pollUntil, START_TIMEOUT_MS } from '../rollout.ts';
+import { failureOf, lastWarning, START_TIMEOUT_MS } from '../rollout.ts';
 import type { NodeSpec } from '../values.ts';
 
 /** Ends after a day, if an interrupted command leaves it behind. */

@@ -5,6 +5,7 @@ import { describeBackup } from '../../../../src/files/backup-archive.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../src/modules/gaps/types.ts';
 import { KubeApi } from '../../cluster/kube-api.ts';
 import { confirm } from '../../terminal/confirm.ts';
+import { pollUntil } from '../../terminal/poll.ts';
 import { printable } from '../../terminal/printable.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import { applyNode, write } from '../apply.ts';
@@ -13,7 +14,7 @@ import { findNode, getObjects, isForbidden, type InstalledNode } from '../instal
 import { selectorOf, type KubeObject } from '../objects/parts.ts';
 import { titleOf } from '../plan.ts';
 import { refuse } from '../refuse.ts';
-import { pollUntil, START_TIMEOUT_MS, untilReady } from '../rollout.ts';
+import { START_TIMEOUT_MS, untilReady } from '../rollout.ts';
 import { patchOf } from '../set.ts';
 import { patched, type NodeSpec } from '../values.ts';
 import { withHelperPod } from './helper-pod.ts';
