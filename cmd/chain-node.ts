@@ -21,7 +21,7 @@ function height(text: string): number {
 }
 
 function revision(text: string): number {
-  if (!/^[1-9]\d{0,14}$/.test(text)) throw new InvalidArgumentError('must be a revision of etcd');
+  if (!/^[1-9]\d{0,14}$/.test(text)) throw new InvalidArgumentError('must be an etcd revision');
   return Number(text);
 }
 
@@ -53,17 +53,14 @@ program
   .command('keygen')
   .description("generate the keys, certificates and descriptor of an organisation's node")
   .requiredOption('--org <name>', 'name of the organisation, an RFC 1123 label')
-  .requiredOption('--dir <folder>', 'folder to write to; existing keys are never overwritten')
-  .requiredOption('--peer-address <host:port>', 'address of this node for the other validators')
+  .requiredOption('--dir <directory>', 'directory to write to; existing keys are never overwritten')
+  .requiredOption('--peer-address <host:port>', 'peer address at which the other validators reach this node')
   .requiredOption('--api-url <url>', 'URL of the API for members')
   .option('--host <name...>', 'additional host names and IP addresses for the certificates', [])
   .option('--member <file...>', 'member descriptors that `kubectl chain keys generate` wrote', [])
   .option('--votes-required <n>', "number of members who must agree for the organisation's vote", count, 1)
   .option('--passphrase-file <file>', 'encrypt the keys with the first line of this file')
-  .option(
-    '--once',
-    'if the keys already exist, keep them, correct what the other options say, and print the descriptor',
-  )
+  .option('--once', 'if the keys already exist, keep them, apply the other options, and print the descriptor')
   .action(async (options: Record<string, never>) => {
     const [{ keygen }, { keygenOnce }, { readSecret }] = await Promise.all([
       import('../src/operate/keygen.ts'),
@@ -129,7 +126,7 @@ program
 
 program
   .command('failover')
-  .description('serve the address of a hook: forward each connection to a ready node of that hook')
+  .description('run the failover proxy of a webhook: forward each connection to a ready node')
   .option('--listen <host:port>', 'address that the API servers call', (text) => address(text, 0))
   .option(
     '--node <host:port...>',
@@ -165,7 +162,7 @@ program
   .command('broker')
   .description('run the service broker, through which applications notarise files and read history')
   .requiredOption('--config <file>', 'BrokerConfig file')
-  .option('--print-ca', 'print the certificate that its clients must trust, and exit')
+  .option('--print-ca', "print the CA certificate that the broker's clients must trust, and exit")
   .action(async (options: { config: string; printCa?: true }) => {
     const { brokerAuthority, runBroker } = await import('../src/broker/run.ts');
     if (options.printCa) process.stdout.write(await brokerAuthority(options.config));
@@ -174,9 +171,9 @@ program
 
 program
   .command('sentry')
-  .description('run a sentry: a CometBFT without keys of the chain, which stands in front of a validator')
+  .description('run a sentry: a CometBFT node without chain keys that shields a validator')
   .requiredOption('--config <file>', 'SentryConfig file')
-  .option('--print-id', 'print the id that its validator names in engine.sentries, and exit')
+  .option('--print-id', "print the sentry's node id for engine.sentries of its validator, and exit")
   .action(async (options: { config: string; printId?: true }) => {
     const { runSentry, sentryId } = await import('../src/sentry/run.ts');
     if (options.printId) console.log(sentryId(options.config));
@@ -187,7 +184,7 @@ program
   .command('export-vote-key')
   .description('write the vote key in the form that a remote signer for CometBFT, such as tmkms, imports')
   .requiredOption('--config <file>', 'NodeConfig file')
-  .requiredOption('--out <folder>', 'folder to write to; existing keys are never overwritten')
+  .requiredOption('--out <directory>', 'directory to write to; existing keys are never overwritten')
   .action(async (options: { config: string; out: string }) => {
     const { exportVoteKey } = await import('../src/operate/export-vote-key.ts');
     console.log(exportVoteKey(options.config, options.out));
@@ -205,9 +202,7 @@ program
 
 program
   .command('certificates')
-  .description(
-    'renew the certificate of the API or the webhook, or change its CA in three steps, while the node is running',
-  )
+  .description('renew the API or webhook certificate, or rotate its CA in three steps, without a restart')
   .addArgument(
     new Argument('<step>', 'what to do').choices([
       'renew',
@@ -216,7 +211,7 @@ program
       'retire-authority',
     ]),
   )
-  .requiredOption('--dir <folder>', 'folder that keygen wrote')
+  .requiredOption('--dir <directory>', 'directory that keygen wrote')
   .addOption(
     new Option('--purpose <purpose>', 'certificate to change').choices(['api', 'webhook']).makeOptionMandatory(),
   )
@@ -231,9 +226,9 @@ program
 
 program
   .command('fsck')
-  .description('check the data folder of a stopped node; exits with 1 if it finds a problem')
+  .description('check the data directory of a stopped node; exits with 1 if it finds a problem')
   .option('--config <file>', 'NodeConfig file')
-  .option('--data-dir <folder>', 'data folder; needs --genesis')
+  .option('--data-dir <directory>', 'data directory; needs --genesis')
   .option('--genesis <file>', 'genesis file')
   .option('-o, --output <format>', 'text or json', 'text')
   .action(async (options: { config?: string; dataDir?: string; genesis?: string; output: string }) => {
@@ -243,7 +238,7 @@ program
 
 program
   .command('repair')
-  .description('repair the damaged database of a stopped node; missing blocks come from its peers')
+  .description('repair the corrupt database of a stopped node; missing blocks come from its peers')
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('-o, --output <format>', 'text or json', 'text')
   .action(async (options: { config: string; output: string }) => {
@@ -256,9 +251,9 @@ program
   .description('back up a running or stopped node')
   .requiredOption('--config <file>', 'NodeConfig file')
   .option('--archive <file>', 'new tar.gz with the database, the configuration and the private keys; - for stdout')
-  .option('--include <folder...>', 'further folders whose files go into the archive; - for stdin')
+  .option('--include <directory...>', 'additional directories to include in the archive; - for stdin')
   .addOption(
-    new Option('--out <folder>', 'instead of an archive: new folder for the database, without keys').conflicts([
+    new Option('--out <directory>', 'instead of an archive: new directory for the database, without keys').conflicts([
       'archive',
       'include',
     ]),
@@ -273,10 +268,14 @@ program
   .command('restore')
   .description('restore a stopped node from a backup, or prepare it to start without its write-ahead log')
   .requiredOption('--config <file>', 'NodeConfig file')
-  .option('--from <backup>', 'archive or folder of `backup`; - for stdin (default: the data folder as it is)')
-  .option('--accept-data-loss <reason>', 'give up the blocks that no node has; the log shows the reason', lossReason)
+  .option('--from <backup>', 'archive or directory of `backup`; - for stdin (default: the data directory as it is)')
+  .option(
+    '--accept-data-loss <reason>',
+    'accept the loss of blocks that no node has; the reason is recorded in the log',
+    lossReason,
+  )
   .option('--through <height>', 'highest height at which the node may have signed (default: ask the peers)', height)
-  .option('--store-through <height>', 'the same for the store that takes the place of etcd', height)
+  .option('--store-through <height>', 'like --through, for the store (the etcd replacement)', height)
   .action(async (options: RestoreOptions) => {
     const { runRestore } = await import('../src/operate/backup/restore.ts');
     await runRestore(options);
@@ -284,7 +283,7 @@ program
 
 const store = program
   .command('store')
-  .description('use the chain in place of etcd: set it up, move a cluster in or out');
+  .description('manage the store (the etcd replacement): set it up, import or export a cluster');
 
 interface EtcdFlags {
   readonly etcd?: string;
@@ -295,8 +294,8 @@ interface EtcdFlags {
 
 const withEtcdFiles = (command: Command): Command =>
   command
-    .option('--etcd-cafile <file>', 'CA certificate of that etcd')
-    .option('--etcd-certfile <file>', 'client certificate for that etcd')
+    .option('--etcd-cafile <file>', 'CA certificate of the etcd server')
+    .option('--etcd-certfile <file>', 'client certificate for the etcd server')
     .option('--etcd-keyfile <file>', 'key of the client certificate');
 
 const etcdOf = (endpoint: string, flags: EtcdFlags) => ({
@@ -337,8 +336,8 @@ withEtcdFiles(
   store
     .command('import')
     .description('read the etcd of a stopped cluster into the file that the store starts from, and print its hash')
-    .requiredOption('--out <file>', 'new file; it contains all Secrets')
-    .requiredOption('--etcd <url>', 'etcd to read; it is not changed')
+    .requiredOption('--out <file>', 'output file, which must not exist; it contains all Secrets')
+    .requiredOption('--etcd <url>', 'etcd endpoint to read from; nothing is written to it')
     .option('--revision <n>', "revision of another organisation's import, to get the same hash", revision),
 ).action(async (options: EtcdFlags & { etcd: string; out: string; revision?: number }) => {
   const { importFromEtcd } = await import('../src/etcd/transfer/commands.ts');
@@ -355,7 +354,9 @@ withEtcdFiles(
     .description('copy the cluster from the running node, also without a quorum, into a file or an empty etcd')
     .option('--config <file>', 'NodeConfig file')
     .addOption(new Option('--from <file>', 'instead of the node: an earlier export').conflicts(['config', 'out']))
-    .addOption(new Option('--out <file>', 'new file; it contains all Secrets').conflicts('etcd'))
+    .addOption(
+      new Option('--out <file>', 'output file, which must not exist; it contains all Secrets').conflicts('etcd'),
+    )
     .option('--etcd <url>', 'instead of a file: an empty etcd whose revision is not below that of the store'),
 ).action(async (options: EtcdFlags & { config?: string; from?: string; out?: string }, command: Command) => {
   const [{ readNodeConfig }, { accessTo }, { exportToEtcd, exportToFile }] = await Promise.all([

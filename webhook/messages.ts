@@ -199,7 +199,7 @@ function outageLines({ missing, missingHooks, hasTicket }: Outage): readonly str
   if (!hasTicket) return [start];
   if (missingHooks.length === 0)
     return [start, 'With your ticket, you can make a change now: kubectl chain breakglass use'];
-  const needed = missingHooks.map(({ name, orgs }) => `hook ${name} (${orgs.join(' or ')})`);
+  const needed = missingHooks.map(({ name, orgs }) => `webhook ${name} (${orgs.join(' or ')})`);
   return [start, `Your ticket works only once a node of ${needed.join(' and of ')} runs.`];
 }
 

@@ -129,7 +129,7 @@ export function checkOptions(options: WebhookOptions): WebhookLimits {
     throw problem(`the secret path must have at least ${PATH_SECRET_CHARS_MIN} characters`);
   }
   if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(options.hookName))
-    throw problem('the hook name must be an RFC 1123 label');
+    throw problem('the webhook name must be an RFC 1123 label');
   for (const [name, value] of Object.entries(limits)) {
     if (!Number.isSafeInteger(value) || value <= 0) throw problem(`${name} must be a positive integer`);
   }

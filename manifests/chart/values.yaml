@@ -1,19 +1,19 @@
 # -- Your organisation, as in the genesis. Required.
 org: ''
 
-# Name of the node's objects. Default: that of the release. Set it for each node if a release has several, as subcharts. Never change it: the volume with the keys has this name.
+# Name of the node's objects. Default: the release name. Set it for each node if a release has several, as subcharts. Never change it: the volume with the keys has this name.
 fullnameOverride: ''
 
 image:
   repository: kubectl-chain
   tag: '' # default: the chart's version; with engine.cometbft, VERSION-cometbft
-  digest: '' # sha256:...; decides instead of the tag
+  digest: '' # sha256:...; overrides the tag
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # -- Descriptors of your organisation's members, by name: --set-file members.alice=alice.descriptor.json
 members: {}
-# Number of members who must agree for the organisation's vote, at first. Later: kubectl chain propose member --votes-required N.
+# Initial number of members who must agree for the organisation's vote. To change it: kubectl chain propose member --votes-required N.
 votesRequired: 1
 
 # -- The genesis that all organisations agreed on: --set-file genesis=genesis.json. The node waits for it.
@@ -27,19 +27,19 @@ joining: false
 cluster:
   # -- Name of this cluster in the genesis. Empty: the node protects no cluster.
   name: main
-  # -- Hook that your organisation serves in this cluster. Empty: none.
+  # -- Name of the admission webhook that your organisation serves in this cluster. Empty: none.
   hook: ''
-  # The node compares the cluster with the log, with its ServiceAccount.
+  # Detect drift and bypasses: the node compares the cluster with the log, using its ServiceAccount.
   observe: true
-  # Namespace for the test requests that check the hooks. Default: as the genesis says.
+  # Namespace for the canaries (dry-run requests that check the webhooks). Default: as the genesis says.
   canaries: ''
   # Set to true if admission plugins of the API server change Pods in other ways than upstream Kubernetes (OpenShift).
   podsRewritten: false
-  # Set to true if the node shall also apply approved releases. Its ServiceAccount then needs the rights for that.
+  # Set to true if the node should also apply approved releases. Its ServiceAccount then needs RBAC permissions for that.
   apply: false
 
 observe:
-  # Further clusters that the node only observes, as in docs/operate/running.md: [{name: depot, kubeconfig: /observe/depot}]
+  # Additional clusters that the node only observes, as in docs/operate/running.md: [{name: depot, kubeconfig: /observe/depot}]
   clusters: []
   # Secret with the files that these clusters name. Its keys are the names of the files in /observe.
   secret: ''
@@ -50,27 +50,27 @@ apiUrl: '' # https://chain.alpha.example:7001
 
 # Port for peers. The API has this + 1, metrics + 2, and CometBFT + 6.
 port: 7000
-# Port of the pod for the API server. 0: 10250, which managed control planes reach; an installed node keeps its port, and a genesis with rules before 8 gives 7003.
+# Container port of the admission webhook. 0: 10250, which managed control planes reach; an installed node keeps its port, and a genesis with rules before 8 gives 7003.
 webhookPort: 0
 
 engine:
-  # The node can run CometBFT, on port 7006, as in docs/optional/cometbft.md. It does so after the committee has voted for the move. An image that you name must have the program.
+  # The node can run CometBFT, on port 7006, as in docs/optional/cometbft.md. The node starts it after the committee has voted for the move. A custom image must include the cometbft binary.
   cometbft: false
-  # What the CometBFT of others dials. Default: the host of peerAddress, and port 7006.
+  # External P2P address of CometBFT. Default: the host of peerAddress, and port 7006.
   address: ''
-  # Sentries that others dial instead, as ID@host:port.
+  # Sentries that other validators dial instead, as ID@host:port.
   sentries: []
 
 service:
   type: ClusterIP # use LoadBalancer if other nodes run outside this cluster
   annotations: {}
-  # Also publish the webhook, on port + 3: for the failover of a hook that has nodes on hosts.
+  # Also publish the webhook, on port + 3: for the failover of a webhook that has nodes on hosts.
   webhook: false
 
 storage:
   size: 10Gi
-  storageClassName: '' # default: that of the cluster
-  # Folder on the volume for the data of the chain. If the node started with a wrong genesis, set another one, such as store-2, together with the right genesis.
+  storageClassName: '' # default: the cluster's default StorageClass
+  # Directory on the volume for the data of the chain. If the node started with a wrong genesis, set another one, such as store-2, together with the right genesis.
   folder: store
 
 # Scheduled backups, as in docs/operate/backup.md. They hold the node's private keys, and are not encrypted.
@@ -85,7 +85,7 @@ resources:
   limits: { memory: 1Gi }
 
 notify:
-  # Who is told of proposals and findings, as in docs/operate/notifications.md: [{urlFile: /notify/chat.url, format: text}]
+  # Receivers of notifications about proposals and findings, as in docs/operate/notifications.md: [{urlFile: /notify/chat.url, format: text}]
   receivers: []
   # Secret with the files that these receivers name. Its keys are the names of the files in /notify.
   secret: ''
@@ -96,13 +96,13 @@ broker:
   # Secret with broker.pem (the key of its member), passphrase and platform.password.
   secret: ''
   member: broker
-  # The descriptors of all nodes in one file, or the PEM of their authorities: --set-file broker.nodesCa=descriptors.json
+  # The descriptors of all nodes in one file, or their CA certificates in PEM: --set-file broker.nodesCa=descriptors.json
   nodesCa: ''
   # APIs of the nodes. Default: those of the genesis.
   endpoints: []
   # Address for applications. Default: its Service.
   url: ''
-  # Secret with tls.key, tls.crt and ca.crt, as cert-manager writes it. Default: the broker is its own authority.
+  # Secret with tls.key, tls.crt and ca.crt, as cert-manager writes it. Default: a self-signed CA.
   tlsSecret: ''
   service: { type: ClusterIP, annotations: {} }
   storageSize: 1Gi
@@ -111,11 +111,11 @@ broker:
     limits: { memory: 512Mi }
 
 logLevel: info
-# Environment of the node, as in a container. For a proxy: [{name: HTTPS_PROXY, value: 'http://proxy.example:3128'}, {name: NO_PROXY, value: $(KUBERNETES_SERVICE_HOST)}]
+# Environment variables of the node's container. For a proxy: [{name: HTTPS_PROXY, value: 'http://proxy.example:3128'}, {name: NO_PROXY, value: $(KUBERNETES_SERVICE_HOST)}]
 env: []
 # Merged into node.yaml, for fields of docs/operate/running.md that have no value here: {cluster: {nodeAgents: [kwok]}}
 config: {}
-# Further volumes of the node's pod, and their mounts in its container.
+# Additional volumes of the node's pod, and their mounts in its container.
 extraVolumes: []
 extraVolumeMounts: []
 
@@ -125,14 +125,14 @@ monitoring:
   # Create a ServiceMonitor for the Prometheus Operator.
   enabled: false
   labels: {}
-  # Create a PrometheusRule, and a ConfigMap for the sidecar of Grafana. Enable these in only one release per namespace.
+  # Create a PrometheusRule, and a ConfigMap for the Grafana sidecar. Enable these in only one release per namespace.
   alerts: false
   dashboard: false
 
-# Create the objects that all releases of this namespace share, if they do not exist: the Service and address of each hook, and one PodDisruptionBudget. Tools that render
+# Create the objects that all releases of this namespace share, if they do not exist: the Service and address of each webhook, and one PodDisruptionBudget. Tools that render
 # the chart without access to the cluster (Argo CD) would create new ones each time: for these, apply `helm template --show-only templates/shared.yaml` once and set this to false.
 shared: true
-# Number of nodes in this namespace; the budget keeps all but one available. 0: the installed ones, or those of the genesis with an address here if these are more.
+# Number of nodes in this namespace; the PodDisruptionBudget keeps all but one available. 0: the installed ones, or those of the genesis with an address here if these are more.
 # If you set it, use the same number in all releases.
 nodesInNamespace: 0
 
@@ -142,7 +142,7 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ''
-# true: the cluster assigns the ids of user and group, so the pod does not ask for 65532. auto: true on OpenShift (the cluster has security.openshift.io/v1).
+# true: the cluster assigns the UID and GID, so the pod does not ask for 65532. auto: true on OpenShift (the cluster has security.openshift.io/v1).
 assignedIds: auto
 podSecurityContext:
   runAsNonRoot: true

@@ -43,7 +43,7 @@ export function indexList(query: Query, name = 'indexes'): number[] {
   const items = (single(query, name) ?? '').split(',').filter((item) => item !== '');
   if (items.length === 0 || items.length > indexesMax) throw bad(name, `must name 1 to ${indexesMax}`);
   return items.map((item) => {
-    if (!/^\d{1,15}$/.test(item)) throw bad(name, `"${item.slice(0, 40)}" is no number`);
+    if (!/^\d{1,15}$/.test(item)) throw bad(name, `"${item.slice(0, 40)}" is not a number`);
     return Number(item);
   });
 }

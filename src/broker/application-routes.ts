@@ -33,7 +33,7 @@ const fileName = z
   .refine((name) => name !== '' && name.length <= NAME_CHARS_MAX, `must have 1 to ${NAME_CHARS_MAX} characters`)
   .refine(
     (name) => name.isWellFormed() && visibleText(name) === name && !/[/\\]/.test(name),
-    'must be a name without folders, control characters and invisible characters',
+    'must be a name without directories, control characters and invisible characters',
   );
 const filePath = z.object({ sha256: hash });
 const fileBody = z.strictObject({ name: fileName, size: positive });

@@ -21,6 +21,6 @@ export function readData<T>(file: string, schema: z.ZodType<T>): T | undefined {
   try {
     return schema.parse(JSON.parse(text));
   } catch {
-    throw new ChainError('BROKER_DATA', { file, problem: 'it is damaged, or of a later version of this program' });
+    throw new ChainError('BROKER_DATA', { file, problem: 'the file is corrupt, or was written by a later release' });
   }
 }

@@ -74,7 +74,10 @@ export class Grants {
     this.#documents = join(dataDir, 'documents');
     this.#state = readData(this.#file, stateSchema) ?? { v: 1, chain, instances: [], unrecorded: [] };
     if (this.#state.chain !== chain)
-      throw new ChainError('BROKER_DATA', { file: this.#file, problem: `it is of the chain ${this.#state.chain}` });
+      throw new ChainError('BROKER_DATA', {
+        file: this.#file,
+        problem: `the file belongs to the chain ${this.#state.chain}`,
+      });
     this.#secret = this.#secretIn(join(dataDir, 'secret.json'));
     makeFolder(this.#documents);
   }

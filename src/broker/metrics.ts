@@ -27,7 +27,7 @@ export function brokerMetrics(grants: Pick<Grants, 'instances' | 'bindings' | 'u
   gauge('broker_unrecorded', 'Grants and revocations that are not in the log yet', () => grants.unrecorded.length);
   gauge(
     'broker_next_expiry_timestamp_seconds',
-    'When the first instance loses its last valid password; +Inf if there is no binding',
+    'Unix time at which the first instance loses its last valid password; +Inf without service bindings',
     () =>
       Math.min(
         ...grants.instances
@@ -37,8 +37,8 @@ export function brokerMetrics(grants: Pick<Grants, 'instances' | 'bindings' | 'u
   );
   return {
     registry,
-    requests: counter('broker_requests_total', 'Answers of the broker', ['route', 'status']),
-    nodeFailures: counter('broker_node_failures_total', 'Attempts in which a node gave no proven answer', [
+    requests: counter('broker_requests_total', 'HTTP responses of the broker', ['route', 'status']),
+    nodeFailures: counter('broker_node_failures_total', 'Requests to nodes that returned no verifiable response', [
       'endpoint',
       'code',
     ]),

@@ -150,14 +150,14 @@ function decodeBody(bytes: Uint8Array): DecodedBody {
   }
   if (typeof options !== 'string') throw format('options are not text');
   if ((old !== null && !isObject(old)) || (changed !== null && !isObject(changed)))
-    throw format('old or new is no object');
+    throw format('old or new is not an object');
   if (
     (old !== null) !== (operation === 'UPDATE' || operation === 'DELETE') ||
     (changed !== null) !== (operation !== 'DELETE')
   ) {
     throw format('old or new does not fit the operation');
   }
-  if (unknown !== undefined && !isObject(unknown)) throw format('unknown is no object');
+  if (unknown !== undefined && !isObject(unknown)) throw format('unknown is not an object');
   return {
     whole: { v: 1, operation, options, old, new: changed, ...(unknown === undefined ? {} : { unknown }) },
     salts: Object.fromEntries(Object.keys(salts).map((part) => [part, salt(salts[part])])) as Salts,
@@ -180,7 +180,7 @@ function readJson(bytes: Uint8Array): unknown {
 
 function fields(json: unknown, names: readonly string[], what: string, optional: readonly string[] = []): JsonObject {
   const object = json as JsonObject;
-  if (!isObject(object)) throw format(`${what} is no object`);
+  if (!isObject(object)) throw format(`${what} is not an object`);
   const keys = Object.keys(object).filter((key) => !optional.includes(key));
   if (keys.length !== names.length || !names.every((name) => member(object, name) !== undefined)) {
     throw format(`${what} has other fields than ${names.join(', ')}`);

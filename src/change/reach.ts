@@ -17,13 +17,13 @@ export function isObservedOnly(group: string): boolean {
 
 const NOT_STORED = 'it is a question to the API server, and nothing is stored';
 const METRICS = 'it is computed from metrics when it is read, and nobody can write it';
-const MESSAGE = 'events are messages about changes, and the hooks leave them out';
+const MESSAGE = 'events are messages about changes, and the webhooks leave them out';
 /** By `group/resource`, or `group/*` for all of a group. */
 const NEVER: Readonly<Record<string, string>> = {
   '/componentstatuses': 'it is computed when it is read, and nobody can write it',
   '/events': MESSAGE,
   'events.k8s.io/*': MESSAGE,
-  'coordination.k8s.io/*': 'leases are heartbeats and leader election, and the hooks leave them out',
+  'coordination.k8s.io/*': 'leases are heartbeats and leader election, and the webhooks leave them out',
   'authentication.k8s.io/*': NOT_STORED,
   'authorization.k8s.io/*': NOT_STORED,
   'metrics.k8s.io/*': METRICS,

@@ -37,7 +37,7 @@ export function checkFeasible(
   const able = orgs.filter(canVote);
   const isElector = (org: OrgId): boolean => able.some((other) => other.name === org);
   for (const org of [...spec.require.requiredOrgs, ...spec.require.veto]) {
-    if (!isElector(org)) throw neverMet(name, `${org} is no organisation with enough members who vote`);
+    if (!isElector(org)) throw neverMet(name, `${org} is not an organisation with enough members who vote`);
   }
   const most = eligibleMax(spec, able);
   if (spec.require.approvals > most) {

@@ -22,6 +22,6 @@ export function setChangeProblem({ before, after, changed, live, max }: SetChang
   if (before >= CAPPED_FROM && !(3 * changed < before))
     return `it changes ${changed} of ${before} validators; less than a third may change at once`;
   if (!(3 * live > 2 * after))
-    return `of the ${after} validators after it only ${live} took part lately; more than two thirds must`;
+    return `of the ${after} validators after it only ${live} took part recently; more than two thirds must`;
   return undefined;
 }

@@ -67,7 +67,7 @@ export function storeHooksProblem({ name, hooks, failClosed }: ClusterRecord, va
     return `the store takes no write without a quorum, so cluster ${name} needs failClosed: all`;
   const needed = faultyMax(validators) + 1;
   if (hooks.length >= needed) return undefined;
-  return `with ${validators} organisations, the store needs ${needed} hooks, but cluster ${name} has ${hooks.length}`;
+  return `with ${validators} organisations, the store needs ${needed} webhooks, but cluster ${name} has ${hooks.length}`;
 }
 
 /** Earlier versions leave no choice. Throws LEDGER_GENESIS_RECEIPTS. */
@@ -222,7 +222,7 @@ function checkBindings({ bindings, clusters, orgs }: Genesis): void {
       ({ name, operators }) => name === binding.cluster && operators?.some(({ user }) => user === binding.user),
     );
     if (member !== null && isOperator) {
-      const reason = `${binding.user} is an operator of the cluster, and no person`;
+      const reason = `${binding.user} is an operator of the cluster, not a person`;
       throw new ChainError('LEDGER_GENESIS_OPERATOR', { path: `${path}/user`, reason });
     }
     // A cluster's name is a label, so the pair can be read in only one way.

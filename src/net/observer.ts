@@ -68,7 +68,7 @@ export class NetObserver {
   /** `who`: a validator or a remote address. */
   rejected(who: string, closing: Closing): void {
     this.#count(closing);
-    this.#logger?.debug({ who, ...closing }, 'connection ended before it was a peer');
+    this.#logger?.debug({ who, ...closing }, 'connection closed before the peer handshake completed');
     this.#metrics?.({ kind: 'rejected', code: closing.code, by: closing.by });
   }
 

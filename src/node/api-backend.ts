@@ -242,7 +242,7 @@ export class NodeApiBackend implements ApiBackend {
       case 'rejected':
         return { kind: 'rejected', code: outcome.code, message: outcome.message };
       case 'receipted':
-        throw new Error('only hooks take receipts as an answer');
+        throw new Error('only webhooks take receipts as an answer');
       case 'overloaded':
         throw new ChainError('MEMPOOL_FULL', { org: '', transactions: submitter.waiting });
     }

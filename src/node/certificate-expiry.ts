@@ -9,7 +9,7 @@ const checkIntervalMs = 60_000;
 
 interface Deps {
   readonly served: () => ServerFiles;
-  /** When the first CA certificate in the webhook configuration ends; undefined if this node does not see it. */
+  /** When the first CA certificate in the webhook configuration expires; undefined if this node does not see it. */
   readonly authoritiesEndMs: () => number | undefined;
   readonly metrics: Pick<NodeMetrics, 'certificateEnds'>;
   readonly now: () => number;
@@ -17,12 +17,12 @@ interface Deps {
 }
 
 const names = {
-  api: 'the certificate of its API',
-  webhook: 'the certificate of its webhook',
+  api: 'its API certificate',
+  webhook: 'its webhook certificate',
   'hook-ca': 'a CA certificate in the webhook configuration',
 } as const;
 
-/** Says in time that a certificate ends: in the metrics, the log and the status of the node. Without the hook's certificates, every change is refused. */
+/** Warns before a certificate expires: in the metrics, the log and the status of the node. Without the hook's certificates, every change is refused. */
 export class CertificateExpiry {
   readonly #deps: Deps;
   #lastWarnings = '';
@@ -55,7 +55,7 @@ export class CertificateExpiry {
     return this.ends().flatMap(([certificate, endMs]) => {
       const days = Math.ceil((endMs - this.#deps.now()) / dayMs);
       if (days > noticeDays) return [];
-      const when = days > 0 ? `ends in ${days} ${days === 1 ? 'day' : 'days'}` : 'has ended';
+      const when = days > 0 ? `expires in ${days} ${days === 1 ? 'day' : 'days'}` : 'has expired';
       return [
         `${names[certificate]} ${when} (${new Date(endMs).toISOString()}): replace it, see docs/operate/certificates.md`,
       ];

@@ -167,7 +167,7 @@ export class HookService {
     if (this.#webhook === undefined || name === undefined) return readiness.of();
     if (this.#hookOf(name) === null)
       return readiness.of(
-        `it no longer serves a hook of cluster ${name}: remove \`webhook\` from its configuration, and restart it`,
+        `it no longer serves a webhook of cluster ${name}: remove \`webhook\` from its configuration, and restart it`,
       );
     if (clusterKeys.get(name) !== undefined) return readiness.of();
     return readiness.of(`this node does not have the key of cluster ${name} yet`);

@@ -90,7 +90,7 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
   const what = {
     waiting: `waits for the vote of ${org} until ${deadline}`,
     lapsing: `is not decided, and its vote ends at ${deadline}`,
-    unused: `is approved but not applied, and lapses at ${deadline}`,
+    unused: `is approved but not applied, and expires at ${deadline}`,
   }[eventType ?? ''];
   const counts = reader.countsOf(proposal);
   const progress = counts.map((count) => count.progress);

@@ -74,8 +74,9 @@ export class Notifier {
     if (this.#stopped.signal.aborted) return;
     const { format } = this.#deps.receiver;
     if (problem !== undefined && problem !== this.#problem)
-      this.#deps.warn('cannot notify a receiver, and tries again', { format, reason: problem });
-    if (problem === undefined && this.#problem !== undefined) this.#deps.info('notifies a receiver again', { format });
+      this.#deps.warn('notification failed; retrying', { format, reason: problem });
+    if (problem === undefined && this.#problem !== undefined)
+      this.#deps.info('notifications to a receiver succeed again', { format });
     this.#problem = problem;
     this.#timer = setTimeout(() => void this.#run(), problem === undefined ? checkIntervalMs : this.#retryMs);
     this.#retryMs = problem === undefined ? retryAfterMs : Math.min(2 * this.#retryMs, retryAfterMaxMs);

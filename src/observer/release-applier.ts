@@ -123,7 +123,7 @@ export class ReleaseApplier {
     const body = verifyBody(bytes, change, sha256);
     const request = replayRequest(body, live);
     if (request === undefined)
-      throw new Error('it contains values that only its author knows, or the object has changed since');
+      throw new Error('the change contains values that only its author knows, or the object has changed since');
     const [method, to] = operation === 'CREATE' ? ['POST', pathOf(change.attributes, namespace, '')] : ['PUT', path];
     const annotated = withLastApplied(request, body, live);
     // A quota or another webhook may refuse it. After a dry run, the approval is still unused.

@@ -57,14 +57,12 @@ export async function rotateCertificates(dir: string, purpose: ServerPurpose, st
       }
       const { certificatePem } = next();
       replaceDurableFile(bundle, joinCaBundles(read(bundle), certificatePem), 0o644);
-      const again = isKept
-        ? `this authority is from an earlier run (for another one, delete ${file('-ca-next.crt')}); `
-        : '';
+      const again = isKept ? `this CA is from an earlier run (for another one, delete ${file('-ca-next.crt')}); ` : '';
       // Members replace the bundle of their nodes; the hooks' bundle has the certificates of all nodes, and is extended.
       const [pem, first] =
         purpose === 'api'
           ? [read(bundle), 'all members must trust these certificates']
-          : [certificatePem, 'install this certificate in the hooks'];
+          : [certificatePem, 'install this certificate in the caBundle of the webhooks'];
       return { pem, hint: `${again}${first} before you run switch-authority` };
     }
     case 'switch-authority': {
@@ -72,14 +70,14 @@ export async function rotateCertificates(dir: string, purpose: ServerPurpose, st
       await serve(file, authority, names);
       replaceDurableFile(file('-ca.key'), authority.privateKeyPem, 0o600);
       return {
-        hint: 'the node serves a certificate of the new authority within seconds; when all nodes do, run retire-authority',
+        hint: 'the node serves a certificate of the new CA within seconds; when all nodes do, run retire-authority',
       };
     }
     case 'retire-authority':
       // The bundle has the only copy of the old authority. While the node uses it, `renew` and the clients need it.
       if (!isNextUsed()) throw new ChainError('NODE_AUTHORITY_UNUSED', { file: file('-ca-next.crt') });
       replaceDurableFile(bundle, next().certificatePem, 0o644);
-      return { hint: `${bundle} no longer contains the old authority: clients of this node can remove it too` };
+      return { hint: `${bundle} no longer contains the old CA: clients of this node can remove it too` };
   }
 }
 

@@ -125,7 +125,7 @@ function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis): Gener
       if (block === undefined) continue;
       const { validatorsHash } = decodeBlock(block).header;
       const validators = sets.get(validatorsHash);
-      if (validators === undefined) throw new Error(`the validator set ${validatorsHash} is not in the store`);
+      if (validators === undefined) throw new Error(`the validator set ${validatorsHash} is not in the node database`);
       const certificate = decodeCertificate(bytes);
       const crypto = { ...nativeBackend, precommitBytes: signBytes };
       verifyCertificateAt(certificate, validators, hash, crypto, certificate.comet);

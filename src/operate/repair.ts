@@ -123,7 +123,7 @@ export function problemOf({
 }): FirstProblem | null {
   if (code === 0) return null;
   if (signalsOfDamage.includes(signal) && !stderr.includes('out of memory'))
-    return { text: `reading the store crashed with ${signal}`, isReadable: false };
+    return { text: `reading the node database crashed with ${signal}`, isReadable: false };
   // The kernel or V8 ended it because memory was full, or somebody killed it.
   if (signal !== null) throw new ChainError('REPAIR_NOT_DAMAGE', { said: `chain-node fsck was stopped by ${signal}` });
   if (stdout === '') {

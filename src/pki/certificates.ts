@@ -105,7 +105,7 @@ export async function issueServerCertificate(
   options: ServerCertificateOptions,
 ): Promise<CertificatePem> {
   if (options.dnsNames.length + options.ipAddresses.length === 0) throw unusable('it names no host');
-  for (const address of options.ipAddresses) if (isIP(address) === 0) throw unusable(`${address} is no IP address`);
+  for (const address of options.ipAddresses) if (isIP(address) === 0) throw unusable(`${address} is not an IP address`);
   return issue(authority, options, [
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
     new x509.SubjectAlternativeNameExtension([

@@ -107,7 +107,7 @@ export class ReplicaComponents {
       source: store,
       precommitBytes: signBytes,
       verifyVote: signatures.votes.verify,
-      onDefect: (err) => this.#options.log.error({ err }, 'a defect of this program: report it'),
+      onDefect: (err) => this.#options.log.error({ err }, 'a bug in chain-node: report it'),
       ...(appVersionNewest === undefined ? {} : { appVersionNewest }),
       ...(block === undefined || state === undefined ? {} : { last: { header: decodeBlock(block).header, state } }),
     });

@@ -46,7 +46,7 @@ export class HaltState {
     this.#deps.metrics.halted.set(1);
     this.#deps.log.fatal(
       { height, detail },
-      'this node computed another result than a certified block, and has stopped signing; keep its data folder and run chain-node fsck',
+      'this node computed another result than a certified block, and has stopped signing; keep its data directory and run chain-node fsck',
     );
   }
 
@@ -62,7 +62,7 @@ export class HaltState {
 
   /** The next start is fenced, as after a restore. */
   foundDuplicateSigner(height: number): void {
-    this.duplicateSigner = `it signs nothing any more: another process signed with its vote key at height ${height}, or this data folder is an old copy; stop that process, then restart this node`;
+    this.duplicateSigner = `it signs nothing any more: another process signed with its vote key at height ${height}, or this data directory is an old copy; stop that process, then restart this node`;
     this.#deps.metrics.halted.set(1);
     this.#deps.log.fatal({ height }, this.duplicateSigner);
     this.#store(fenceKey, unboundedFence('elsewhere'));
@@ -72,7 +72,7 @@ export class HaltState {
     this.#deps.metrics.halted.set(1);
     this.#deps.log.fatal(
       { reason },
-      `${reason.code}: this node has stopped signing; keep its data folder and run chain-node fsck`,
+      `${reason.code}: this node has stopped signing; keep its data directory and run chain-node fsck`,
     );
   }
 

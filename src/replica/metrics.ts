@@ -42,45 +42,43 @@ export function createMetrics() {
     transactions: counter('transactions_total', 'Transactions in committed blocks'),
     emergencies: gauge(
       'emergencies',
-      'Each `brake`, `breakglass` and `access` in effect, each `ratification` that waits for votes, and those that are `overdue`',
+      'Emergency measures by kind: active `brake`, `breakglass` and `access`, `ratification` waiting for votes, and `overdue` ratifications',
       ['kind'] as const,
     ),
     voteWait: gauge(
       'vote_wait_seconds',
-      'Seconds since the oldest vote began that still needs this organisation; 0 if none does',
+      "Age of the oldest proposal that waits for this organisation's vote; 0 if there is none",
       ['org'] as const,
     ),
-    releaseChanges: gauge('release_changes', 'Changes of releases that a cluster does not have yet', [
+    releaseChanges: gauge('release_changes', 'Changes of releases that are not yet applied in a cluster', [
       'cluster',
       'state',
     ] as const),
     mempool: gauge('mempool_transactions', 'Transactions waiting for a block'),
-    buffers: gauge('buffer_entries', 'Entries of each buffer in memory', ['buffer'] as const),
-    stateMissing: gauge('snapshot_buckets_missing', 'Missing buckets of the state that this node is fetching'),
-    historyMissing: gauge('history_blocks_missing', 'Missing blocks below the state that this node began with'),
-    peersConnected: gauge('peers_connected', 'Validators connected to this one'),
+    buffers: gauge('buffer_entries', 'Entries in each in-memory buffer', ['buffer'] as const),
+    stateMissing: gauge('snapshot_buckets_missing', 'State buckets that snapshot sync has yet to fetch'),
+    historyMissing: gauge('history_blocks_missing', "Blocks below this node's snapshot that are not backfilled yet"),
+    peersConnected: gauge('peers_connected', 'Validators connected to this node'),
     consensusRefused: counter('consensus_messages_refused_total', 'Malformed or forged consensus messages'),
     gossip: counter('transactions_received_total', 'Transactions pushed by peers', ['outcome'] as const),
     evidence: counter('evidence_total', 'Double signing (equivocation) of validators that this node has seen'),
-    halted: gauge('halted', '1 if this node has stopped signing'),
+    halted: gauge('halted', '1 if this node has halted, and no longer signs'),
     cometBftDown: gauge(
       'cometbft_down',
-      '1 if the chain runs on CometBFT, and that of this node does not run or is behind',
+      "1 if the chain runs on CometBFT, and this node's CometBFT process is down or lagging",
     ),
     admissions: counter(
       'admission_reviews_total',
-      'Admission reviews answered. With `unavailable`, `unknown` and `overloaded`, changes are refused because the chain cannot decide',
+      'Admission requests answered. With `unavailable`, `unknown` and `overloaded`, changes are refused because the chain cannot decide',
       ['outcome'] as const,
     ),
     admissionSeconds: new Histogram({
       name: 'kubectl_chain_admission_seconds',
-      help: 'Time to answer an admission review',
+      help: 'Latency of admission requests',
       buckets: admissionBuckets,
       registers,
     }),
-    records: counter('records_total', 'Writes of the control plane that the record hook received', [
-      'outcome',
-    ] as const),
+    records: counter('records_total', 'Control plane writes that the record webhook received', ['outcome'] as const),
     receiptedLost: counter(
       'owed_lost_total',
       'Attestations of allowed changes that are not in the log: must always be 0',
@@ -88,24 +86,29 @@ export function createMetrics() {
     ),
     spoolRecords: gauge(
       'spool_records',
-      'Writes of the control plane in the spool, which are not in the log yet. Above `webhook.spool.recordsMax` (50,000), further ones are lost',
+      'Control plane writes in the spool, which are not in the log yet. Above `webhook.spool.recordsMax` (50,000), further ones are lost',
     ),
     spoolBytes: gauge('spool_bytes', 'Bytes of the writes in the spool'),
-    webhookRefused: counter('webhook_refused_total', 'Requests to the webhook that were not answered as reviews', [
-      'reason',
-    ] as const),
+    webhookRefused: counter(
+      'webhook_refused_total',
+      'Requests to the webhook that were not answered with an AdmissionReview',
+      ['reason'] as const,
+    ),
     refusedAgain: counter(
       'admission_refused_again_total',
-      'Refusals of changes with an open proposal, answered without a transaction; a record each hour has their number',
+      'Refusals of changes with an open proposal, answered without a transaction; an hourly record counts them',
     ),
     webhookUnknownFields: counter(
       'webhook_unknown_fields_total',
-      'Admission reviews with fields that this version does not know: the API server is newer',
+      'Admission requests with fields that this version does not know: the API server is newer',
     ),
-    webhookReviews: gauge('webhook_reviews_in_progress', 'Admission reviews in progress'),
-    webhookBodyBytes: gauge('webhook_body_bytes', 'Memory used by the bodies of reviews in progress, in bytes'),
+    webhookReviews: gauge('webhook_reviews_in_progress', 'Admission requests in flight'),
+    webhookBodyBytes: gauge(
+      'webhook_body_bytes',
+      'Memory used by the bodies of admission requests in flight, in bytes',
+    ),
     apiRequests: counter('api_requests_total', 'Requests to the API', ['route', 'status'] as const),
-    apiRejected: counter('api_turned_away_total', 'Requests to the API and connections refused because of load', [
+    apiRejected: counter('api_turned_away_total', 'API requests and connections rejected by load shedding', [
       'reason',
     ] as const),
     observations: counter(
@@ -125,7 +128,7 @@ export function createMetrics() {
     findingsReported: counter('finding_reports_total', 'Reports of findings that this node signed', ['kind'] as const),
     recordPassed: counter(
       'record_hook_passed_total',
-      'Writes of the control plane that the API server let pass although the record hook did not answer, according to its audit log',
+      'Control plane writes that the API server let pass although the record webhook did not answer, according to its audit log',
     ),
     findingSeconds: new Histogram({
       name: 'kubectl_chain_finding_seconds',
@@ -140,7 +143,7 @@ export function createMetrics() {
     ),
     objectsCompared: gauge(
       'observer_objects_compared',
-      'Versions of objects that this observer compared with the log. If it does not rise while objects change, the observer sees nothing',
+      'Versions of objects that this observer compared with the log. If the counter does not rise while objects change, the observer sees nothing',
     ),
     notifications: counter(
       'notifications_total',
@@ -149,30 +152,30 @@ export function createMetrics() {
     ),
     certificateEnds: computed(
       'certificate_end_timestamp_seconds',
-      'Unix time at which the certificate of the `api` or the `webhook` ends, or the first CA in the webhook configuration (`hook-ca`)',
+      'Expiry, in Unix time, of the `api` certificate, the `webhook` certificate, and the first CA to expire in the webhook configuration (`hook-ca`)',
       ['certificate'] as const,
     ),
     backupOverdue: computed(
       'backup_overdue_seconds',
-      'For how long a scheduled backup has been due; 0 without a schedule',
+      'Time by which the scheduled backup is overdue; 0 without a schedule',
     ),
     freeSpace: computed(
       'data_free_bytes',
-      'Free space on the disk with the data folder; a node with a full disk stops',
+      'Free space on the disk with the data directory; a node with a full disk stops',
     ),
     detectorAges: computed(
       'observer_look_age_seconds',
-      'Time since each detector, watch and loop last saw everything that it must see, or since the node started; absent if the node does not observe. Only clusters in `observe` have the label `cluster`',
+      'Time since each detector, watch and loop last had a complete view of the cluster, or since the node started; absent if the node does not observe. Only clusters in `observe` have the label `cluster`',
       ['detector', 'cluster'] as const,
     ),
     openZoneGap: computed(
       'open_zone_gap',
-      "1 while this observer's canaries do not prove that all hooks receive the writes of the open zone; 0 without an open zone. Only clusters in `observe` have the label `cluster`",
+      "1 while this observer's canaries do not prove that all webhooks receive the writes of the open zone; 0 without an open zone. Only clusters in `observe` have the label `cluster`",
       ['cluster'] as const,
     ),
     accountCost: computed(
       'account_cost',
-      'What each account of a tariff has cost in the open period, before subsidies and fees; 0 again with each period',
+      'What each account of a tariff has cost in the open period, before subsidies and fees; resets with each period',
       ['cluster', 'account', 'payer', 'currency'] as const,
     ),
     meterGaps: computed(

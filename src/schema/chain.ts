@@ -137,7 +137,7 @@ export function namedSchemas(names: NameSchemas) {
     hooks: z
       .array(
         z.strictObject({
-          name: names.label.refine(isNoRecordHook, 'another name: the record hook has this one'),
+          name: names.label.refine(isNoRecordHook, 'another name: the record webhook has this one'),
           orgs,
         }),
       )

@@ -104,7 +104,7 @@ test('P6 an address at which the API server does not reach the hook changes noth
   for (const [url, message] of [
     [`https://127.0.0.1:${port}/admit/s3cret`, new RegExp(`firewall.* port ${port} of 127.0.0.1`)],
     ['https://hook.chain.svc/admit/s3cret', /firewall.* port 10250 of the pods behind the Service chain\/hook/],
-    [hookUrl(playground.state.hooks[1]!), /must lead to nodes of hook a/],
+    [hookUrl(playground.state.hooks[1]!), /must lead to nodes of webhook a/],
   ] as const) {
     const { code, stderr } = await plugin('install', `--hook=a=${url}`, '--no-mirrors', '--probe-timeout=0s', '--yes');
     expect([code, stderr]).toEqual([1, expect.stringMatching(message)]);

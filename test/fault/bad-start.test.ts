@@ -111,9 +111,9 @@ describe('a node with invalid input reports the problem and exits', () => {
   });
 
   it('a file instead of the data folder', async () => {
-    const dataDir = written('data-file', 'not a folder\n');
-    expect(await refusal(configured({ dataDir }).file)).toMatch(/data-file is not a folder \[STORE_NOT_A_FOLDER\]/);
-    expect(readFileSync(dataDir, 'utf8')).toBe('not a folder\n');
+    const dataDir = written('data-file', 'not a directory\n');
+    expect(await refusal(configured({ dataDir }).file)).toMatch(/data-file is not a directory \[STORE_NOT_A_FOLDER\]/);
+    expect(readFileSync(dataDir, 'utf8')).toBe('not a directory\n');
   });
 
   it('a port that is in use; afterwards the data folder is free again', async () => {

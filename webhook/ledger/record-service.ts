@@ -149,7 +149,7 @@ export class RecordService implements RecordLedger {
   async #record(change: RecordedChange, keyId: Hash, deadlineMs: number): Promise<RecordOutcome> {
     const { spool } = this.#deps;
     this.#lastKeyId = keyId;
-    if (spool.waiting >= waitingMax) return this.#lost('the disk does not keep up');
+    if (spool.waiting >= waitingMax) return this.#lost('the disk cannot keep up');
     if (this.#isFull()) return this.#lost('the spool is full');
     const write = encode({ keyId, entry: change });
     if (write.length > writeBytesMax) return this.#lost('it is too large for a transaction');

@@ -35,7 +35,7 @@ async function spool(
   { receivedMs, deadlineMs }: { readonly receivedMs: number; readonly deadlineMs: number },
 ): Promise<Answer> {
   // The chain would refuse its spool too.
-  if (code === 'LEDGER_NOT_A_HOOK') return notRecordedAnswer(code, 'it no longer serves a hook');
+  if (code === 'LEDGER_NOT_A_HOOK') return notRecordedAnswer(code, 'it no longer serves a webhook');
   const { unmet: _, ...attributes } = attestation.attributes;
   const { diff, strict } = attestation.commitment;
   const entry = { attributes, commitment: { diff, strict }, owners: [], receivedMs, undecided: code };

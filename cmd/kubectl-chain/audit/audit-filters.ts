@@ -61,8 +61,8 @@ export async function actorsOf(session: Session, name: string): Promise<readonly
   const bound = [...new Set(users.map((user) => user.name))].join(', ');
   const note =
     bound === ''
-      ? `no Kubernetes user is bound to ${name} now, so this list has only what the member signed`
-      : `with the changes of the Kubernetes users that are bound to ${name} now: ${bound}`;
+      ? `no Kubernetes user is mapped to ${name} now, so this list has only what the member signed`
+      : `with the changes of the Kubernetes users that are mapped to ${name} now: ${bound}`;
   terminal.stderr(`note: ${printable(note)}\n`);
   return [{ name }, ...users];
 }

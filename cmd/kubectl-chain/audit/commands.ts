@@ -15,7 +15,7 @@ export const auditCommands: readonly CommandDefinition[] = [
       namespaceFlags(outputFlags(command))
         .option(
           '--actor <user>',
-          'only records of this Kubernetes user, or of ORG/MEMBER and the users bound to it',
+          'only records of this Kubernetes user, or of ORG/MEMBER and the users mapped to it',
           once,
         )
         .option('--operation <operation>', 'only this operation: CREATE, UPDATE, DELETE, CONNECT, APPROVE, ...', once)
@@ -66,13 +66,13 @@ export const auditCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose amendment <record>',
-    description: 'propose what `audit` says beside a record; the record itself never changes',
+    description: 'propose an annotation, correction or retraction of a record; the record itself never changes',
     examples: [['Propose a correction beside record 42', 'propose amendment 42 --correct "CHG-7, not CHG-1"']],
     flags: (command) =>
       proposalFlags(command)
         .option('--annotate <text>', 'add a remark')
-        .option('--correct <text>', 'say what is right instead')
-        .option('--retract <text>', 'say why the record must not be relied on'),
+        .option('--correct <text>', 'corrected statement')
+        .option('--retract <text>', 'reason why the record must not be relied on'),
     run: async (terminal, [word = ''], options) =>
       (await import('./propose-amendment.ts')).proposeAmendment(terminal, word, options),
   },

@@ -17,7 +17,7 @@ import type { ReviewContext } from '../config/review-context.ts';
 import { requestBody } from '../records/bodies.ts';
 import { printable } from '../terminal/printable.ts';
 
-export const ERASURE_WEAKENINGS = ['every node deletes this content for good; the record and its proofs stay'];
+export const ERASURE_WEAKENINGS = ['every node deletes this content permanently; the record and its proofs stay'];
 
 /** An erasure names only the hash of a body. The body says which object it is about, and the history of that object has its record. */
 export async function reviewErasure(context: ReviewContext, hash: Hash): Promise<PartialReview> {

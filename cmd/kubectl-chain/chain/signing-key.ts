@@ -78,7 +78,7 @@ async function fileSigner(terminal: Terminal, file: string, options: KeyOptions)
   if (pem.includes('BEGIN OPENSSH PRIVATE KEY'))
     throw new ChainError('CLI_SSH_KEY', {
       file,
-      reason: 'a key of OpenSSH signs through ssh-agent',
+      reason: 'an OpenSSH key signs through ssh-agent',
       remedy: 'Add it with ssh-add, and use its .pub file.',
     });
   const passphraseFile = options.passphraseFile ?? terminal.env['KUBECTL_CHAIN_PASSPHRASE_FILE'];

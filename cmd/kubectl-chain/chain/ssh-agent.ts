@@ -34,7 +34,7 @@ export function readPublicKey(file: string): AgentKey {
   const key = decodeSshKey(Buffer.from(encoded, 'base64'));
   if (key?.type === type) return { ...key, comment };
   const orApplication = type.startsWith('sk-') ? ', or its application is not `ssh:` with up to 124 more bytes' : '';
-  throw refuse(`the key is damaged${orApplication}`);
+  throw refuse(`the key is corrupt${orApplication}`);
 }
 
 export const publicKeyLine = (key: AgentKey): string => `${`${sshKeyText(key)} ${key.comment}`.trimEnd()}\n`;
@@ -72,7 +72,7 @@ export async function agentSign(socketPath: string | undefined, key: AgentKey, d
       isRefusal: true,
     });
   const bare = readWhole(answer.subarray(1), (reader) => bareSignatureOf(key, readSshString(reader)));
-  if (bare === undefined) throw failure(`the answer is no signature of the type ${key.type}`);
+  if (bare === undefined) throw failure(`the answer is not a signature of type ${key.type}`);
   return bare;
 }
 

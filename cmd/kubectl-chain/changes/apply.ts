@@ -158,7 +158,7 @@ async function checkCreatable(kube: KubeApi, change: ProposedChange, body: Verif
 /** Throws CLI_APPLY. */
 async function untilDeleted(terminal: Terminal, kube: KubeApi, change: ProposedChange, id: number): Promise<void> {
   if (!(await pollUntil(terminal, DELETION_WAIT_MS, () => isStored(kube, change), POLL_MS)))
-    throw refused(change, `it is still terminating; to create it when it is gone: kubectl chain apply ${id}`);
+    throw refused(change, `the object is still terminating; to create it when it is gone: kubectl chain apply ${id}`);
 }
 
 /** Sends one request by kubectl, with the user's own credentials. Throws CLI_APPLY, CLI_KUBECTL. */
@@ -177,7 +177,7 @@ async function sendRequest(
     case 'UPDATE': {
       const request = replayRequest(body, await kube.get(object));
       if (request === undefined)
-        throw refuse('it contains values that only its author knows, or the object has changed since');
+        throw refuse('the change contains values that only its author knows, or the object has changed since');
       await kube.run(['replace', `--raw=${object}${dryRun}`, '--filename=-'], canonicalText(request));
       return;
     }
@@ -186,7 +186,7 @@ async function sendRequest(
       if (subresource === 'token')
         throw refuse('only the user who requests a token may receive it; run the original command again');
       const request = replayRequest(body, undefined);
-      if (request === undefined) throw refuse('it contains values that only its author knows');
+      if (request === undefined) throw refuse('the change contains values that only its author knows');
       const folder = subresource === '' ? pathOf(attributes, namespace, '') : object;
       await kube.run(['create', `--raw=${folder}${dryRun}`, '--filename=-'], canonicalText(request));
       return;

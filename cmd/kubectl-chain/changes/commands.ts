@@ -4,7 +4,10 @@ import { collect, proposalFlags, signingFlags, sourceFlags } from '../terminal/f
 
 function applyFlags(command: Command): Command {
   return command
-    .option('--apply', 'also add your vote where it counts, wait for the approval, and apply; run it again to continue')
+    .option(
+      '--apply',
+      'also add your vote where it counts, wait for the approval, and apply; rerun the command to continue',
+    )
     .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: until the vote ends)');
 }
 
@@ -26,7 +29,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         'Propose what `kubectl apply -f web.yaml` would change',
         'propose change -f web.yaml --reason "CHG-7: new image"',
       ],
-      ['Propose it, wait for the votes, and apply it', 'propose change -f web.yaml --apply'],
+      ['Propose the change, wait for the votes, and apply it', 'propose change -f web.yaml --apply'],
       ['Show what needs votes in a kustomization, and sign nothing', 'propose change -k overlays/prod --dry-run'],
       [
         'Propose a Helm upgrade, from the output of `helm template`',
@@ -89,7 +92,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         .option('-n, --namespace <namespace>', 'namespace of objects that do not set one')
         .option('--applied-by <tool>', 'everything that `helm uninstall` requests for helm/RELEASE')
         .option('--cascade <strategy>', 'delete dependents: background, foreground or orphan', 'background')
-        .option('--grace-period <seconds>', 'seconds that the object gets to stop, as in `kubectl delete`'),
+        .option('--grace-period <seconds>', 'termination grace period in seconds, as in `kubectl delete`'),
     run: async (terminal, words, options) =>
       (await import('./propose-delete.ts')).proposeDelete(terminal, words, options),
   },

@@ -20,7 +20,7 @@ export async function undoRequest(
   { kube, user }: { readonly kube: KubeApi; readonly user: UserInfo },
   payload: Payload,
 ): Promise<PredictedRequest | undefined> {
-  if (payload.kind !== 'mutation') throw new ChainError('CLI_USAGE', { problem: '--undo: the record is no change' });
+  if (payload.kind !== 'mutation') throw new ChainError('CLI_USAGE', { problem: '--undo: the record is not a change' });
   const { attributes } = payload.attestation;
   const refuse = (reason: string): ChainError => new ChainError('CLI_APPLY', { what: changeTitle(attributes), reason });
   if (attributes.subresource !== '' || attributes.operation === 'CONNECT')
@@ -33,7 +33,7 @@ export async function undoRequest(
   if (old === null) return live === undefined ? undefined : deletionRequest(user, { resource, namespace }, live);
   const before = replayRequest({ ...body, whole: { ...body.whole, operation: 'CREATE', new: old } }, undefined);
   if (before === undefined)
-    throw refuse('it contained values that only their author knows; propose the object from your files');
+    throw refuse('the change contained values that only their author knows; propose the object from your files');
   const { resourceVersion: _version, uid: _uid, ...metadata } = before['metadata'] as JsonObject;
   const at = live === undefined ? {} : { resourceVersion: textAt(live, 'metadata', 'resourceVersion') };
   const wanted = { ...before, metadata: { ...metadata, ...at } };

@@ -5,27 +5,27 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
   {
     usage: 'clusters [name]',
     description:
-      'list the registered clusters with hooks, observers and operators; -o yaml prints the input of `propose cluster`',
+      'list the registered clusters with webhooks, observers and operators; -o yaml prints the input of `propose cluster`',
     examples: [
       ['List the registered clusters', 'clusters'],
-      ['Print one in the form that `propose cluster` accepts', 'clusters main -o yaml'],
+      ['Print a cluster record in the form that `propose cluster` accepts', 'clusters main -o yaml'],
     ],
     flags: outputFlags,
     run: async (terminal, [word], options) => (await import('./list-clusters.ts')).clusters(terminal, word, options),
   },
   {
     usage: 'bindings',
-    description: 'list which member or organisation is responsible for each Kubernetes user',
-    examples: [['List the user bindings of the cluster shop', 'bindings --cluster-name shop']],
+    description: 'list the user mappings: which member or organisation is responsible for each Kubernetes user',
+    examples: [['List the user mappings of the cluster shop', 'bindings --cluster-name shop']],
     flags: outputFlags,
     run: async (terminal, _words, options) => (await import('./list-clusters.ts')).bindings(terminal, options),
   },
   {
     usage: 'propose cluster',
-    description: 'propose a cluster record: hooks, observers, operators, and where the gate fails closed',
+    description: 'propose a cluster record: webhooks, observers, operators, and where the gate fails closed',
     examples: [
       ['Propose a new or changed cluster record', 'propose cluster -f cluster.yaml'],
-      ['Propose to exempt the writes of the control plane of EKS', 'propose cluster --platform eks'],
+      ['Propose to exempt the writes of the EKS control plane', 'propose cluster --platform eks'],
       ['Propose that only what a policy can reach depends on the chain', 'propose cluster --fail-closed governed'],
     ],
     flags: (command) =>
@@ -48,7 +48,7 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose binding',
-    description: 'propose which member or organisation is responsible for a Kubernetes user',
+    description: 'propose a user mapping: which member or organisation is responsible for a Kubernetes user',
     examples: [
       [
         'Make a member responsible for a Kubernetes user',
@@ -58,13 +58,13 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
         'Make an organisation responsible for a service account',
         'propose binding --kube-user system:serviceaccount:ci:deployer --member alpha',
       ],
-      ['Remove a user binding', 'propose binding --kube-user alice@example.com --delete'],
+      ['Remove a user mapping', 'propose binding --kube-user alice@example.com --delete'],
     ],
     flags: (command) =>
       fileFlags(proposalFlags(command))
         .option('--kube-user <name>', 'name of the Kubernetes user')
         .option('--member <org/member>', 'responsible member; only ORG for a service account')
-        .option('--delete', 'remove the binding of --kube-user, or those in the files'),
+        .option('--delete', 'remove the mapping of --kube-user, or those in the files'),
     run: async (terminal, _words, options) => (await import('./propose-binding.ts')).proposeBinding(terminal, options),
   },
 ];

@@ -9,10 +9,10 @@ export function checkOperators(operators: readonly OperatorWrites[]): void {
   const builtIn = builtInOperator(operators);
   const reason =
     operators.map((writes) => operatorProblem(writes, APP_VERSION_NEWEST)).find((problem) => problem !== undefined) ??
-    (builtIn === undefined ? undefined : `${builtIn} is of the control plane: what it may write is built in`) ??
+    (builtIn === undefined ? undefined : `${builtIn} belongs to the control plane, whose exemptions are built in`) ??
     (isInstallable(operators)
       ? undefined
-      : 'no API server takes a webhook configuration for so many operators: name several resources in one entry, or leave fewer writes to them');
+      : 'no API server accepts a webhook configuration for so many operators: name several resources in one entry, or leave fewer writes to them');
   if (reason !== undefined) throw new ChainError('GOVERNANCE_CONFIG_INVALID', { type: 'cluster-put', reason });
 }
 

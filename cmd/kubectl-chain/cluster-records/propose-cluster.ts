@@ -55,7 +55,7 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
       const before = documentOf<ClusterRecord>(values, clusterKey(name));
       if (before === undefined && (put.spec.hooks === undefined || put.spec.observers === undefined))
         throw new ChainError('CLI_USAGE', {
-          problem: `cluster ${name} is not registered, and a new cluster needs hooks and observers`,
+          problem: `cluster ${name} is not registered, and a new cluster needs webhooks and observers`,
         });
       put.spec.operators?.forEach((writes, i) =>
         document.check(() => checkOperators([writes]), ['spec', 'operators', i]),

@@ -40,7 +40,7 @@ export async function reviewCluster(
         ),
         ...missingIn(hookNames(before ?? cluster), hookNames(cluster)).map(
           (hook) =>
-            `once this is in force, governed changes fail until a cluster administrator has installed hook ${hook} (kubectl chain enlist, or install)`,
+            `once this is in force, governed changes fail until a cluster administrator has installed webhook ${hook} (kubectl chain enlist, or install)`,
         ),
       ],
       notes: [
@@ -90,17 +90,17 @@ function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly s
   return [
     ...when(
       after.hooks.length < before.hooks.length,
-      `${counted(before.hooks.length, 'hook')} -> ${after.hooks.length}: fewer nodes check each change`,
+      `${counted(before.hooks.length, 'webhook')} -> ${after.hooks.length}: fewer nodes check each change`,
     ),
     ...when(
       canaryNamespace(before) !== canaryNamespace(after),
       `canaries move to the namespace ${canaryNamespace(after)} with the next kubectl chain install`,
     ),
     ...missingIn(after.observers, before.observers).map((org) => `${org} no longer observes the cluster`),
-    ...missingIn(serving(before), serving(after)).map((org) => `the node of ${org} may answer for a hook`),
+    ...missingIn(serving(before), serving(after)).map((org) => `the node of ${org} may serve a webhook`),
     ...when(
       before.uid !== '' && after.uid !== before.uid,
-      `the name stands for ${after.uid === '' ? 'any' : 'another'} cluster: its uid changes`,
+      `the name refers to ${after.uid === '' ? 'any' : 'another'} cluster: its uid changes`,
     ),
   ];
 }
@@ -131,7 +131,7 @@ export async function reviewBinding(
   const after = change.type === 'binding-put' ? change.binding : undefined;
   const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
   return compare<UserBinding>(context, {
-    subject: `the binding of Kubernetes user ${user} in cluster ${cluster}`,
+    subject: `the mapping of Kubernetes user ${user} in cluster ${cluster}`,
     inForce: await context.document<UserBinding>(userBindingKey(nativeBackend.sha256, cluster, user)),
     replaces: change.replaces,
     after,

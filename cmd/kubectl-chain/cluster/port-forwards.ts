@@ -90,8 +90,8 @@ export class PortForwards implements Route {
 function refusalIn(reason: string): string | undefined {
   const isDown = /failed calling webhook "[^"]*\.kubectl-chain\.dev"/.test(reason);
   if (!isDown && !reason.includes('(NO_QUORUM)')) return undefined;
-  const why = isDown ? 'all nodes of a hook are down' : 'the chain has no quorum';
-  return `${why}, so the API server refuses connections to its pods. Find those that do not run: kubectl get pods -A -l app.kubernetes.io/name=kubectl-chain`;
+  const why = isDown ? 'all nodes of a webhook are down' : 'the chain has no quorum';
+  return `${why}, so the API server refuses connections to its pods. Find the pods that are not running: kubectl get pods -A -l app.kubernetes.io/name=kubectl-chain`;
 }
 
 const rbacRemedy = (reason: string, namespace: string): string =>

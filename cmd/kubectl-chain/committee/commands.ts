@@ -24,7 +24,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'drill',
-    description: 'ask all organisations for a vote that changes nothing; `status` shows who answers',
+    description: 'start a voting drill: a vote that changes nothing; `status` shows which organisations respond',
     examples: [['Ask every organisation to show that it can vote', 'drill']],
     flags: (command) => reviewFlags(signingFlags(command)),
     run: async (terminal, _words, options) => (await import('./drill.ts')).drill(terminal, options),
@@ -32,7 +32,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose member',
     description:
-      'propose to add a member by the descriptor from `keys generate` (-f), to remove one, or how many must vote',
+      'propose to add a member by the descriptor from `keys generate` (-f), to remove one, or to change how many must vote',
     examples: [
       ['Propose a member by the descriptor from `keys generate`', 'propose member -f bob.descriptor.json'],
       ['Propose to remove a member', 'propose member --delete alpha/bob'],
@@ -52,7 +52,7 @@ export const committeeCommands: readonly CommandDefinition[] = [
     usage: 'propose team <name>',
     description: 'propose to create, change or delete a team that policies can name as approvers',
     examples: [
-      ['Propose a team, or more members for it', 'propose team database --add alpha/alice,beta/bob'],
+      ['Propose a new team, or more members for a team', 'propose team database --add alpha/alice,beta/bob'],
       ['Propose to replace a member', 'propose team database --remove beta/bob --add gamma/carol'],
     ],
     flags: (command) =>

@@ -37,7 +37,7 @@ appVersion: ${APP_VERSION_NEWEST}                      # version of the chain ru
 created: ${created}      # any time; all organisations must use the same
 clusters:
   - name: main
-    # Every change needs a confirmation from one organisation of each hook. With four organisations or more, one of them may be dishonest.
+    # Every change needs a confirmation from one organisation of each webhook. With four organisations or more, one of them may be dishonest.
     hooks:
 ${hookGroups(orgs)
   .map(({ name, orgs: group }) => `      - {name: ${yamlName(name)}, orgs: [${group.map(yamlName).join(', ')}]}\n`)

@@ -45,7 +45,7 @@ export async function proposeMember(terminal: Terminal, options: MemberOptions):
     throw new ChainError('CLI_SSH_KEY', {
       file: sshKey,
       reason: 'a public key alone does not prove who has it',
-      remedy: 'Its owner makes a descriptor of it: kubectl chain keys import NAME --org ORG --ssh FILE.pub',
+      remedy: "The key's owner creates a descriptor: kubectl chain keys import NAME --org ORG --ssh FILE.pub",
     });
   return proposeConfig(terminal, options, async (session, identity) => {
     if (filename.length + removed.length + votesRequired.length === 0)

@@ -60,7 +60,7 @@ export async function reviewJoin(
     weakenings: joinWeakenings(descriptor),
     notes: [
       ...when(context.isPending && !isKnown, sizeChange(validators.length, validators.length + 1)),
-      'it becomes a validator when its node has caught up',
+      'the organisation becomes a validator when its node has caught up',
       SUPERSEDES,
     ],
     diff: yamlDiff(undefined, { name: org, validator, ...restOf(descriptor) }),

@@ -57,5 +57,5 @@ const valuesOf = (
 org: ${yamlName(org)}
 cluster:
   name: main                       # name of the cluster in the plan
-  hook: ${yamlName(hook)}                          # hook of ${org} in the plan
+  hook: ${yamlName(hook)}                          # webhook of ${org} in the plan
 `;

@@ -12,7 +12,7 @@ export interface HoleLines {
 }
 
 export const BEYOND_POLICIES =
-  'image tags can move; whoever controls Nodes can stop Pods or enter them; Leases and Events are free; whoever can act as an exempt program has its exemption';
+  'image tags can move; whoever controls Nodes can stop Pods or enter them; Leases and Events are free; whoever can act as an exempt controller has its exemption';
 
 const EVICTION: Probe = { operation: 'CREATE', group: '', resource: 'pods/eviction', trait: 'replaced-pod' };
 /** A line about one exclusion names its effects only, if it has more acts than this. */

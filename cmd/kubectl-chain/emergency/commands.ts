@@ -8,7 +8,7 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     examples: [
       ['Stop all approved changes on this cluster for an hour', 'brake --reason "unknown images"'],
       [
-        'Stop only those of Deployments in one namespace, for 20 minutes',
+        'Stop only changes of Deployments in one namespace, for 20 minutes',
         'brake deployment -n shop --for 20m --reason "unknown images"',
       ],
     ],
@@ -16,29 +16,29 @@ export const emergencyCommands: readonly CommandDefinition[] = [
       signingFlags(command)
         .option('-n, --namespace <namespace>', 'only in this namespace; repeat for several (default: all)', collect)
         .option('--all-clusters', 'on all clusters of the chain')
-        .option('--for <duration>', 'how long, such as 30m (default 1h)')
+        .option('--for <duration>', 'duration, such as 30m (default 1h)')
         .option('--reason <text>', 'required: the reason, shown to everybody whose change is refused'),
     run: async (terminal, words, options) => (await import('./brake.ts')).brake(terminal, words, options),
   },
   {
     usage: 'propose brake',
-    description: 'propose to release a brake before its end, or to extend it; needs no delay',
+    description: 'propose to release a brake before it expires, or to extend it; needs no delay',
     examples: [
       ['Propose to release the brake of alpha', 'propose brake --release alpha'],
-      ['Propose to extend it by four hours', 'propose brake --extend alpha --for 4h'],
+      ['Propose to extend that brake by four hours', 'propose brake --extend alpha --for 4h'],
     ],
     flags: (command) =>
       proposalFlags(command)
         .option('--release <org>', 'release the brake of this organisation')
         .option('--extend <org>', 'extend the brake of this organisation, to at most 24h from now')
-        .option('--for <duration>', 'with --extend: how much longer (default 1h)'),
+        .option('--for <duration>', 'with --extend: additional duration (default 1h)'),
     run: async (terminal, _words, options) => (await import('./brake.ts')).proposeBrake(terminal, options),
   },
   {
     usage: 'propose access',
-    description: 'ask for access for an incident: exec, port-forward, delete Pods, restart and scale, for a time',
+    description: 'request temporary access for an incident: exec, port-forward, delete Pods, restart and scale',
     examples: [
-      ['Ask for all of it in one namespace, for an hour', 'propose access -n shop --for 1h --reason INC-7'],
+      ['Request all of these actions in one namespace, for an hour', 'propose access -n shop --for 1h --reason INC-7'],
       [
         'Ask only to restart and scale one workload',
         'propose access -n shop --allow restart,scale --name web --replicas 0-20 --reason INC-7',
@@ -48,19 +48,26 @@ export const emergencyCommands: readonly CommandDefinition[] = [
       reviewFlags(signingFlags(command))
         .option('-n, --namespace <namespace>', 'required: in this namespace; repeat for several', collect)
         .option('--reason <text>', 'required: the incident, such as INC-7, shown to everybody')
-        .option('--for <duration>', 'how long from the deciding vote, at most 8h (default 1h); withdraw ends it early')
-        .option('--allow <verbs>', 'some of exec,port-forward,delete-pod,restart,scale (default: all)', collect)
+        .option(
+          '--for <duration>',
+          'duration from the deciding vote, at most 8h (default 1h); `withdraw` closes the access early',
+        )
+        .option(
+          '--allow <verbs>',
+          'allowed actions, from exec,port-forward,delete-pod,restart,scale (default: all)',
+          collect,
+        )
         .option('--name <pattern>', "only Pods and workloads of this name, such as 'web*'; repeat for several", collect)
-        .option('--replicas <min-max>', 'the bounds of scale (default 1-10)')
-        .option('--kube-user <name>', 'your Kubernetes user, if several are bound to you'),
+        .option('--replicas <min-max>', 'allowed range of replicas for scale (default 1-10)')
+        .option('--kube-user <name>', 'your Kubernetes user, if several are mapped to you'),
     run: async (terminal, _words, options) => (await import('./access.ts')).proposeAccess(terminal, options),
   },
   {
     usage: 'breakglass',
-    description: 'emergency: change something without votes, on the log',
+    description: 'emergency: make changes without votes; each is recorded and voted on afterwards',
     examples: [
       ['Allow yourself three changes of a Deployment', 'breakglass open deployment/web -n shop --incident INC-7'],
-      ['End it when you are done', 'breakglass close'],
+      ['Close the break-glass when you are done', 'breakglass close'],
     ],
   },
   {
@@ -81,8 +88,8 @@ export const emergencyCommands: readonly CommandDefinition[] = [
       signingFlags(command)
         .option('-n, --namespace <namespace>', 'in this namespace; repeat for several (default: all)', collect)
         .option('--incident <reference>', 'required: the incident, such as INC-7, shown to everybody')
-        .option('--for <duration>', 'how long, such as 30m (default 1h)')
-        .option('--uses <n>', 'how many changes, at most 20 (default 3)'),
+        .option('--for <duration>', 'duration, such as 30m (default 1h)')
+        .option('--uses <n>', 'number of changes, at most 20 (default 3)'),
     run: async (terminal, words, options) =>
       (await import('./break-glass.ts')).openBreakGlass(terminal, words, options),
   },
@@ -98,9 +105,12 @@ export const emergencyCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       reviewFlags(signingFlags(command))
         .option('-n, --namespace <namespace>', 'in this namespace; repeat for several (default: all)', collect)
-        .option('--member <org/name>', 'who may use them (default: the signer)')
-        .option('--for <duration>', 'how long they are valid, such as 30d (default 90d, at most 365d)')
-        .option('--count <n>', 'how many, at most 20 (default: two for each node of the first hook, at least 3)')
+        .option('--member <org/name>', 'member who may use the tickets (default: the signer)')
+        .option('--for <duration>', 'validity of the tickets, such as 30d (default 90d, at most 365d)')
+        .option(
+          '--count <n>',
+          'number of tickets, at most 20 (default: two for each node of the first webhook, at least 3)',
+        )
         .option('--reason <text>', 'reason, shown to the voters'),
     run: async (terminal, words, options) => (await import('./tickets.ts')).issueTickets(terminal, words, options),
   },
@@ -118,7 +128,7 @@ export const emergencyCommands: readonly CommandDefinition[] = [
   {
     usage: 'breakglass close',
     description: 'end the break-glass of your organisation',
-    examples: [['End the break-glass before its time is over', 'breakglass close']],
+    examples: [['Close the break-glass before it expires', 'breakglass close']],
     flags: signingFlags,
     run: async (terminal, _words, options) => (await import('./break-glass.ts')).closeBreakGlass(terminal, options),
   },

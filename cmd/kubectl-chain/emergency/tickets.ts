@@ -90,7 +90,7 @@ export async function useTicket(
       const refusals = replies.filter(({ word }) => word === 'refuses');
       if (refusals.length > 0) throw refuse(refusals.map(({ org, text }) => `${org}: ${printable(text)}`).join('; '));
       if (replies.length === 0)
-        throw refuse('no node answers about tickets; use -n with a namespace that the chain guards');
+        throw refuse('no node answers about tickets; use -n with a namespace that the chain protects');
       return replies;
     };
     const offers = await ask(TICKET_REQUEST);

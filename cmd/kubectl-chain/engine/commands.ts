@@ -4,9 +4,9 @@ import { outputFlags, proposalFlags } from '../terminal/flags.ts';
 export const engineCommands: readonly CommandDefinition[] = [
   {
     usage: 'engine',
-    description: 'show which engine orders the blocks, and which validators are ready for each',
+    description: 'show which consensus engine orders the blocks, and which validators are ready for each',
     examples: [
-      ['Show who is ready for a move', 'engine'],
+      ['Show which validators are ready to switch engines', 'engine'],
       ['Also show the addresses that the nodes reported for CometBFT', 'engine -o wide'],
     ],
     flags: outputFlags,
@@ -14,7 +14,7 @@ export const engineCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose engine <name>',
-    description: 'propose to move the chain to another engine: cometbft or embedded',
+    description: 'propose to move the chain to another consensus engine: cometbft or embedded',
     examples: [
       ['Move to CometBFT', 'propose engine cometbft --reason "more than 23 organisations"'],
       ['Move back', 'propose engine embedded'],

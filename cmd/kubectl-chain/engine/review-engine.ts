@@ -16,7 +16,7 @@ export const EFFECTS_OF_MOVE: Readonly<Record<EngineName, Required<Pick<PartialR
     weakenings: ['a faulty proposer can give its block any time since the last block'],
     notes: [
       'upgrade all plugins and brokers first: older ones cannot verify a block of CometBFT',
-      'each node runs a second program, which needs a port and stores every block again',
+      'each node runs a second process, which needs a port and stores every block again',
       'a single change takes longer, and each turn of a stopped validator costs a timeout',
       'only a running chain can vote to move back',
     ],
@@ -66,6 +66,6 @@ async function presentWarnings(
     when(obstacles[engine] !== null, `${org} ${obstacles[engine]}: after the move it counts as a failed node`),
   );
   const margin =
-    'only a quorum is ready: one more node that fails, or whose report is false, stops the chain until it is repaired';
+    'only a quorum is ready: one more node that fails, or whose report is false, halts the chain until it is repaired';
   return [...missing, ...when(missing.length === faultyMax(validators.length), margin)];
 }

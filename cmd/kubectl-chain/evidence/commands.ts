@@ -17,14 +17,20 @@ export const evidenceCommands: readonly CommandDefinition[] = [
         .option('--record <index>', 'verify this record instead of an object')
         .option(
           '--file <file>',
-          'since when, and by whom, this file is notarised; with --bundle: compare it with the record',
+          'show when and by whom this file was notarised; with --bundle: compare it with the record',
         )
-        .option('--bundle <folder>', 'verify what `kubectl chain export` wrote')
-        .option('--since <time>', 'with the --bundle of a period: it must cover the time from here on')
-        .option('--until <time>', 'with the --bundle of a period: it must cover the time up to here')
+        .option('--bundle <directory>', 'verify what `kubectl chain export` wrote')
+        .option(
+          '--since <time>',
+          'with the --bundle of a period: require that the bundle covers the period from this time',
+        )
+        .option(
+          '--until <time>',
+          'with the --bundle of a period: require that the bundle covers the period up to this time',
+        )
         .option('--lines', 'with the --bundle of a period: print each approval, then the outcome, as JSON Lines')
         .option('--rows', 'with the --bundle of a period: print its report, then the outcome, as JSON Lines')
-        .option('--offline', 'with --bundle: ask no node')
+        .option('--offline', 'with --bundle: do not contact any node')
         .option(
           '--genesis <hash>',
           'with --bundle: hash of the genesis that you trust, or its file (default: your trusted chains)',
@@ -34,20 +40,20 @@ export const evidenceCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'export [index]',
-    description: 'write a record or a period with all that somebody needs to verify it offline',
+    description: 'export a record or a period as a bundle that can be verified offline',
     examples: [
       ['Write record 42 and its proofs into ./evidence', 'export 42 --out evidence'],
-      ['The same with the proof of who approved it', 'export 42 --approvals --out evidence'],
+      ['Also export the proof of who approved the record', 'export 42 --approvals --out evidence'],
       ['Write all records of a quarter, with their approvals', 'export --since 2026-01-01 --until 2026-03-31 --out q1'],
       ['Write the record of a notarised file', 'export --file contract.pdf --out evidence'],
     ],
     flags: (command) =>
       keyFlags(command)
-        .requiredOption('--out <folder>', 'new folder for the files')
+        .requiredOption('--out <directory>', 'new directory for the files')
         .option('--file <file>', 'instead of INDEX: the record of this notarised file, or the proof that there is none')
         .option(
           '--approvals',
-          'add the terms, ballots, keys and policies; the bundle is then the folder `record` in --out',
+          'add the terms, ballots, keys and policies; the bundle is then the directory `record` in --out',
         )
         .option(
           '--since <time>',

@@ -162,7 +162,11 @@ function hashOfGenesis(file: string, bytes: Uint8Array): Hash {
   try {
     return openGenesis(bytes, nativeBackend.sha256).hash;
   } catch (cause) {
-    throw new ChainError('CLI_FILE', { file, reason: `it is no genesis: ${(cause as Error).message}` }, { cause });
+    throw new ChainError(
+      'CLI_FILE',
+      { file, reason: `it is not a genesis file: ${(cause as Error).message}` },
+      { cause },
+    );
   }
 }
 

@@ -19,12 +19,12 @@ export const exemptionCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       proposalFlags(command)
-        .option('--serviceaccount <namespace:name>', 'account of the controller; repeat for several', collect)
+        .option('--serviceaccount <namespace:name>', 'ServiceAccount of the controller; repeat for several', collect)
         .option('--actor <user>', 'Kubernetes user of a controller without a ServiceAccount', collect)
-        .option('-n, --namespace <namespace>', 'namespace in which it writes; repeat for several', collect)
+        .option('-n, --namespace <namespace>', 'namespace in which the controller writes; repeat for several', collect)
         .option(
           '--profile <name>',
-          'what it is, if its name does not tell: keda, autoscaler, operator, cert-manager, external-secrets, reloader or velero',
+          'type of the controller, if its name does not show it: keda, autoscaler, operator, cert-manager, external-secrets, reloader or velero',
         )
         .option('--resource <type>', 'exempt only this TYPE or TYPE/SUBRESOURCE; repeat for several', collect)
         .option('--operation <operation>', 'with --resource: only CREATE, UPDATE, DELETE or CONNECT', collect)

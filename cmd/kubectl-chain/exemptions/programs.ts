@@ -153,7 +153,7 @@ export function programLines(survey: Survey, exclude: readonly Selector[] = []):
   });
   return lines.length === 0
     ? []
-    : [`Programs that write in ${namespace} (hints, as the writers state them):`, ...lines.map(printable)];
+    : [`Controllers that write in ${namespace} (hints, as the writers state them):`, ...lines.map(printable)];
 }
 
 /** What the account needs there, without user and namespace; nothing if that is unknown. Throws CLI_USAGE for a deployer. */

@@ -62,7 +62,7 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   const person = users.length > 0 ? undefined : targets.find(({ user }) => !accountOf(user))?.user;
   if (person !== undefined)
     throw usage(
-      `the refused user ${person} is no ServiceAccount, and exemptions are for programs: if it is one, add --actor ${person}`,
+      `the refused user ${person} is not a ServiceAccount, and exemptions are for controllers: if it is one, add --actor ${person}`,
     );
   if (request.namespaces.length > 0 && entries.length === 0 && refused.some(({ namespace }) => namespace === ''))
     throw usage('the refused object has no namespace: leave out -n');
@@ -108,7 +108,7 @@ async function derived(
     throw deployerError(user);
   const note =
     profile === undefined
-      ? `${shortUser(user)} is no known program, so this covers only writes like the refused ones; if it needs more, give --profile or --resource`
+      ? `${shortUser(user)} is not a known controller, so this covers only writes like the refused ones; if it needs more, give --profile or --resource`
       : `this covers all that ${shortUser(user)} needs by the profile ${profile.name}; for less, give --resource`;
   request.session.terminal.stderr(`note: ${printable(note)}\n`);
   return covering(profile === undefined ? [] : supported(profileEntries(survey, user, profile, seen)), writes);

@@ -6,7 +6,7 @@ export const feedCommands: readonly CommandDefinition[] = [
     description: 'write all records as JSON Lines for a SIEM, oldest first, each exactly once',
     examples: [
       [
-        'Keep files up to date for a log collector; it continues after a restart',
+        'Keep files up to date for a log collector; the feed resumes after a restart',
         'feed --out /var/log/kubectl-chain --follow',
       ],
       ['Print the records of the last day', 'feed --since 24h'],
@@ -14,7 +14,7 @@ export const feedCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       command
-        .option('--out <folder>', 'append to files in this folder, after the last line that they have')
+        .option('--out <directory>', 'append to files in this directory, after the last line that they have')
         .option('--after <cursor>', 'begin after the line with this cursor, unless --out has lines')
         .option(
           '--since <time>',

@@ -106,7 +106,7 @@ export async function lockFolder(folder: string): Promise<Server> {
       resolve(true);
     }).on('error', () => resolve(false));
   });
-  if (isHeld) throw refuse('another feed writes to this folder');
+  if (isHeld) throw refuse('another feed writes to this directory');
   try {
     mkdirSync(folder, { recursive: true });
     if (process.platform !== 'win32') rmSync(path, { force: true });

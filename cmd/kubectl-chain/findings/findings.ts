@@ -106,7 +106,7 @@ export async function findingById(reader: ChainReader, cluster: string, id: numb
 export function findingNumber(text: string): number {
   const number = /^(?:findings?\/)?([1-9]\d{0,14})$/.exec(text)?.[1];
   if (number === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `"${text}" is no finding: write finding/7 or 7` });
+    throw new ChainError('CLI_USAGE', { problem: `"${text}" is not a finding: write finding/7 or 7` });
   return Number(number);
 }
 

@@ -43,8 +43,8 @@ export function findingWeakenings(facts: FindingFacts | undefined): readonly str
 function acceptedWith({ kind, subject, value, objectCount, throughVersion }: FindingFacts): readonly string[] {
   const entry =
     value === ''
-      ? `nothing is expected of hook ${subject} until observers find it again`
-      : `the changed entry of hook ${subject} (hash ${value}) becomes the expected one`;
+      ? `nothing is expected of webhook ${subject} until observers find it again`
+      : `the changed entry of webhook ${subject} (hash ${value}) becomes the expected one`;
   return [
     ...when(kind === 'webhook', entry),
     ...when(objectCount > 0, `it accepts ${counted(objectCount, 'object')} that bypassed the log`),

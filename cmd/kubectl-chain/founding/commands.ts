@@ -18,13 +18,17 @@ const nodeFlags = (command: Command): Command =>
       "members who may freeze a colleague's lost key alone: they get the role operator",
     )
     .option('--passphrase-file <file>', 'encrypt your new key with the first line of this file')
-    .option('--address <host[:port]>', 'where others reach the node; it uses this port and the next three (7000)')
-    .option('--storage-class <name>', "storage class of the pod's volume (default: that of the cluster)");
+    .option(
+      '--address <host[:port]>',
+      'external address of the node, which listens on this port (7000) and the next three',
+    )
+    .option('--storage-class <name>', "storage class of the pod's volume (default: the cluster's default)");
 
 export const foundingCommands: readonly CommandDefinition[] = [
   {
     usage: 'prepare <organisation>',
-    description: "create the keys of your organisation's node, and the request to send to the founder of a chain",
+    description:
+      "create the keys of your organisation's node, and the request to send to the organisation that creates the chain",
     examples: [
       ['Prepare a node on this host', 'prepare alpha --me alice --address chain.alpha.example'],
       ['Prepare a node as a pod of the current cluster', 'prepare alpha --me alice --pod'],
@@ -32,20 +36,20 @@ export const foundingCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       nodeFlags(command)
         .option('--pod', 'run the node as a pod of the current cluster, instead of on this host')
-        .option('--dir <folder>', 'folder of a node on this host (default: ./ORGANISATION)')
+        .option('--dir <directory>', 'directory of a node on this host (default: ./ORGANISATION)')
         .option('--votes-required <n>', "number of members who must agree for the organisation's vote", '1'),
     run: async (terminal, [org = ''], options) => (await import('./prepare.ts')).prepare(terminal, org, options),
   },
   {
     usage: 'init [organisation...]',
-    description: 'found a chain for the current cluster: for one company, or from the requests of several',
+    description: 'create (bootstrap) a chain for the current cluster: for one company, or from the requests of several',
     examples: [
       [
         'One company: changes in shop need two people',
         'init acme --me alice --member bob.descriptor.json carol.descriptor.json --govern shop',
       ],
       [
-        'The same without questions: bob is on call, and two can freeze a lost key',
+        'Non-interactive: bob is on call, and two can freeze a lost key',
         'init acme --me alice --member bob.descriptor.json carol.descriptor.json --govern shop --kube-user bob=bob@acme.example carol=carol@acme.example --on-call bob --may-freeze alice carol --yes',
       ],
       [
@@ -58,7 +62,7 @@ export const foundingCommands: readonly CommandDefinition[] = [
       governFlags(
         nodeFlags(command).option(
           '--govern <namespace...>',
-          'everything in these namespaces needs votes, but for a short list',
+          'everything in these namespaces needs votes, except a short list of routine writes',
         ),
       )
         .option(
@@ -68,18 +72,18 @@ export const foundingCommands: readonly CommandDefinition[] = [
         .option('--request <file...>', 'requests of all organisations, from `prepare`')
         .option(
           '--protect <namespace...>',
-          'only workloads in these namespaces need votes, not their configuration or Services; * is any text',
+          'only workloads in these namespaces need votes, not their configuration or Services; * is a wildcard',
         )
         .option(
           '--only-protected',
-          'never ask the chain about other namespaces; `propose cluster --add-namespace` adds more',
+          'limit the webhooks to the protected namespaces; `propose cluster --add-namespace` adds more',
         )
         .option(
           '--fail-closed <mode>',
           'what is refused while the chain is down: governed (what a policy can reach) or all (default: all for four or more nodes on hosts, otherwise governed)',
         )
         .option('--name <name>', 'name of the chain (default: production)')
-        .option('--dir <folder>', 'folder to write to', '.')
+        .option('--dir <directory>', 'directory to write to', '.')
         .option('-y, --yes', 'do not ask for confirmation'),
     run: async (terminal, words, options) => (await import('./init.ts')).init(terminal, words, options),
   },
@@ -92,7 +96,10 @@ export const foundingCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       imageFlag(command)
-        .option('--cometbft', "the node can run CometBFT, six ports above its first; a pod's image must have it")
+        .option(
+          '--cometbft',
+          "enable CometBFT on the node's base port + 6; a pod needs an image that includes CometBFT",
+        )
         .option('-y, --yes', 'do not ask for confirmation'),
     run: async (terminal, [file = ''], options) => (await import('./join.ts')).join(terminal, file, options),
   },
@@ -106,7 +113,7 @@ export const foundingCommands: readonly CommandDefinition[] = [
   {
     usage: 'enlist <organisation...>',
     description:
-      'let organisations that joined later observe the cluster and answer its webhooks: proposes it, and sets it up after the vote',
+      'propose that organisations which joined later observe the cluster and serve its webhooks; set them up after the vote',
     examples: [
       ['Enlist three pods, as soon as the vote is in force', 'enlist beta gamma delta --wait 24h'],
       ['Enlist a node on a host; repeat this after the vote', 'enlist epsilon --request epsilon.request.json'],

@@ -77,7 +77,7 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
     (org) =>
       descriptors.get(org) ??
       refuse(
-        `${org} is no validator; the committee has ${[...descriptors.keys()].join(', ')}`,
+        `${org} is not a validator; the committee has ${[...descriptors.keys()].join(', ')}`,
         'A node becomes one after `invite`, the votes and `join`, when it has caught up: see `kubectl chain validators`.',
       ),
   );
@@ -86,7 +86,7 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
   const record = withEnlisted(before, orgs as readonly OrgId[], [...descriptors.keys()]);
   if (record.hooks.length > before.hooks.length && before.failClosed !== 'governed')
     refuse(
-      'the committee needs another hook, and with failClosed: all the cluster would refuse the writes that install it',
+      'the committee needs another webhook, and with failClosed: all the cluster would refuse the writes that install it',
       'Vote for `kubectl chain propose cluster --fail-closed governed` and run `kubectl chain install` first. You can go back afterwards.',
     );
   const installedCa = Buffer.from(gate.caBundle, 'base64').toString('utf8');
@@ -155,7 +155,7 @@ async function installedSettings(
   for (const [hook, url] of gate.urls)
     if (new URL(url).hostname !== hookHost(hook, namespace))
       refuse(
-        `hook ${hook} is not at a Service that \`init\` has created`,
+        `webhook ${hook} is not at a Service that \`init\` has created`,
         'Follow docs/optional/clusters.md#add-a-cluster.',
       );
   return gate;

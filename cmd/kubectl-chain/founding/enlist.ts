@@ -79,7 +79,7 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
   const mustPropose = plan.config.length > 0 && proposed === undefined;
   if (options.dryRun === true)
     return mustPropose ? propose() : printOutcome(terminal, options, subject, 'would be updated (dry run)');
-  for (const hook of plan.record.hooks) terminal.stderr(`hook ${hook.name}: ${hook.orgs.join(', ')}\n`);
+  for (const hook of plan.record.hooks) terminal.stderr(`webhook ${hook.name}: ${hook.orgs.join(', ')}\n`);
   await confirm(
     terminal,
     options,
@@ -104,7 +104,7 @@ function afterVote({ orgs, newHooks, options: { request = [] } }: Enlistment): s
   const urgency =
     newHooks.length === 0
       ? 'Then run this again'
-      : 'From the deciding vote on, governed changes fail until the new hook is installed. So leave this running meanwhile';
+      : 'From the deciding vote on, governed changes fail until the new webhook is installed. So leave this running meanwhile';
   const words = [...orgs, ...(request.length === 0 ? [] : ['--request', ...request])];
   return `${urgency}:\n  kubectl chain enlist ${words.join(' ')} --wait 24h\n`;
 }

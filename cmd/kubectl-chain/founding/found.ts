@@ -54,7 +54,7 @@ export async function checkCluster(terminal: Terminal, options: FoundOptions): P
   const gates = await installedGates(kube);
   if (gates.length > 0)
     refuse(
-      `a chain already guards this cluster: validatingwebhookconfiguration/${gates.join(', ')}`,
+      `a chain already protects this cluster: validatingwebhookconfiguration/${gates.join(', ')}`,
       'To use it, run `kubectl chain join` with its invitation. To replace it, run `kubectl chain uninstall` first.',
     );
 }
@@ -87,7 +87,7 @@ export async function found(
 
   if (foundedGate(home, hash)?.orgs !== undefined)
     refuse(
-      `the chain ${options.name} has grown, and \`init\` would give its hooks back to the founders`,
+      `the chain ${options.name} has grown, and \`init\` would give its webhooks back to the initial organisations`,
       'To repair the gate, run `kubectl chain install`.',
     );
 
@@ -141,7 +141,7 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
     )
       refuse(
         `the pod of ${node.org} is not in the namespace ${namespace} of this cluster`,
-        'All pods must be prepared in the guarded cluster, with the same --chain-namespace. For a pod elsewhere, see docs/install/chart.md.',
+        'All pods must be prepared in the protected cluster, with the same --chain-namespace. For a pod elsewhere, see docs/install/chart.md.',
       );
 }
 

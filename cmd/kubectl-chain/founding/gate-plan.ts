@@ -83,8 +83,8 @@ export function describeMode({ failClosed, namespaces }: GateFields): string {
 }
 
 function defaultMode(places: Places): readonly [FailClosed, reason: string] {
-  if (places.includes('pod')) return ['governed', 'the chain runs in the cluster that it guards'];
-  if (faultyMax(places.length) === 0) return ['governed', 'one failed node stops this chain'];
+  if (places.includes('pod')) return ['governed', 'the chain runs in the cluster that it protects'];
+  if (faultyMax(places.length) === 0) return ['governed', 'one failed node halts this chain'];
   return ['all', 'the nodes run outside the cluster and tolerate a fault'];
 }
 
@@ -112,7 +112,7 @@ function keptFields(record: ClusterRecord, options: GatePlanOptions): GateFields
 
 /** Even nodes on hosts are called through pods: those of the failovers. */
 function lockWarnings(cluster: GateFields, places: Places, drivers: readonly Driver[]): readonly string[] {
-  const pods = places.includes('pod') ? "the chain's pods" : 'the failover pods of a hook';
+  const pods = places.includes('pod') ? "the chain's pods" : 'the failover pods of a webhook';
   const blocked = blockedDrivers(drivers, cluster, cluster.operators);
   const warnings = [
     ...(cluster.namespaces === undefined

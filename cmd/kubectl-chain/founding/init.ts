@@ -59,7 +59,7 @@ export async function init(terminal: Terminal, orgs: readonly string[], given: I
   const [org] = orgs;
   if (org === undefined || orgs.length > 1)
     throw usage('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
-  if (!hasPolicy) throw usage('give --govern NAMESPACE: where changes shall need a second person');
+  if (!hasPolicy) throw usage('give --govern NAMESPACE: the namespace in which changes need a second person');
   return initCompany(terminal, org, options);
 }
 

@@ -27,7 +27,7 @@ export function acceptedInvitation({ home, chain }: Session): Invitation {
   if (!existsSync(file))
     refuse(
       `you have not joined ${chain.name} with an invitation`,
-      'Run `kubectl chain join` with yours. If the chain was founded by hand, see docs/operate/running.md#join-a-running-chain.',
+      'Run `kubectl chain join` with yours. If the chain was created manually, see docs/operate/running.md#join-a-running-chain.',
     );
   return readInvitation(file);
 }
@@ -67,7 +67,7 @@ export async function invite(terminal: Terminal, files: readonly string[], optio
 
 Next, the committee votes (\`kubectl chain proposals\`), and you send the invitation to ${orgs.join(', ')}. They run:
 ${written.map((file) => `  kubectl chain join ${file}`).join('\n')}
-To let them observe the cluster and answer its webhooks too, a member who administers it then runs:
+To let them observe the cluster and serve its webhooks too, a member who administers it then runs:
   kubectl chain enlist ${[...orgs, ...(hosts.length === 0 ? [] : ['--request', ...hosts])].join(' ')}
 `);
 }

@@ -63,15 +63,15 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
       ...(options.cometbft === true && { hasCometbft: true }),
     };
     const then = duties.isJoining
-      ? 'It becomes a validator when the committee has voted for it.'
-      : 'No node signs before all have started. Then the founder runs `kubectl chain install`.';
+      ? 'The node becomes a validator when the committee has voted for it.'
+      : 'No node signs before all have started. Then whoever ran `init` runs `kubectl chain install`.';
     if ('dir' in settings) {
       const file = await configureHost(home, settings, duties, secrets);
       const start = `  chain-node start --config ${file}\n`;
       steps.push(
         secrets?.enlisted === undefined
           ? `Next, start the node, or let systemd do it:\n${start}${then}\n`
-          : `Next, restart the node, so that it observes and answers hook ${secrets.enlisted.hook}:\n${start}`,
+          : `Next, restart the node, so that it observes and serves webhook ${secrets.enlisted.hook}:\n${start}`,
       );
     } else {
       const context = options.context ?? settings.context;

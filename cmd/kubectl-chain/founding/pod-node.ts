@@ -59,7 +59,7 @@ export async function preparePod(terminal: Terminal, kube: KubeApi, settings: Po
   if (installed?.isHelmManaged === true)
     refuse(
       `Helm manages the node ${namespace}/${org}`,
-      'Go on as in docs/install/chart.md, or choose another --chain-namespace.',
+      'Continue as in docs/install/chart.md, or choose another --chain-namespace.',
     );
   const values = patched(installed?.values ?? DEFAULT_VALUES, { members: null }, preparedValues(settings));
   const node = { name: org, namespace, values };

@@ -117,7 +117,7 @@ export async function prepareNode(terminal: Terminal, org: string, options: Prep
     const earlier = before !== undefined && 'dir' in before.settings ? before.settings.dir : org;
     const settings = { ...common, dir: resolve(options.dir ?? earlier) };
     if (existsSync(join(settings.dir, 'genesis.json')))
-      refuse(`${settings.dir} belongs to a node that has a genesis`, 'Choose another folder with --dir.');
+      refuse(`${settings.dir} belongs to a node that has a genesis`, 'Choose another directory with --dir.');
     node = { settings, descriptor: await prepareHost(home, settings) };
   }
   rememberNode(home, node);

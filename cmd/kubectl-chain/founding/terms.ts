@@ -22,7 +22,7 @@ export function describeInvitation({ genesis, hash, nodes, content, fingerprint 
       `  created ${dateOf(genesis.createdMs)}`,
       ...later.flatMap((org) => [
         ...orgLines(org),
-        `    ${org.name} is NOT a founder: it has no vote until the others admit it`,
+        `    ${org.name} is NOT an initial organisation: it has no vote until the others admit it`,
       ]),
     ]),
     describeTerms({ ...content, ...genesis, orgs: all.filter(isFounder) }),
@@ -45,7 +45,7 @@ export function describeTerms(terms: Terms): string {
     ...weakeningsOf(terms).map((weakening) => `! ${weakening}`),
     ...when(
       [2, 3].includes(terms.orgs.length),
-      'warning: with fewer than four organisations, the chain stops while one node is down',
+      'warning: with fewer than four organisations, the chain halts while one node is down',
     ),
     ...peopleWarnings(terms).map((warning) => `warning: ${warning}`),
   ]);

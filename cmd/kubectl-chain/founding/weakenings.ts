@@ -42,16 +42,16 @@ const openForRepairs = ({ failClosed }: ClusterRecord, namespaces: readonly stri
 const CLUSTER: Checks<ClusterRecord> = {
   name: harmless,
   uid: ({ uid }) =>
-    when(uid !== '', `the name stands only for the cluster whose kube-system has the uid ${JSON.stringify(uid)}`),
+    when(uid !== '', `the name refers only to the cluster whose kube-system has the uid ${JSON.stringify(uid)}`),
   hooks: ({ hooks }, terms) => [
     ...when(
       hooks.length < hookGroups(orgNames(terms)).length,
-      `it has only ${counted(hooks.length, 'hook')}: ${counted(hooks.length, 'dishonest node')} can admit a change without votes`,
+      `it has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} can admit a change without votes`,
     ),
     ...missingIn<string>(
       hooks.flatMap(({ orgs }) => orgs),
       orgNames(terms),
-    ).map((org) => `the node of ${org} answers no hook, and is not set up to observe`),
+    ).map((org) => `the node of ${org} serves no webhook, and is not set up to observe`),
   ],
   observers: ({ observers }, terms) => [
     ...when(observers.length > 0, `the nodes of ${observers.join(', ')} read its objects, Secrets too`),
@@ -80,8 +80,8 @@ const TERMS: Checks<Terms> = {
     ),
   orgs: (terms) => terms.orgs.flatMap((org) => checked(ORGANISATION, org, terms)),
   clusters: (terms) => [
-    ...when(terms.clusters.length === 0, 'no cluster is guarded'),
-    ...when(terms.clusters.length > 1, 'each node is set up only for the first cluster in which it answers a hook'),
+    ...when(terms.clusters.length === 0, 'no cluster is protected'),
+    ...when(terms.clusters.length > 1, 'each node is set up only for the first cluster in which it serves a webhook'),
     ...terms.clusters.flatMap((one) => checked(CLUSTER, one, terms).map((line) => `cluster ${one.name}: ${line}`)),
   ],
   bindings: ({ bindings }) =>
@@ -100,7 +100,7 @@ const TERMS: Checks<Terms> = {
     ...paramsWeakenings(paramsDefault, params),
     ...when(
       params.receipts === true,
-      'receipts are on, for good: a change that no policy matches is admitted before its block',
+      'receipts are on, permanently: a change that no policy matches is admitted before its block',
     ),
   ],
   store: ({ store }) => {
@@ -110,7 +110,7 @@ const TERMS: Checks<Terms> = {
     return [`the nodes ${title}`, ...[...weakenings, ...notes, ...imported].map((line) => `store: ${line}`)];
   },
   namespace: ({ namespace }) => [
-    `whoever controls the namespace ${namespace} controls the Services of the hooks, and the pods behind them`,
+    `whoever controls the namespace ${namespace} controls the Services of the webhooks, and the pods behind them`,
   ],
   podsRewritten: ({ podsRewritten }) =>
     when(

@@ -11,7 +11,7 @@ export function checkStatic(urls: ReadonlyMap<string, string>): void {
   const [name, url] = [...urls].find(([, each]) => addressOf(each).service !== undefined) ?? [];
   if (name !== undefined)
     throw new ChainError('CLI_USAGE', {
-      problem: `--static-guard: hook ${name} is the Service ${url}, and a static webhook needs an address that the API server can resolve`,
+      problem: `--static-guard: webhook ${name} is the Service ${url}, and a static webhook needs an address that the API server can resolve`,
     });
 }
 

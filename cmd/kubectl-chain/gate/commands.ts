@@ -8,11 +8,11 @@ export const gateCommands: readonly CommandDefinition[] = [
     examples: [
       ['Bring the installed gate up to date; after `init --request`, wait for all nodes and install it', 'install'],
       [
-        'Print the manifests for two hooks',
+        'Print the manifests for two webhooks',
         'install --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca descriptors.json --dry-run',
       ],
       [
-        'Install them, with the admission policy that protects them',
+        'Install the webhooks with the ValidatingAdmissionPolicy that protects them',
         'install --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca descriptors.json --guard',
       ],
     ],
@@ -20,7 +20,7 @@ export const gateCommands: readonly CommandDefinition[] = [
       outputFlags(command)
         .option(
           '--hook <name=url>',
-          'name and address of each hook, https://NAME.NAMESPACE.svc/PATH for a Service (default: as installed, or as `init` made them)',
+          'name and address of each webhook, https://NAME.NAMESPACE.svc/PATH for a Service (default: as installed, or as `init` made them)',
           collect,
         )
         .option(
@@ -40,21 +40,24 @@ export const gateCommands: readonly CommandDefinition[] = [
         )
         .option(
           '--profile <profile>',
-          'standard: writes of the control plane continue while the record hook is down; strict: they fail (default: as installed, or standard)',
+          'standard: control plane writes continue while the record webhook is down; strict: they fail (default: as installed, or standard)',
         )
         .option(
           '--record-hook <url>',
-          'address of the record hook (default: as installed, or that of the first hook, with /record instead of /admit)',
+          'address of the record webhook (default: as installed, or that of the first webhook, with /record instead of /admit)',
         )
         .option('--platform <name>', 'aks, eks, gke, k3s, kops, kubeadm, openshift or none (default: detected)')
         .option('--mirrors', 'also show proposals and findings to `kubectl get`, k9s and Headlamp (default: unchanged)')
         .option('--no-mirrors', 'remove the mirrors')
-        .option('--guard', 'also install the admission policy that protects the webhook configuration')
+        .option(
+          '--guard',
+          'also install the guard: a ValidatingAdmissionPolicy that protects the webhook configuration',
+        )
         .option(
           '--static-guard <file>',
           'write the static webhook configuration that protects the guard itself (Kubernetes 1.37, or 1.36 with a feature gate)',
         )
-        .option('--probe-timeout <duration>', 'how long the API server may take to reach a new address (default: 45s)')
+        .option('--probe-timeout <duration>', 'timeout for the API server to reach a new address (default: 45s)')
         .option('--dry-run', 'print the manifests without changing anything')
         .option('-y, --yes', 'do not ask for confirmation'),
     run: async (terminal, _words, options) => (await import('./install.ts')).install(terminal, options),
@@ -86,7 +89,7 @@ export const gateCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose authority',
-    description: 'propose a new CA or address of a hook, before you install it',
+    description: "propose a webhook's new CA bundle or address, before you install it",
     examples: [
       [
         'Announce a CA rotation: first the old and the new CA, then only the new one',
@@ -95,9 +98,9 @@ export const gateCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       proposalFlags(command)
-        .requiredOption('--hook <name=url>', 'name and address of the hook; repeat for several', collect)
+        .requiredOption('--hook <name=url>', 'name and address of the webhook; repeat for several', collect)
         .requiredOption('--webhook-ca <file>', 'CA bundle that will be installed; repeat for each later one', collect)
-        .option('--record-hook <url>', 'address of the record hook, as in `kubectl chain install`'),
+        .option('--record-hook <url>', 'address of the record webhook, as in `kubectl chain install`'),
     run: async (terminal, _words, options) =>
       (await import('./propose-authority.ts')).proposeAuthority(terminal, options),
   },

@@ -104,7 +104,7 @@ async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate):
     .filter((slice) => ((slice['endpoints'] ?? []) as JsonObject[]).some(isReady))
     .map((slice) => textAt(slice, 'metadata', 'labels', 'kubernetes.io/service-name'));
   const missing = hook.filter((text) => !served.some((service) => text.includes(`//${service}.`)));
-  return missing.map((text) => `the pods of hook ${text.split('=')[0]}`).join(', ');
+  return missing.map((text) => `the pods of webhook ${text.split('=')[0]}`).join(', ');
 }
 
 /** In a new session each time: a reader avoids a node that was unreachable. */

@@ -70,10 +70,10 @@ export function hookUrls(
   const missing = hooks.find(({ name }) => !urls.has(name));
   if (missing !== undefined)
     throw new ChainError('CLI_USAGE', {
-      problem: `--hook ${missing.name}=URL is missing: cluster ${cluster} has the hooks ${names}`,
+      problem: `--hook ${missing.name}=URL is missing: cluster ${cluster} has the webhooks ${names}`,
     });
   if (urls.size !== hooks.length)
-    throw new ChainError('CLI_USAGE', { problem: `cluster ${cluster} has the hooks ${names}, and no other` });
+    throw new ChainError('CLI_USAGE', { problem: `cluster ${cluster} has the webhooks ${names}, and no other` });
   return urls;
 }
 
@@ -116,7 +116,7 @@ function profileOf({ name, failClosed }: ClusterRecord, profile: string): HookPr
     throw new ChainError('CLI_USAGE', { problem: `--profile ${profile}: must be standard or strict` });
   if (profile === 'strict' && failClosed === 'governed')
     throw new ChainError('CLI_USAGE', {
-      problem: `the profile strict would lock cluster ${name}, which has failClosed: governed: without a node, the control plane could not start the chain's own pods. Give --profile standard and ratify the finding about the weaker record hook, or vote for failClosed: all`,
+      problem: `the profile strict would lock cluster ${name}, which has failClosed: governed: without a node, the control plane could not start the chain's own pods. Give --profile standard and ratify the finding about the weaker record webhook, or vote for failClosed: all`,
     });
   return profile;
 }

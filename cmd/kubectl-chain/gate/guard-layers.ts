@@ -47,7 +47,7 @@ async function staticGuard(kube: KubeApi, { hooks }: ClusterRecord): Promise<Lay
     };
   if (proven === hooks.length)
     return { ...layer, state: 'ok', found: 'webhook configurations and admission policies go through the gate' };
-  const summary = `${proven} of ${hooks.length} hooks gate webhook configurations`;
+  const summary = `${proven} of ${hooks.length} webhooks check changes of webhook configurations`;
   return {
     ...layer,
     state: 'missing',

@@ -112,7 +112,7 @@ function caller(entries: readonly JsonObject[]): Layer {
     return {
       ...layer,
       state: 'ok',
-      found: 'the API server calls the hooks under a secret path',
+      found: 'the API server calls the webhooks under a secret path',
       notCovered: 'somebody who may read the webhook configuration knows the path',
     };
   return {
@@ -121,14 +121,14 @@ function caller(entries: readonly JsonObject[]): Layer {
     summary: 'no secret path',
     found:
       "no secret path: the nodes then accept only the API server's client certificate, and nobody can check here that it has one",
-    notCovered: "somebody with the API server's client key can call the hooks too",
+    notCovered: "somebody with the API server's client key can call the webhooks too",
   };
 }
 
 function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
   const needed = Math.min(faultyMax(validators) + 1, HOOKS_MAX);
   const isEnough = hooks.length >= needed;
-  const summary = `${hooks.length} of ${needed} hooks`;
+  const summary = `${hooks.length} of ${needed} webhooks`;
   return {
     layer: 'witnesses',
     state: isEnough ? 'ok' : 'missing',
@@ -136,8 +136,8 @@ function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
     summary,
     found: `${summary}, answered by ${hooks.map(({ name, orgs }) => `${name}: ${orgs.join(',')}`).join('; ')}`,
     notCovered: isEnough
-      ? `more than ${needed - 1} lying organisations`
-      : 'one lying node can admit any change; observers find it when it is stored',
+      ? `more than ${needed - 1} dishonest organisations`
+      : 'one dishonest node can admit any change; observers find it when it is stored',
   };
 }
 

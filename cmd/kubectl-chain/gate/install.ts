@@ -54,7 +54,7 @@ export async function install(terminal: Terminal, options: InstallOptions): Prom
       terminal.stderr(admissionConfiguration([...settings.urls.values()], options.staticGuard));
     if (settings.failurePolicy === 'Ignore')
       terminal.stderr(
-        'warning: the gate admits every change that a hook does not answer; --failure-policy Fail ends that\n',
+        'warning: the gate admits every change that a webhook does not answer; --failure-policy Fail ends that\n',
       );
     if (isDryRun) return;
     if (plan.installed !== undefined) terminal.stderr('\nThe cluster is guarded. Its gate is up to date.\n');
@@ -74,7 +74,7 @@ async function carryOut(session: Session, kube: KubeApi, first: InstallPlan, opt
   const { terminal, context } = session;
   const { record, gate, settings } = first;
   if (!first.isRecognised || CHOICES.some((flag) => options[flag] !== undefined)) {
-    const what = `install ${record.hooks.length} hooks for ${record.name} in kube context ${context.name || '(none)'}`;
+    const what = `install ${record.hooks.length} webhooks for ${record.name} in kube context ${context.name || '(none)'}`;
     await confirm(terminal, options, what);
   }
   // kubectl's own output is the result only if no other format was asked for.

@@ -32,7 +32,7 @@ const FIELDS: { [R in MirrorResource]: Record<MirrorFields[R], readonly [descrip
     state: ['SEEN and CONFIRMED are open'],
     opened: ['When an observer first reported it'],
     type: ['How a change avoided the log'],
-    subject: ['The hook or user that it is about'],
+    subject: ['The webhook or user that it is about'],
     observers: ['The organisations that reported it'],
     objects: ['The first objects that it names', 'wide'],
     closed: ['When it was repaired or ratified', 'wide'],

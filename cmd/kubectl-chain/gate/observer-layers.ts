@@ -19,7 +19,7 @@ export function observerLayers(
   const reading = reports.filter(isReadingAudit);
   const stateIf = (isEnough: boolean): Layer['state'] => (isEnough ? 'ok' : 'missing');
   const watching = `${looking.length} of ${observers.length} watch the cluster, ${needed} are needed`;
-  const refusing = `${proving.length} observers saw every hook refuse lately`;
+  const refusing = `${proving.length} observers saw every webhook refuse recently`;
   return [
     {
       layer: 'observers',
@@ -36,7 +36,7 @@ export function observerLayers(
       required: true,
       summary: refusing,
       found: `${refusing}: ${proving.map(({ org }) => org).join(', ') || 'none'}`,
-      notCovered: 'a hook that refuses only canaries; what its entry asks it about is compared separately',
+      notCovered: 'a webhook that refuses only canaries; what its entry asks it about is compared separately',
     },
     {
       layer: 'audit stream',
@@ -46,7 +46,7 @@ export function observerLayers(
       notCovered:
         reading.length > 0
           ? 'somebody who can write that file; requests that its audit policy excludes'
-          : "writes that passed because a hook did not answer, impersonation of the control plane, and what people wrote without a hook where it could be a controller's work",
+          : "writes that passed because a webhook did not answer, impersonation of the control plane, and what people wrote without a webhook where it could be a controller's work",
     },
   ];
 }

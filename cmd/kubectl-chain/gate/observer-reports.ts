@@ -209,12 +209,12 @@ export function assessObservers(
   if (sinceMs === undefined)
     return {
       ...result,
-      notes: [`cluster ${name} has no hooks: nothing is recorded or voted on before kubectl chain install`],
+      notes: [`cluster ${name} has no webhooks: nothing is recorded or voted on before kubectl chain install`],
     };
   if (asked.length === 0)
     return {
       ...result,
-      notes: [`cluster ${name}: none of the nodes that were asked observes it, so its hooks cannot be checked`],
+      notes: [`cluster ${name}: none of the nodes that were asked observes it, so its webhooks cannot be checked`],
     };
 
   const needed = Math.min(observersNeeded(validators, record), asked.length);
@@ -225,7 +225,7 @@ export function assessObservers(
     ...result,
     alarms: isBlind
       ? [
-          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees hook ${unseen.join(', ')} refuse): run kubectl chain install again, then kubectl chain check`,
+          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees webhook ${unseen.join(', ')} refuse): run kubectl chain install again, then kubectl chain check`,
         ]
       : [],
     reasons: [
@@ -236,7 +236,7 @@ export function assessObservers(
           ]
         : []),
       ...(looking.length >= needed && unproven.length > 0
-        ? [`cluster ${name}: fewer than ${needed} observers see hook ${unproven.join(', ')} refuse`]
+        ? [`cluster ${name}: fewer than ${needed} observers see webhook ${unproven.join(', ')} refuse`]
         : []),
     ],
   };

@@ -112,7 +112,7 @@ async function waysInLayer(kube: KubeApi, rules: Rules, covered: readonly string
     layer: 'ways in',
     required: false,
     notCovered:
-      'permissions and tokens that exist already; client certificates; the configuration of exempt programs and of mutators; a validating webhook, which can keep Pods from being replaced',
+      'permissions and tokens that exist already; client certificates; the configuration of exempt controllers and of mutators; a validating webhook, which can keep Pods from being replaced',
   };
   if (ways.length === 0) return { ...layer, state: 'ok', found: 'the known ways in from outside need votes' };
   const [only = '*'] = covered.length === 1 ? covered : [];

@@ -113,7 +113,7 @@ class Probe {
     const answer = await this.#poll(this.#name, this.#name, LOAD_MAX_MS, isFinal);
     if (!this.#isMarker(answer))
       throw new ChainError('CLI_INSTALL', {
-        problem: `cannot test the hooks: ${answer || 'the API server does not call a new webhook'}`,
+        problem: `cannot test the webhooks: ${answer || 'the API server does not call a new webhook'}`,
         remedy: `Nothing was changed. The namespace ${this.#plan.probeNamespace} must exist, and you must be allowed to create ConfigMaps and Leases in it.`,
       });
   }

@@ -42,14 +42,14 @@ export function proposeAuthority(terminal: Terminal, options: AuthorityOptions):
       const shown = mayConceal ? concealedUrl(address, sha256) : address;
       if (!mayConceal && concealedUrl(address, sha256) !== address)
         terminal.stderr(
-          `warning: this proposal puts the secret path of hook ${name} on the log. To hide it, first run: kubectl chain propose upgrade\n`,
+          `warning: this proposal puts the secret path of webhook ${name} on the log. To hide it, first run: kubectl chain propose upgrade\n`,
         );
       const announced = bundles.map((caBundle) => ({ url: shown, caBundle }));
       const hashes = announced.map((client) => hookClientHash(client, sha256));
       if (isDeepStrictEqual(hashes, expected?.announced)) return [];
       const replaces = requireVersion(
         expected === undefined ? null : versionHash(sha256, expected),
-        `the expected configuration of hook ${name}`,
+        `the expected configuration of webhook ${name}`,
       );
       return [{ type: 'guard-put', cluster: record.name, hook: name, announced, replaces }];
     });

@@ -114,8 +114,8 @@ async function authors(
     own.length === users.length && own.length > 1 ? 'all' : own.join(', ');
   const may =
     who.length === 0
-      ? 'nobody but system:masters may impersonate a bound user'
-      : `may impersonate a bound user: ${who.map((subject) => `${subject} (${named(usersBySubject.get(subject))})`).join(', ')}`;
+      ? 'nobody but system:masters may impersonate a mapped user'
+      : `may impersonate a mapped user: ${who.map((subject) => `${subject} (${named(usersBySubject.get(subject))})`).join(', ')}`;
   const trusting = policies
     .filter(({ spec: { require } }) => require.excludeAuthor !== 'none' && require.signedAuthor !== true)
     .map(({ name }) => name);
@@ -124,7 +124,7 @@ async function authors(
       ? ''
       : `; without require.signedAuthor, these policies take the author from the user name: ${trusting.join(', ')}`;
   const state = who.length > 0 && trusting.length > 0 ? 'missing' : 'ok';
-  const summary = holdersOf(who, 'impersonate a bound user');
+  const summary = holdersOf(who, 'impersonate a mapped user');
   return { layer, state, required: false, summary, found: may + trust, notCovered };
 }
 

@@ -10,14 +10,14 @@ export async function reviewHook(
   context: ReviewContext,
   { cluster, hook, announced, replaces }: ChangeOf<'guard-put'>,
 ): Promise<PartialReview> {
-  const subject = `hook ${hook} of cluster ${cluster}`;
+  const subject = `webhook ${hook} of cluster ${cluster}`;
   const expected = (await context.document<ExpectedHooks>(expectedHooksKey(cluster)))?.hooks.find(
     ({ name }) => name === hook,
   );
   const isInForce = expected !== undefined && versionOf(expected) === replaces;
   const earlier = isInForce ? expected.announced.length : 0;
   return {
-    title: `announce the next addresses and authorities of ${subject}`,
+    title: `announce the next addresses and CAs of ${subject}`,
     warnings: when(context.isPending && !isInForce, staleWarning(subject)),
     weakenings: hookWeakenings(announced),
     notes: when(earlier > 0, `it withdraws ${counted(earlier, 'earlier announcement')}`),
@@ -32,5 +32,5 @@ export async function reviewHook(
 
 export function hookWeakenings(announced: ChangeOf<'guard-put'>['announced']): readonly string[] {
   const urls = [...new Set(announced.map(({ url }) => url))];
-  return urls.map((url) => `observers accept as the hook whoever answers at ${url} with the authorities below`);
+  return urls.map((url) => `observers accept as the webhook whoever answers at ${url} with the CA certificates below`);
 }

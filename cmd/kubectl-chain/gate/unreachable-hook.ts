@@ -27,7 +27,8 @@ export async function unreachableHook(
 }
 
 function remedyFor(answer: string, hook: string, target: string): string {
-  if (answer === '') return `The address must lead to nodes of hook ${hook}, and they must run release 0.3 or later.`;
+  if (answer === '')
+    return `The address must lead to nodes of webhook ${hook}, and they must run release 0.3 or later.`;
   if (answer.includes('x509:'))
     return "--webhook-ca must contain the CA of each node, and the nodes' certificates must name this host.";
   if (answer.includes('could not find the requested resource'))

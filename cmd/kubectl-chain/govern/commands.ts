@@ -13,27 +13,27 @@ export const governFlags = (command: Command): Command =>
     )
     .option(
       '--exempt <namespace:name>',
-      'ServiceAccount of a listed program that shall keep working without votes; repeat for several',
+      'ServiceAccount of a listed controller that should keep working without votes; repeat for several',
       collect,
     )
     .option(
       '--cover <way>',
-      'a listed way in from outside the namespace that shall need votes too, or all; repeat for several',
+      'also require votes for this listed access path from outside the namespace, or for all; repeat for several',
       collect,
     );
 
 export const governCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose govern <namespace...>',
-    description: 'propose that everything in a namespace needs votes, but for a short list',
+    description: 'propose that everything in a namespace needs votes, except a short list of routine writes',
     examples: [
-      ['See what is there, and which programs would stop', 'propose govern shop --dry-run'],
+      ['Show what the namespace contains, and which controllers would stop', 'propose govern shop --dry-run'],
       ['Begin with warnings only', 'propose govern shop --mode warn'],
-      ['Enforce it, and keep an autoscaler working', 'propose govern shop --exempt keda:keda-operator'],
+      ['Enforce the policy, and keep an autoscaler working', 'propose govern shop --exempt keda:keda-operator'],
     ],
     flags: (command) =>
       governFlags(proposalFlags(command))
-        .option('--replace', "start again from the standard policy, in place of the one that has the namespace's name")
+        .option('--replace', "replace the policy that has the namespace's name with the standard policy")
         .addOption(
           new Option(
             '--templates <mode>',

@@ -113,7 +113,7 @@ async function inventoriesOf(
     if ((options.exempt ?? options.cover) !== undefined)
       refuse(`--exempt and --cover must read the cluster: ${reason}`, 'Choose its kube context with --context.');
     say(terminal, [
-      `warning: cannot check that ${namespaces.join(', ')} exists, nor which programs would stop there: ${reason}`,
+      `warning: cannot check that ${namespaces.join(', ')} exists, nor which controllers would stop there: ${reason}`,
     ]);
   };
   if (kubeContext(terminal.env, options).server === '' && terminal.env['KUBERNETES_SERVICE_HOST'] === undefined)

@@ -15,7 +15,7 @@ export function inventoryLines({ namespace, objects, forbidden, errors }: Invent
   const kinds = [...Map.groupBy(objects, ({ resource }) => resource.kind)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .map(([kind, { length }]) => `${kind} ${length}`);
-  const effect = 'they are governed too, but neither they nor their programs are counted here';
+  const effect = 'they are governed too, but neither they nor their controllers are counted here';
   return [
     `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${shortList(kinds)})`}`,
     ...when(forbidden.length > 0, `warning: you may not list ${shortList(forbidden)} in ${namespace}: ${effect}`),
@@ -27,7 +27,7 @@ const freeList = (heading: string, excluded: readonly string[]): readonly string
   heading,
   ...[
     ...excluded,
-    'what the controllers of Kubernetes and exempt programs write',
+    'what built-in and exempt controllers write',
     ...NEVER_ASKED.map(({ title }) => `${title} (not recorded)`),
   ].map((title) => `  - ${title}`),
 ];

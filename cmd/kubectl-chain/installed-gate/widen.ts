@@ -54,7 +54,7 @@ export async function widen(session: Session, widening: Widening, config: readon
     });
     if ('obstacle' in outcome)
       return note(
-        `the closed zone of cluster ${record.name} was not widened: ${outcome.obstacle}\n  The policy holds there only while the hooks answer: after the vote, ${install}.`,
+        `the closed zone of cluster ${record.name} was not widened: ${outcome.obstacle}\n  The policy holds there only while the webhooks answer: after the vote, ${install}.`,
       );
     const { zone } = outcome;
     if (coversScope({ ...requiredScope({ ...record, failClosed: 'all' }, []), ...(zone && { zone }) }, afterVote))

@@ -21,13 +21,16 @@ export const keyCommands: readonly CommandDefinition[] = [
     description: 'generate a key and the descriptor that registers it',
     examples: [
       ['Generate a key for the member alice of alpha', 'keys generate alice --org alpha'],
-      ['Generate one that may also open break-glass', 'keys generate alice --org alpha --role member --role emergency'],
-      ['Generate one for a pipeline, which cannot vote', 'keys generate ci --org alpha --role proposer --out ci.pem'],
+      [
+        'Generate a key that may also open break-glass',
+        'keys generate alice --org alpha --role member --role emergency',
+      ],
+      ['Generate a key for a pipeline, which cannot vote', 'keys generate ci --org alpha --role proposer --out ci.pem'],
     ],
     flags: (command) =>
       outputFlags(command)
         .requiredOption('--org <org>', 'organisation of the member')
-        .option('--out <file>', 'file for the key (default: in the keys folder)')
+        .option('--out <file>', 'file for the key (default: in the keys directory)')
         .option(...roleFlag)
         .option('--passphrase-file <file>', 'encrypt the key with the first line of this file'),
     run: async (terminal, [word = ''], options) =>
@@ -43,13 +46,13 @@ export const keyCommands: readonly CommandDefinition[] = [
       outputFlags(command)
         .requiredOption('--org <org>', 'organisation of the member')
         .requiredOption('--ssh <file>', 'public key (.pub); the agent must have its private key')
-        .option('--out <file>', 'file for a copy of the public key (default: in the keys folder)')
+        .option('--out <file>', 'file for a copy of the public key (default: in the keys directory)')
         .option(...roleFlag),
     run: async (terminal, [word = ''], options) => (await import('./key-files.ts')).importKey(terminal, word, options),
   },
   {
     usage: 'keys rotate',
-    description: 'replace your own key; needs no vote',
+    description: 'rotate your own key; needs no vote',
     examples: [
       ['Replace your default key', 'keys rotate'],
       ['Move to a key on a FIDO token', 'keys rotate --ssh id_ed25519_sk.pub'],
@@ -63,8 +66,7 @@ export const keyCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'keys freeze [member]',
-    description:
-      'make a stolen key worthless: your own, or as operator that of a colleague; a vote then registers another one',
+    description: "revoke a lost or stolen key: your own, or as operator a colleague's; a vote then registers a new key",
     examples: [
       ['Freeze your own key', 'keys freeze'],
       ['As an operator, freeze the key of your colleague bob', 'keys freeze bob'],
@@ -74,7 +76,7 @@ export const keyCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'keys list',
-    description: 'list the keys in the keys folder and in ssh-agent',
+    description: 'list the keys in the keys directory and in ssh-agent',
     examples: [['List your keys, and see which is the default', 'keys list']],
     flags: outputFlags,
     run: async (terminal, _words, options) => (await import('./key-files.ts')).listKeys(terminal, options),
@@ -103,7 +105,7 @@ export const keyCommands: readonly CommandDefinition[] = [
         'trust add production --genesis genesis.json --ca-bundle descriptors.json',
       ],
       [
-        'Use it for the kube context of one of its clusters',
+        'Use the chain for the kube context of one of its clusters',
         'trust add shop --genesis genesis.json --ca-bundle descriptors.json --cluster-name shop --kube-context shop',
       ],
     ],

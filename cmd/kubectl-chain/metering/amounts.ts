@@ -39,7 +39,7 @@ function parseDecimal(text: string, refuse: Refuse): Decimal {
   if (AMBIGUOUS.test(text)) throw refuse(ambiguity(text));
   const match = NUMBER.exec(text);
   if (match === null) {
-    const rule = text.startsWith('-') ? 'must not be negative' : 'is no number such as 1234.5, without separators';
+    const rule = text.startsWith('-') ? 'must not be negative' : 'is not a number such as 1234.5, without separators';
     throw refuse(`"${text}" ${rule}`);
   }
   const [, whole = '', fraction = '', power = '0'] = match;

@@ -12,7 +12,7 @@ export const meteringCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'usage',
-    description: 'show what the running period has cost so far',
+    description: 'show what the current period has cost so far',
     examples: [['Show the cost of each account in cluster main', 'usage --cluster-name main']],
     flags: (command) => command.option('-o, --output <format>', 'output format: json, yaml or jsonpath=TEMPLATE'),
     run: async (terminal, _words, options) => (await import('./statement.ts')).usage(terminal, options),
@@ -23,24 +23,24 @@ export const meteringCommands: readonly CommandDefinition[] = [
     description: 'show who owes whom for a period; by default for the last one',
     examples: [
       ['Show the statement of January', 'statement 2027-01'],
-      ['Save it for a billing tool, as FOCUS 1.2', 'statement 2027-01 -o focus > 2027-01.csv'],
+      ['Save the statement for a billing tool, as FOCUS 1.2', 'statement 2027-01 -o focus > 2027-01.csv'],
       ['Write a bundle that anybody can verify offline', 'statement 2027-01 --out 2027-01'],
     ],
     ownOutput: 'focus',
     flags: (command) =>
       command
         .option('-o, --output <format>', 'output format: focus (CSV), json, yaml or jsonpath=TEMPLATE')
-        .option('--out <folder>', 'also write a bundle for `verify --bundle` into this new folder'),
+        .option('--out <directory>', 'also write a bundle for `verify --bundle` into this new directory'),
     run: async (terminal, [word], options) => (await import('./statement.ts')).statement(terminal, word, options),
   },
   {
     usage: 'dispute <period>',
-    description: 'object to a line of a statement, within 14 days; it stays owed until a vote corrects it',
-    examples: [['Object to line 3', 'dispute 2027-01 --line 3 --reason "the GPU nodes were broken for two days"']],
+    description: 'dispute a line of a statement within 14 days; the amount stays owed until a vote corrects it',
+    examples: [['Dispute line 3', 'dispute 2027-01 --line 3 --reason "the GPU nodes were broken for two days"']],
     flags: (command) =>
       signingFlags(command)
         .requiredOption('--line <n>', 'number of the line')
-        .requiredOption('--reason <text>', 'what is wrong with it'),
+        .requiredOption('--reason <text>', 'reason for the dispute'),
     run: async (terminal, [word = ''], options) => (await import('./remarks.ts')).dispute(terminal, word, options),
   },
   {
@@ -48,7 +48,7 @@ export const meteringCommands: readonly CommandDefinition[] = [
     description: 'propose the prices of a cluster from the next period on; every payer and sponsor must approve',
     examples: [
       ['Propose a tariff', 'propose tariff -f tariff.yaml'],
-      ['Propose to end the metering with the running period', 'propose tariff --end --cluster-name main'],
+      ['Propose to end the metering with the current period', 'propose tariff --end --cluster-name main'],
     ],
     flags: (command) =>
       fileFlags(proposalFlags(command))
@@ -68,7 +68,7 @@ export const meteringCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       proposalFlags(command)
         .requiredOption('--payer <org>', 'the organisation that was billed')
-        .requiredOption('--provider <org>', 'the organisation that billed it')
+        .requiredOption('--provider <org>', 'the organisation that issued the charge')
         .option('--credit <amount>', 'the payer owes this much less')
         .option('--charge <amount>', 'the payer owes this much more'),
     run: async (terminal, [word = ''], options) =>

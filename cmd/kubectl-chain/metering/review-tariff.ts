@@ -40,7 +40,7 @@ export async function reviewTariff(
 
 /** Providers need not approve, so they must see at once what they lose. */
 export function tariffWeakenings(before: Tariff | undefined, after: Tariff | null): readonly string[] {
-  if (after === null) return ['after the running period nothing is measured, and no provider is paid'];
+  if (after === null) return ['after the current period nothing is measured, and no provider is paid'];
   if (before === undefined) return [];
   const now = pricesOf(after);
   const reductions = [...pricesOf(before)].flatMap(([what, old]) => {

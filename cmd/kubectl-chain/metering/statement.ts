@@ -47,7 +47,7 @@ export async function provenStatement(
   if (latest === null) throw new ChainError('CLI_NOT_FOUND', { what: `a statement of cluster ${cluster}` });
   const period = withoutKind(word ?? latest, 'statement');
   if (!/^\d{4}-[\dTZ:-]{2,15}$/.test(period))
-    throw new ChainError('CLI_USAGE', { problem: `${period} is no period: write it like ${latest}` });
+    throw new ChainError('CLI_USAGE', { problem: `${period} is not a period: write it like ${latest}` });
   const { values } = await session.reader.state([statementKey(cluster, period), remarksKey(cluster, period)]);
   const found = documentOf<Statement>(values, statementKey(cluster, period));
   if (found === undefined)

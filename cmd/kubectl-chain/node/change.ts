@@ -167,7 +167,7 @@ async function recover(
   if (error.message.includes('(GOVERNANCE_VOTES_'))
     refuse(
       error.message,
-      'A policy governs this object. After the votes, run the same command again: it goes on from here.',
+      'A policy governs this object. After the votes, run the same command again: it resumes here.',
     );
   if (done.length === 0) throw error;
   if (isApplied && !isReady(node))

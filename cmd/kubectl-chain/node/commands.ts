@@ -22,13 +22,13 @@ export const nodeCommands: readonly CommandDefinition[] = [
     description: 'operate a node that runs as a pod; needs only a kubeconfig',
     examples: [
       ['Show its settings', 'node settings'],
-      ['Upgrade it to the version of this plugin', 'node upgrade'],
+      ['Upgrade the node to the version of this plugin', 'node upgrade'],
     ],
   },
   {
     usage: 'node list',
     description: 'list the nodes that run as pods of this cluster',
-    examples: [['List them with their images and duties', 'node list']],
+    examples: [['List the nodes with their images and duties', 'node list']],
     flags: outputFlags,
     run: async (terminal, _words, options) => (await import('./show.ts')).listNodes(terminal, options),
   },
@@ -50,10 +50,10 @@ export const nodeCommands: readonly CommandDefinition[] = [
     usage: 'node set [key=value...]',
     description: 'change some settings of a node, and roll back if it does not become ready',
     examples: [
-      ['Give it more memory', 'node set resources.limits.memory=2Gi'],
+      ["Raise the node's memory limit", 'node set resources.limits.memory=2Gi'],
       ['Add metrics and alerts for the Prometheus Operator', 'node set monitoring.enabled=true monitoring.alerts=true'],
       ['Change the settings that a file names', 'node set -f notify.yaml'],
-      ['Return to a default', 'node set logLevel=null'],
+      ['Reset a setting to its default', 'node set logLevel=null'],
     ],
     flags: (command) =>
       changeFlags(
@@ -69,7 +69,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'node upgrade',
-    description: 'give a node another image, and roll back if it does not become ready',
+    description: "change a node's image, and roll back if the node does not become ready",
     examples: [
       ['Upgrade to the version of this plugin', 'node upgrade'],
       [
@@ -109,9 +109,12 @@ export const nodeCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       nodeFlag(command)
-        .option('--accept-data-loss <reason>', 'give up the blocks that no node has; the log shows the reason')
+        .option(
+          '--accept-data-loss <reason>',
+          'accept the loss of blocks that no node has; the reason is recorded in the log',
+        )
         .option('--through <height>', 'only if all nodes are lost: the height of the newest backup of any node')
-        .option('--new-cluster', 'restore into another cluster; the old node must be gone for good')
+        .option('--new-cluster', 'restore into another cluster; the old node must be permanently gone')
         .option('--set <key=value>', 'change a setting, as `node set` does; repeat for several', collect)
         .option('--dry-run', 'check the file and show what would happen')
         .option('-y, --yes', 'do not ask for confirmation'),

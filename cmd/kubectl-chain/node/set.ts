@@ -14,7 +14,8 @@ import { DEFAULT_VALUES, imageValues, patched, valueAt, type NodeValues } from '
 
 type Options = GlobalOptions & NodeChoice & ChangeOptions;
 
-const IDENTITY = 'It identifies the node, its keys or its data. For another node, see `kubectl chain prepare`.';
+const IDENTITY =
+  'This setting identifies the node, its keys or its data. For another node, see `kubectl chain prepare`.';
 const MEMBERS = 'Members change by a vote: `kubectl chain propose member`.';
 /** Settings whose change would have no effect, or cut the node off from its chain. */
 const FIXED = {

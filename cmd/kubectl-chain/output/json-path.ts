@@ -212,7 +212,7 @@ class Parser {
     try {
       return JSON.parse(text) as unknown;
     } catch {
-      throw this.#fail(`${text} is no value`);
+      throw this.#fail(`${text} is not a value`);
     }
   }
 

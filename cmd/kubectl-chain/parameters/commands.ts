@@ -7,7 +7,7 @@ export const parameterCommands: readonly CommandDefinition[] = [
     description: 'show the parameters of the chain, and the votes that a configuration change needs',
     examples: [
       ['Show the parameters', 'params'],
-      ['Print them in the form that `propose params` accepts', 'params -o yaml'],
+      ['Print the parameters in the form that `propose params` accepts', 'params -o yaml'],
     ],
     flags: outputFlags,
     run: async (terminal, _words, options) => (await import('./list-params.ts')).params(terminal, options),
@@ -34,7 +34,7 @@ export const parameterCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'propose receipts',
-    description: 'propose to turn receipts on for good: changes that no policy matches get faster',
+    description: 'propose to turn receipts on permanently: changes that no policy matches get faster',
     examples: [['Propose to turn receipts on', 'propose receipts --reason "shorter admission latency"']],
     flags: proposalFlags,
     run: async (terminal, _words, options) => (await import('./propose-params.ts')).proposeReceipts(terminal, options),

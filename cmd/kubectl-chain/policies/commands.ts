@@ -8,7 +8,7 @@ export const policyCommands: readonly CommandDefinition[] = [
     description: 'list the policies: which changes need which votes',
     examples: [
       ['List all policies', 'policies'],
-      ['Print one in the form that `propose policy` accepts', 'policies production -o yaml'],
+      ['Print a policy in the form that `propose policy` accepts', 'policies production -o yaml'],
     ],
     flags: outputFlags,
     run: async (terminal, [word], options) => (await import('./list-policies.ts')).policies(terminal, word, options),

@@ -67,7 +67,7 @@ function userProblem(pattern: string, accounts: readonly string[]): string | und
     (account) => `:${pattern.replace('/', ':')}:`.endsWith(`:${account}:`) || account.endsWith(`:${pattern}`),
   );
   if (meant === undefined || matchesGlob(pattern, ACCOUNT_PREFIX + meant)) return undefined;
-  return `the user ${pattern} is no ServiceAccount (did you mean ${ACCOUNT_PREFIX}${meant}?)`;
+  return `the user ${pattern} is not a ServiceAccount (did you mean ${ACCOUNT_PREFIX}${meant}?)`;
 }
 
 function groupProblem(pattern: string, namespaces: readonly string[]): string | undefined {

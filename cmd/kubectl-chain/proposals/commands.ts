@@ -33,7 +33,7 @@ export const proposalCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       outputFlags(command)
         .requiredOption('--for <state>', 'state to wait for: approved, executed, rejected, ...')
-        .option('--timeout <duration>', 'how long to wait, such as 90s or 5m (default 30s)'),
+        .option('--timeout <duration>', 'timeout, such as 90s or 5m (default 30s)'),
     run: async (terminal, words, options) => (await import('./wait.ts')).wait(terminal, words, options),
   },
 ];

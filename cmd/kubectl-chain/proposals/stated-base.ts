@@ -146,12 +146,12 @@ async function checkAgainstState(
     updatesApproved && witnessed.reviews.some((one) => one.proposal === id && isIncomparable(one, attributes.version));
   const warning =
     isUnconfirmed && !isSeen
-      ? `has changed without votes in another API version${since}, so the hooks cannot confirm the old object; the approval also allows to undo that`
+      ? `has changed without votes in another API version${since}, so the webhooks cannot confirm the old object; the approval also allows to undo that`
       : newest === undefined || newest.result === commitment.base
         ? ''
         : isSeen
           ? `has changed without votes since the old object${since}; the approval also allows to undo that`
-          : `has another old object than record ${newest.leaf} left; the approval counts only if the hooks see the stated one${exception}`;
+          : `has another old object than record ${newest.leaf} left; the approval counts only if the webhooks see the stated one${exception}`;
   if (isApproved || shown.body.whole.new === null) return { ...CONFIRMED, warning };
   const before = lasting && (await approved(lasting));
   if (lasting === undefined || before === undefined)

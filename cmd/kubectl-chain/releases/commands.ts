@@ -7,7 +7,7 @@ export const releaseCommands: readonly CommandDefinition[] = [
     description: 'list releases for several clusters, and whether each cluster has them',
     examples: [
       ['Show which cluster has which release', 'releases'],
-      ['Also show its proposals, and who observes each cluster', 'releases -o wide'],
+      ['Also show the proposals of each release, and who observes each cluster', 'releases -o wide'],
     ],
     flags: outputFlags,
     run: async (terminal, _words, options) => (await import('./releases.ts')).releases(terminal, options),

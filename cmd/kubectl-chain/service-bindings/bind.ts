@@ -159,6 +159,6 @@ function checkOwner(secret: V1Secret | undefined, instance: string): void {
   const problem =
     owner === undefined
       ? 'it exists, and `kubectl chain bind` did not write it'
-      : `it says that it is of the instance ${printable(owner)}; if that is true, use --instance, and otherwise delete it`;
+      : `the Secret claims to belong to the instance ${printable(owner)}; if that is true, use --instance, and otherwise delete it`;
   throw new ChainError('BROKER_SECRET', { secret: `${secret.metadata?.namespace}/${secret.metadata?.name}`, problem });
 }

@@ -142,4 +142,5 @@ function jsonOrNothing(answer: string): unknown {
 }
 
 const descriptionOf = (json: unknown): string =>
-  z.object({ description: z.string() }).safeParse(json).data?.description ?? 'this is no answer of chain-node broker';
+  z.object({ description: z.string() }).safeParse(json).data?.description ??
+  'the response is not from chain-node broker';

@@ -9,7 +9,7 @@ const brokerFlags = (command: Command): Command =>
     .requiredOption('--broker <url>', 'address of the service broker')
     .requiredOption('--broker-password-file <file>', "file whose first line is the password of the broker's platform")
     .option('--broker-user <name>', "user name of the broker's platform", 'platform')
-    .option('--broker-ca <file>', 'PEM file with the CA certificate of the broker (default: those of the system)')
+    .option('--broker-ca <file>', "PEM file with the CA certificate of the broker (default: the system's trust store)")
     .option('-n, --namespace <namespace>', 'namespace of the Secret')
     .option('--instance <id>', 'id of the service instance (default: NAMESPACE.NAME)')
     .option('-o, --output <format>', 'output format: name, json, yaml or jsonpath=TEMPLATE');
@@ -17,18 +17,19 @@ const brokerFlags = (command: Command): Command =>
 export const serviceBindingCommands: readonly CommandDefinition[] = [
   {
     usage: 'bind <name>',
-    description: 'write a Secret with which an application notarises files and reads history through a service broker',
+    description:
+      'create a service binding: a Secret with which an application notarises files and reads history through a service broker',
     examples: [
       ['Create the Secret evidence for the pods of the namespace shop', `bind evidence -n shop ${BROKER}`],
-      ['Put a new password into it', `bind evidence -n shop --rotate ${BROKER}`],
+      ['Rotate the password in that Secret', `bind evidence -n shop --rotate ${BROKER}`],
     ],
     flags: (command) =>
       brokerFlags(command)
         .option('--plan <plan>', 'notarise, or read for an application that only reads (default notarise)')
-        .option('--daily-quota <n>', 'new files in one day (default 1000)')
+        .option('--daily-quota <n>', 'maximum number of new files per day (default 1000)')
         .option(
           '--read-namespace <namespace>',
-          'namespace whose history it may read, or *; repeat for several (default: its own)',
+          'namespace whose history the application may read, or *; repeat for several (default: its own)',
           collect,
         )
         .option('--expires-in <duration>', 'how long a new password is valid (default 365d)')

@@ -87,6 +87,6 @@ export async function complete(terminal: Terminal, program: Command, words: read
   else candidates = command.commands.map((sub) => sub.name()).filter((name) => !name.startsWith('__'));
   const fits = candidates.filter((candidate) => candidate.startsWith(typed));
   const wantsFile =
-    pending !== undefined && (/<(file|folder)>/.test(pending.flags) || (last === '--key' && fits.length === 0));
+    pending !== undefined && (/<(file|directory)>/.test(pending.flags) || (last === '--key' && fits.length === 0));
   terminal.stdout([...fits, wantsFile ? filesToo : noFiles, ''].join('\n'));
 }

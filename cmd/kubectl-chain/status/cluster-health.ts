@@ -97,11 +97,11 @@ export function clusterWarnings(
     ...(namespaces === undefined
       ? []
       : [
-          `the gate of cluster ${name} covers only the namespaces ${namespaces.join(', ')}: nothing else there is guarded`,
+          `the gate of cluster ${name} covers only the namespaces ${namespaces.join(', ')}: nothing else there is protected`,
         ]),
     ...(hooks.length < hooksNeeded
       ? [
-          `cluster ${name} has only ${counted(hooks.length, 'hook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${hooksNeeded} hooks to prevent that`,
+          `cluster ${name} has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} could admit a change without votes. This committee needs ${hooksNeeded} webhooks to prevent that`,
         ]
       : []),
     ...(observers.length < needed

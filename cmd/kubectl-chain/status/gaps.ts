@@ -62,7 +62,7 @@ export function currentGapLines(gaps: readonly GapJson[]): readonly string[] {
     .filter(({ until }) => until === null)
     .map(
       ({ cluster, since }) =>
-        `cluster ${cluster} has a gap ${since === null ? 'now' : `since ${since}`}: too few observers see all hooks answer, so ${RISK}`,
+        `cluster ${cluster} has a gap ${since === null ? 'now' : `since ${since}`}: too few observers see all webhooks answer, so ${RISK}`,
     );
 }
 

@@ -4,7 +4,7 @@ import { proposalFlags } from '../terminal/flags.ts';
 export const storeCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose store',
-    description: 'propose that the nodes keep a cluster in place of etcd',
+    description: "propose that the nodes store a cluster's objects, replacing etcd",
     examples: [['Keep the new cluster shop in the store', 'propose store --cluster-name shop']],
     flags: (command) =>
       proposalFlags(command).option(

@@ -38,7 +38,7 @@ export async function proposeTeam(terminal: Terminal, word: string, options: Tea
       checkStaffed(policies, orgs, others);
       return [{ type: 'team-delete', name, replaces }];
     }
-    const added = membersIn(add, org, voterIds(orgs), 'is no member who votes: see kubectl chain members');
+    const added = membersIn(add, org, voterIds(orgs), 'is not a voting member: see kubectl chain members');
     const removed = membersIn(
       remove,
       org,

@@ -48,9 +48,9 @@ export async function digestOf(file: string): Promise<NotarisedFile> {
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code === 'ENOENT') throw refuse('it does not exist', cause);
-    throw refuse(code === 'EISDIR' ? 'it is a folder: name the files in it' : message, cause);
+    throw refuse(code === 'EISDIR' ? 'it is a directory: name the files in it' : message, cause);
   }
-  if (size === 0) throw refuse('it is empty, so its hash proves nothing');
+  if (size === 0) throw refuse('the file is empty, so its hash proves nothing');
   return { name: basename(file), sha256: hash.digest('hex') as Hash, size };
 }
 
@@ -71,7 +71,8 @@ export function checkEmptyFolder(folder: string): void {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (found === undefined) return;
   const isEmpty = found.isDirectory() && readdirSync(folder).length === 0;
-  if (!isEmpty) throw new ChainError('CLI_FILE', { file: folder, reason: 'it is not an empty folder; name a new one' });
+  if (!isEmpty)
+    throw new ChainError('CLI_FILE', { file: folder, reason: 'it is not an empty directory; name a new one' });
 }
 
 /** Only their owner may read them: they may have content that only members may see. */
@@ -136,6 +137,6 @@ function filesAt(path: string): readonly string[] {
     .filter((name) => /\.(?:json|ya?ml)$/.test(name))
     .toSorted();
   if (files.length === 0)
-    throw new ChainError('CLI_FILE', { file: path, reason: 'the folder has no .yaml, .yml or .json file' });
+    throw new ChainError('CLI_FILE', { file: path, reason: 'the directory has no .yaml, .yml or .json file' });
   return files.map((name) => join(path, name));
 }

@@ -61,22 +61,26 @@ export function proposalFlags(command: Command): Command {
 }
 
 export function fileFlags(command: Command): Command {
-  return command.option('-f, --filename <file>', 'file, folder, or - for standard input; repeat for several', collect);
+  return command.option(
+    '-f, --filename <file>',
+    'file, directory, or - for standard input; repeat for several',
+    collect,
+  );
 }
 
 /** The sources of objects that kubectl has. */
 export function sourceFlags(command: Command): Command {
   return fileFlags(command)
-    .option('-k, --kustomize <folder>', 'kustomization folder')
-    .option('-R, --recursive', 'process the folder recursively');
+    .option('-k, --kustomize <directory>', 'kustomization directory')
+    .option('-R, --recursive', 'process the directory recursively');
 }
 
 export function globalOptions(): readonly Option[] {
   return [
-    new Option('--kubeconfig <file>', 'path of the kubeconfig'),
-    new Option('--context <name>', 'context of the kubeconfig'),
-    new Option('--cluster <name>', 'cluster of the kubeconfig, for requests to the API server'),
-    new Option('--user <name>', 'user of the kubeconfig, for requests to the API server'),
+    new Option('--kubeconfig <file>', 'path to the kubeconfig file'),
+    new Option('--context <name>', 'kubeconfig context to use'),
+    new Option('--cluster <name>', 'kubeconfig cluster to use for requests to the API server'),
+    new Option('--user <name>', 'kubeconfig user to use for requests to the API server'),
     new Option('--as <user>', 'user to impersonate in requests to the API server'),
     new Option('--as-group <group>', 'group to impersonate in requests to the API server').argParser(collect),
     new Option('--token <token>', 'bearer token for the API server'),
@@ -111,6 +115,6 @@ function rareKubectlOptions(): readonly Option[] {
     new Option('--client-key <file>'),
     new Option('--insecure-skip-tls-verify'),
     new Option('--disable-compression'),
-    new Option('--cache-dir <folder>'),
+    new Option('--cache-dir <directory>'),
   ];
 }

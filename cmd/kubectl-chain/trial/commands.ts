@@ -15,7 +15,7 @@ export const trialCommands: readonly CommandDefinition[] = [
         .option('--guard <namespace...>', 'existing namespaces to protect (default: a new one, `guarded`)')
         .option('--namespace <name>', 'new namespace for the nodes', 'kubectl-chain-trial')
         .option('--image <reference>', 'image of the nodes (default: the image of this version)')
-        .option('--storage-class <name>', "storage class of the nodes' volumes (default: that of the cluster)")
+        .option('--storage-class <name>', "storage class of the nodes' volumes (default: the cluster's default)")
         .option('--delete', 'remove everything that the trial created, in the cluster and on this machine')
         .option('--dry-run', 'list what would be created, or with --delete removed, without changing anything')
         .option('-y, --yes', 'do not ask for confirmation'),

@@ -21,7 +21,7 @@ export async function ballotEffect({ reader }: Session, before: Proposal, record
     return undefined;
   });
   if (loaded?.proposal.votes.some(({ leaf }) => leaf === record) !== true)
-    return { text: `note: to see where the vote stands: kubectl chain proposals ${id}\n` };
+    return { text: `note: to see the state of the vote: kubectl chain proposals ${id}\n` };
   const { proposal } = loaded;
   const { progress } = describeProposal(loaded);
   const deciding = before.state === 'OPEN' && isDeciding(loaded, record);

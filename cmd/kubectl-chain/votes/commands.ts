@@ -39,7 +39,7 @@ export const voteCommands: readonly CommandDefinition[] = [
   ballotCommand('reject', ['Reject proposal 7, and tell its author why', 'reject 7 -m "the image is not pinned"']),
   {
     usage: 'comment <proposal>',
-    description: 'ask or answer a question about a proposal; signed, and stored in the log for good',
+    description: 'ask or answer a question about a proposal; signed, and stored in the log permanently',
     examples: [['Ask the author of proposal 7', 'comment 7 -m "Why two replicas?"']],
     flags: (command) =>
       signingFlags(command).requiredOption('-m, --message <text>', 'the comment, up to 2,000 characters'),
@@ -47,10 +47,10 @@ export const voteCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'claim <proposal...>',
-    description: 'claim authorship of changes that CI or an unbound user requested',
+    description: 'claim authorship of changes that CI or an unmapped user requested',
     examples: [
       ['Become the author of a change that CI requested', 'claim 7'],
-      ['Take the claim back', 'claim 7 --withdraw'],
+      ['Withdraw the claim', 'claim 7 --withdraw'],
     ],
     flags: (command) => reviewFlags(signingFlags(command).option('--withdraw', 'withdraw your claim')),
     run: async (terminal, words, options) => (await import('./claim.ts')).claim(terminal, words, options),
@@ -58,7 +58,7 @@ export const voteCommands: readonly CommandDefinition[] = [
   {
     usage: 'withdraw <proposal>',
     description: 'withdraw your proposal, or close the access that a proposal granted',
-    examples: [['End your own proposal 7', 'withdraw 7']],
+    examples: [['Withdraw your own proposal 7', 'withdraw 7']],
     flags: signingFlags,
     run: async (terminal, [word = ''], options) => (await import('./claim.ts')).withdraw(terminal, word, options),
   },

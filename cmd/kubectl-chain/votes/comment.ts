@@ -25,7 +25,7 @@ export async function comment(
     const who = `${identity.org}/${identity.member.name}`;
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be commented on as ${who} (dry run)`);
-    await confirm(terminal, options, `comment on proposal/${id} as ${who}, in the log for good`);
+    await confirm(terminal, options, `comment on proposal/${id} as ${who}, in the log permanently`);
     await sendComment(session, identity, id, text, options);
   });
 }

@@ -3,8 +3,8 @@
   expr: kubectl_chain_halted > 0
   labels: { severity: critical }
   annotations:
-    summary: '{{ $labels.pod }} has stopped signing'
-    description: 'For the reason, see `kubectl chain status` and the log of the pod.'
+    summary: '{{ $labels.pod }} has halted, and no longer signs'
+    description: 'For the reason, see `kubectl chain status` and the pod log.'
 - alert: KubectlChainNodeDown
   # A pod without an address is no target, so a target of the last day that is gone counts as down. A pod is known by its name, because its address changes.
   expr: >-
@@ -13,14 +13,14 @@
   for: 5m
   labels: { severity: warning }
   annotations:
-    summary: '{{ or $labels.pod $labels.instance }} does not answer'
-    description: 'The chain continues to work while fewer than a third of all nodes are down. For a node that was removed, this alert ends after a day.'
+    summary: '{{ or $labels.pod $labels.instance }} is down'
+    description: 'The chain stays available while fewer than a third of all nodes are down. For a node that was removed, this alert resolves after a day.'
 - alert: KubectlChainCometBFTDown
   expr: max by (namespace, pod) (kubectl_chain_cometbft_down) > 0
   for: 5m
   labels: { severity: warning }
   annotations:
-    summary: '{{ $labels.pod }} does not vote, because its CometBFT does not run or is behind'
+    summary: '{{ $labels.pod }} does not vote, because its CometBFT process is down or lagging'
     description: 'The node still answers, but counts as a failed validator. `kubectl chain status` has the reason; see docs/optional/cometbft.md.'
 - alert: KubectlChainReviewsUnanswered
   expr: sum by (namespace) (rate(kubectl_chain_admission_reviews_total{outcome=~"unavailable|unknown|overloaded"}[5m])) > 0
@@ -47,14 +47,14 @@
   for: 1m
   labels: { severity: warning }
   annotations:
-    summary: 'The observer of {{ $labels.pod }} does not see all hooks answer{{ with $labels.cluster }} (cluster {{ . }}){{ end }}'
+    summary: 'The observer of {{ $labels.pod }} does not see all webhooks answer{{ with $labels.cluster }} (cluster {{ . }}){{ end }}'
     description: 'Writes outside the closed zone may be admitted without a record. See `kubectl chain status`.'
 - alert: KubectlChainSpoolFills
   expr: kubectl_chain_spool_records > 10000
   for: 5m
   labels: { severity: warning }
   annotations:
-    summary: '{{ $labels.pod }} has {{ $value }} records of the control plane that are not in the log yet'
+    summary: '{{ $labels.pod }} has {{ $value }} control plane writes that are not in the log yet'
     description: The chain has no quorum, or is slower than the writes of the cluster. Above 50,000 records, further ones are lost.
 - alert: KubectlChainDiskFills
   expr: min by (namespace, pod) (kubectl_chain_data_free_bytes) < 1073741824
@@ -62,7 +62,7 @@
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }} has {{ $value | humanize1024 }}B of free disk space'
-    description: 'The node stops when the disk is full. Enlarge its volume (with the chart: `data-{{ $labels.pod }}`).'
+    description: 'The node stops when the disk is full. Expand its volume (with the chart: `data-{{ $labels.pod }}`).'
 - alert: KubectlChainEmergency
   expr: max by (namespace, kind) (kubectl_chain_emergencies{kind=~"brake|breakglass"}) > 0
   labels: { severity: warning }
@@ -80,16 +80,16 @@
   labels: { severity: critical }
   annotations:
     summary: '{{ $labels.pod }} allowed a change that is not in the log'
-    description: 'The log of the pod names the transactions. Tell the other organisations.'
+    description: 'The pod log names the transactions. Tell the other organisations.'
 - alert: KubectlChainCertificateEnds
   expr: min by (namespace, pod, certificate) (kubectl_chain_certificate_end_timestamp_seconds) - time() < 2419200
   labels: { severity: warning }
   annotations:
-    summary: '{{ $labels.pod }}: a certificate ends soon ({{ $labels.certificate }})'
-    description: 'It ends in {{ $value | humanizeDuration }}. After the end of a certificate of the hooks, every change is refused. Replace it: docs/operate/certificates.md.'
+    summary: '{{ $labels.pod }}: a certificate expires soon ({{ $labels.certificate }})'
+    description: 'The certificate expires in {{ $value | humanizeDuration }}. When webhook certificates expire, every change that needs the gate is refused. Renew the certificate: docs/operate/certificates.md.'
 - alert: KubectlChainBackupOverdue
   expr: max by (namespace, pod) (kubectl_chain_backup_overdue_seconds) > 3600
   labels: { severity: warning }
   annotations:
     summary: '{{ $labels.pod }} has missed a scheduled backup'
-    description: 'The log of the pod has the reason. Check that the volume for backups is writable and has space.'
+    description: 'The pod log has the reason. Check that the volume for backups is writable and has space.'

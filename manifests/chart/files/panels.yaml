@@ -40,13 +40,13 @@
     help: 'Before subsidies and fees. It rises with each window, and is 0 again with each period; always 0 without a tariff. For the lines, see `kubectl chain usage`',
   }
 - {
-    title: Reviews,
+    title: Admission requests,
     expr: 'sum by (outcome) (rate(kubectl_chain_admission_reviews_total[$__rate_interval]))',
     legend: '{{outcome}}',
     unit: reqps,
   }
 - {
-    title: 'Time to answer a review (median, 99 %)',
+    title: 'Admission latency (p50, p99)',
     expr: 'histogram_quantile(0.5, sum by (le) (rate(kubectl_chain_admission_seconds_bucket[$__rate_interval])))',
     also: 'histogram_quantile(0.99, sum by (le) (rate(kubectl_chain_admission_seconds_bucket[$__rate_interval])))',
     legend: seconds,

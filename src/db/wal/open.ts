@@ -67,7 +67,7 @@ async function createLog(disk: Disk, dir: string): Promise<void> {
 async function resume(disk: Disk, dir: string, segmentBytes: number, log: IntactLog): Promise<WriteAheadLog> {
   const segments = new Segments(disk, dir, segmentBytes);
   await rewrite(segments, log.unconfirmed);
-  await onDisk(dir, 'sync folder', () => disk.syncDirectory(dir));
+  await onDisk(dir, 'sync directory', () => disk.syncDirectory(dir));
   const slots = await SlotFile.open(disk, dir);
   // The newest slot may be such a page too. Write the same bytes again; otherwise the next slot would be on the disk beside one that is three older.
   // If the other slot is not intact, there was a power failure and the cache is gone: then this is the only slot and must not be touched.

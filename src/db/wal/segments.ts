@@ -112,7 +112,7 @@ export class Segments {
       const path = join(this.#dir, name);
       await onDisk(path, 'remove', () => this.#disk.remove(path));
     }
-    await onDisk(this.#dir, 'sync folder', () => this.#disk.syncDirectory(this.#dir));
+    await onDisk(this.#dir, 'sync directory', () => this.#disk.syncDirectory(this.#dir));
   }
 
   async close(): Promise<void> {

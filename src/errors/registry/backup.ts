@@ -3,7 +3,7 @@ import { entry } from '../define.ts';
 export const backupErrors = {
   BACKUP_DAMAGED: entry<{ file: string; reason: string }>(
     400,
-    (p) => `the backup ${p.file} is unreadable or damaged: ${p.reason}`,
+    (p) => `the backup ${p.file} is unreadable or corrupt: ${p.reason}`,
     'Nothing was replaced. Copy the backup again, or use an earlier one.',
   ),
   BACKUP_FOREIGN: entry<{ file: string; found: string; expected: string }>(

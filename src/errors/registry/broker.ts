@@ -7,7 +7,7 @@ export const brokerErrors = {
   BROKER_UNAUTHORIZED: entry<Nothing>(
     401,
     () => 'the credentials are missing, wrong, revoked or expired',
-    'A platform sends the user name and password of the BrokerConfig; an application sends those of its binding.',
+    'A platform sends the user name and password of the BrokerConfig; an application sends those of its service binding.',
   ),
   BROKER_FORBIDDEN: entry<{ reason: string }>(
     403,
@@ -50,17 +50,17 @@ export const brokerErrors = {
   BROKER_FULL: entry<{ what: string; max: number }>(
     422,
     (p) => `the broker has reached its limit of ${p.max} ${p.what}`,
-    'Delete those that are not used; if the chain has no quorum, wait for it.',
+    'Delete unused instances or service bindings; if the chain has no quorum, wait for it.',
   ),
   BROKER_TOO_LARGE: entry<{ bytesMax: number }>(
     413,
     (p) => `the body is larger than ${p.bytesMax} bytes`,
-    'Send a smaller one. To notarise a large file, send only its hash: PUT /v1/files/SHA256.',
+    'Send a smaller body. To notarise a large file, send only its hash: PUT /v1/files/SHA256.',
   ),
   BROKER_TOO_FAST: entry<{ perSecond: number; openMax: number }>(
     429,
     (p) => `an instance may send ${p.perSecond} requests per second, and have ${p.openMax} open at once`,
-    'Wait a second and send it again.',
+    'Wait a second and retry.',
   ),
   BROKER_QUOTA: entry<{ quota: number; resetsInSeconds: number }>(
     429,
@@ -90,7 +90,7 @@ export const brokerErrors = {
   BROKER_DATA: entry<{ file: string; problem: string }>(
     500,
     (p) => `cannot use ${p.file}: ${p.problem}`,
-    'Check the BrokerConfig, or restore the file. With an empty data folder, all applications must be bound again.',
+    'Check the BrokerConfig, or restore the file. With an empty data directory, all applications must be bound again.',
   ),
   BROKER_REFUSED: entry<{ status: number; description: string }>(
     502,

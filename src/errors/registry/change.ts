@@ -31,7 +31,7 @@ export const changeErrors = {
   CHANGE_BODY_MISMATCH: entry<{ part: string }>(
     422,
     (p) => `the body does not match the recorded change: ${p.part} differs`,
-    'Do not vote on it. The node that sent it is faulty or dishonest: fetch the body from another node.',
+    'Do not vote on this change. The node that sent the body is faulty or dishonest: fetch the body from another node.',
   ),
   CHANGE_EXCLUSION_NAME: entry<{ name: string }>(
     400,
@@ -41,7 +41,7 @@ export const changeErrors = {
   ),
   CHANGE_HOOK_ENDPOINT: entry<{ hook: string }>(
     400,
-    (p) => `the hook ${JSON.stringify(p.hook)} needs either a url or a service`,
+    (p) => `the webhook ${JSON.stringify(p.hook)} needs either a url or a service`,
     'Set exactly one of the two.',
   ),
 } as const;

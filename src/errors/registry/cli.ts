@@ -167,13 +167,13 @@ export const cliErrors = {
   ),
   CLI_HOOK_UNREACHABLE: entry<{ hook: string; target: string; reason: string; remedy: string }>(
     502,
-    (p) => `the API server does not reach hook ${p.hook} at ${p.target}: ${p.reason}`,
+    (p) => `the API server does not reach webhook ${p.hook} at ${p.target}: ${p.reason}`,
     'Nothing was changed. Check the address and the CA, and open this port for the control plane in the firewall.',
   ),
   CLI_FOUNDING: entry<{ problem: string; remedy: string }>(
     409,
     (p) => p.problem,
-    'Correct the problem and run the command again: every step of a founding can be repeated.',
+    'Correct the problem and run the command again: every step of creating a chain is idempotent.',
   ),
   CLI_NODE: entry<{ problem: string; remedy: string }>(
     409,

@@ -9,7 +9,7 @@ export const clientErrors = {
   CLIENT_UNREACHABLE: entry<Endpoints & { reason: string; wasSent?: boolean }>(
     503,
     (p) => `cannot reach any node (${p.endpoints}): ${p.reason}`,
-    'If its nodes run, check the endpoints of this chain (`kubectl chain trust list`) and the network.',
+    'If the nodes are running, check the endpoints of this chain (`kubectl chain trust list`) and the network.',
   ),
   CLIENT_NO_VERIFIED_ANSWER: entry<Endpoints & { reason: string }>(
     502,

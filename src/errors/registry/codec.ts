@@ -34,7 +34,7 @@ export const codecErrors = {
   CODEC_JSON_DUPLICATE_KEY: entry<{ offset: number; key: string }>(
     400,
     (p) => `duplicate key ${JSON.stringify(p.key)} in a JSON object, at byte ${p.offset}`,
-    'Remove one of the two.',
+    'Remove one of the duplicate keys.',
   ),
   CODEC_JSON_NUMBER: entry<{ offset: number; charsMax: number; exponentMax: number }>(
     400,
@@ -45,7 +45,7 @@ export const codecErrors = {
   CODEC_CANONICAL: entry<{ reason: string }>(
     500,
     (p) => `the value has no canonical JSON form: ${p.reason}`,
-    'This is a bug in the program that created the value: report it.',
+    'This is a bug in the code that created the value: report it.',
   ),
   CODEC_BASE64: entry<{ offset: number; reason: string }>(
     400,
@@ -70,12 +70,12 @@ export const codecErrors = {
   CODEC_BINARY_TRAILING: entry<{ offset: number; left: number }>(
     400,
     (p) => `binary data has ${p.left} extra bytes at offset ${p.offset}`,
-    'The data is damaged or has another version. Fetch it again.',
+    'The data is corrupt or has another version. Fetch it again.',
   ),
   CODEC_BINARY_RANGE: entry<{ field: string; value: number; max: number }>(
     400,
     (p) => `${p.field} is ${p.value}; it must be an integer from 0 to ${p.max}`,
-    'The data is damaged or has another version. Fetch it again.',
+    'The data is corrupt or has another version. Fetch it again.',
   ),
   CODEC_SCHEMA: entry<{ what: string; path: string; problem: string }>(
     400,

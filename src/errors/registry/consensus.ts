@@ -5,12 +5,12 @@ export const consensusErrors = {
     503,
     (p) =>
       `the committee committed block ${p.blockId} at height ${p.height}, but this node finds it invalid: ${p.detail}`,
-    'The node has stopped signing, because its results differ from the committee. Keep its data folder, run `chain-node fsck`, compare versions with the other organisations, then sync into a new folder.',
+    'The node has stopped signing, because its results differ from the committee. Keep its data directory, run `chain-node fsck`, compare versions with the other organisations, then sync into a new directory.',
   ),
   CONSENSUS_FORK: entry<{ height: number; decided: string; other: string }>(
     503,
     (p) => `the chain forked at height ${p.height}: both ${p.decided} and ${p.other} have a quorum of precommits`,
-    'More than a third of the validators signed both blocks. Stop all changes and keep all data folders; the two certificates show who signed both.',
+    'More than a third of the validators signed both blocks. Stop all changes and keep all data directories; the two certificates show who signed both.',
   ),
   CONSENSUS_MESSAGE_INVALID: entry<{ kind: string; reason: string }>(
     400,

@@ -4,7 +4,7 @@ export const cryptoErrors = {
   CRYPTO_SEED: entry<{ bytes: number }>(
     500,
     (p) => `an Ed25519 seed must have 32 bytes, not ${p.bytes}`,
-    'This is a bug in the program that created the seed: report it.',
+    'This is a bug in the code that created the seed: report it.',
   ),
   CRYPTO_PUBLIC_KEY: entry<{ key: string }>(
     400,
@@ -31,7 +31,7 @@ export const cryptoErrors = {
   ),
   CRYPTO_PASSPHRASE_WRONG: entry<Record<string, never>>(
     400,
-    () => 'cannot decrypt the private key: the passphrase is wrong, or the file is damaged',
+    () => 'cannot decrypt the private key: the passphrase is wrong, or the file is corrupt',
     'Check the passphrase. If it is correct, restore the key file from a backup.',
   ),
 } as const;

@@ -45,8 +45,8 @@ export const executionErrors = {
   ),
   LEDGER_NOT_A_HOOK: entry<{ cluster: string; node: string }>(
     403,
-    (p) => `${p.node} does not serve a hook of cluster ${p.cluster}`,
-    'Add its organisation to a hook: kubectl chain propose cluster.',
+    (p) => `${p.node} does not serve a webhook of cluster ${p.cluster}`,
+    'Add its organisation to a webhook: kubectl chain propose cluster.',
   ),
   LEDGER_NOT_AN_OBSERVER: entry<{ cluster: string; node: string }>(
     403,
@@ -60,8 +60,8 @@ export const executionErrors = {
   ),
   LEDGER_DEFECT: entry<{ reason: string }>(
     400,
-    (p) => `a defect of this program prevents the execution: ${p.reason}`,
-    'Report the defect. Nodes leave out the transaction, or refuse the block.',
+    (p) => `a bug in chain-node prevents the execution: ${p.reason}`,
+    'Report the bug. Nodes leave out the transaction, or refuse the block.',
   ),
 
   // Keys and validator sets
@@ -75,16 +75,16 @@ export const executionErrors = {
   LEDGER_BLOCK_HEADER: entry<{ height: number; field: string; expected: string; found: string }>(
     400,
     (p) => `block ${p.height} has ${p.field} ${p.found}, not ${p.expected}`,
-    'The block was changed, or another program created it. Fetch it again.',
+    'The block was changed, or incompatible software created it. Fetch it again.',
   ),
   LEDGER_BLOCK_TX: entry<{ height: number; index: number; reason: string }>(
     400,
     (p) => `transaction ${p.index} of block ${p.height} is invalid: ${p.reason}`,
-    'An honest proposer never includes it: tell the other organisations who proposed the block.',
+    'An honest proposer never includes such a transaction: tell the other organisations who proposed the block.',
   ),
   LEDGER_STATE_MISMATCH: entry<{ height: number; expected: string; found: string }>(
     500,
     (p) => `the stored state has root ${p.found}, but the chain has ${p.expected} at height ${p.height}`,
-    'Run chain-node fsck: the stored state is damaged, or belongs to another height.',
+    'Run chain-node fsck: the stored state is corrupt, or belongs to another height.',
   ),
 } as const;

@@ -22,7 +22,7 @@ export const genesisErrors = {
   LEDGER_GENESIS_VALIDATORS: entry<At & { count: number; max: number }>(
     400,
     (p) => `${p.path}: a chain needs 1 to ${p.max} validators, not ${p.count}`,
-    'Found the chain with a number in this range. More organisations can join after it has moved to CometBFT.',
+    'Create the chain with a number in this range. More organisations can join after it has moved to CometBFT.',
   ),
   LEDGER_GENESIS_VALIDATOR_ID: entry<At & { id: string; org: string }>(
     400,
@@ -64,10 +64,10 @@ export const genesisErrors = {
     (p) => `${p.path}: ${p.votesRequired} votes are required, but only ${p.voters} members may vote`,
     FIX_GENESIS,
   ),
-  LEDGER_GENESIS_HOOK_EMPTY: entry<At>(400, (p) => `${p.path}: a hook needs at least one organisation`, FIX_GENESIS),
+  LEDGER_GENESIS_HOOK_EMPTY: entry<At>(400, (p) => `${p.path}: a webhook needs at least one organisation`, FIX_GENESIS),
   LEDGER_GENESIS_HOOK_OVERLAP: entry<At & { org: string; first: string }>(
     400,
-    (p) => `${p.path}: organisation ${p.org} already serves ${p.first}; an organisation may serve only one hook`,
+    (p) => `${p.path}: organisation ${p.org} already serves ${p.first}; an organisation may serve only one webhook`,
     FIX_GENESIS,
   ),
   LEDGER_GENESIS_NAMESPACES: entry<At & { appVersion: number }>(

@@ -1,6 +1,6 @@
 import { entry } from '../define.ts';
 
-const REGENERATE = 'The data was changed, or another program created it. Fetch it again.';
+const REGENERATE = 'The data was changed, or incompatible software created it. Fetch it again.';
 const ASK_ANOTHER =
   'The node that sent this is faulty or dishonest. Ask another node, and tell the other organisations.';
 
@@ -16,7 +16,7 @@ export const ledgerErrors = {
     503,
     (p) =>
       `the next block needs version ${p.appVersion} of the chain rules, but this release supports only up to version ${p.newest}`,
-    'Install a newer release of kubectl-chain and start the node again. It continues where it stopped; it has signed nothing since.',
+    'Install a newer release of kubectl-chain and start the node again. The node resumes where it halted, and has signed nothing since.',
   ),
   LEDGER_ALGORITHM: entry<{ what: string; algorithm: string }>(
     400,
@@ -152,7 +152,7 @@ export const ledgerErrors = {
   LEDGER_STATE_BUCKET: entry<{ bucket: number; detail: string }>(
     500,
     (p) => `state bucket ${p.bucket} is malformed: ${p.detail}`,
-    'Run chain-node fsck: the stored state is damaged.',
+    'Run chain-node fsck: the stored state is corrupt.',
   ),
   LEDGER_STATE_OVERLAY: entry<{ detail: string }>(
     500,
@@ -162,7 +162,7 @@ export const ledgerErrors = {
   LEDGER_SNAPSHOT: entry<{ height: number; detail: string }>(
     400,
     (p) => `invalid snapshot at height ${p.height}: ${p.detail}`,
-    'The peer that sent it is faulty; the node asks another one.',
+    'The sending peer is faulty; the node asks another one.',
   ),
   LEDGER_STATE_MOVED: entry<{ bucket: number }>(
     503,

@@ -60,7 +60,10 @@ export const netErrors = {
     "Correct the peer's address on the chain: it is the address of this node.",
   ),
   NET_DUPLICATE: closed('the two nodes are already connected', 'No action needed: each pair keeps one connection.'),
-  NET_BACKOFF: closed('the peer must wait after an error', 'No action needed: it may connect again after the backoff.'),
+  NET_BACKOFF: closed(
+    'the peer must wait after an error',
+    'No action needed: the peer may reconnect after the backoff.',
+  ),
   NET_HANDSHAKE_TIMEOUT: closed('the handshake with the peer timed out', 'Check for a stopped process or packet loss.'),
   NET_TOO_MANY_CONNECTIONS: closed(
     'too many incomplete connections',

@@ -25,7 +25,7 @@ export const nodeErrors = {
   NODE_FILE_EXISTS: entry<{ file: string }>(
     409,
     (p) => `${p.file} already exists`,
-    'Nothing was overwritten. Choose another folder, or move the old files first.',
+    'Nothing was overwritten. Choose another directory, or move the old files first.',
   ),
   NODE_KEY_MISMATCH: entry<{ purpose: string; expected: string; actual: string }>(
     500,
@@ -55,12 +55,12 @@ export const nodeErrors = {
   NODE_COMETBFT_RUN_DIR: entry<{ dir: string; reason: string }>(
     500,
     (p) => `cannot keep the sockets of CometBFT in ${p.dir}: ${p.reason}`,
-    'Set `engine.runDir` to a writable folder with a short path, preferably in memory.',
+    'Set `engine.runDir` to a writable directory with a short path, preferably in memory.',
   ),
   NODE_AUTHORITY_UNUSED: entry<{ file: string }>(
     409,
-    (p) => `the node does not use the new authority ${p.file} yet`,
-    'Run `chain-node certificates switch-authority` first, when all clients trust the new authority.',
+    (p) => `the node does not use the new CA ${p.file} yet`,
+    'Run `chain-node certificates switch-authority` first, when all clients trust the new CA.',
   ),
   NODE_RECEIVER_UNUSABLE: entry<{ file: string; problem: string }>(
     500,
@@ -74,7 +74,7 @@ export const nodeErrors = {
   ),
   FSCK_USAGE: entry<Record<never, never>>(
     400,
-    () => 'no data folder was given',
+    () => 'no data directory was given',
     'Use --config FILE, or --data-dir FOLDER with --genesis FILE.',
   ),
   FAILOVER_NO_CA: entry<{ file: string }>(
@@ -84,8 +84,8 @@ export const nodeErrors = {
   ),
   NODE_NO_HOOK: entry<{ org: string; cluster: string }>(
     500,
-    (p) => `${p.org} does not serve a hook of cluster ${p.cluster}`,
-    'Remove `webhook` from the configuration, or add the organisation to a hook: kubectl chain propose cluster.',
+    (p) => `${p.org} does not serve a webhook of cluster ${p.cluster}`,
+    'Remove `webhook` from the configuration, or add the organisation to a webhook: kubectl chain propose cluster.',
   ),
   NODE_PORT_IN_USE: entry<{ address: string; purpose: string }>(
     500,
@@ -114,7 +114,7 @@ export const nodeErrors = {
   ),
   ADMISSION_UID_REUSED: entry<Record<never, never>>(
     503,
-    () => 'another review with the same uid was decided just before',
+    () => 'another admission request with the same uid was decided just before',
     'An API server never uses a uid twice. Find out who called the webhook.',
   ),
   ADMISSION_REFUSED_OFTEN: entry<Record<never, never>>(
@@ -160,16 +160,16 @@ export const nodeErrors = {
   NODE_BLOCK_BODY: entry<{ height: number }>(
     400,
     (p) => `the body of block ${p.height} does not match its header`,
-    'The peer that sent it is faulty; the node asks another one.',
+    'The sending peer is faulty; the node asks another one.',
   ),
   REPAIR_NOT_DAMAGE: entry<{ said: string }>(
     500,
-    (p) => `cannot read the store, but it is not damaged: ${p.said}`,
+    (p) => `cannot read the node database, but it is not corrupt: ${p.said}`,
     'Nothing was changed. Correct the problem in the message, then run the repair again.',
   ),
   REPAIR_NO_SOURCE: entry<{ height: number; had: number }>(
     503,
-    (p) => `block ${p.height} of ${p.had} is damaged, and no reachable peer has a copy`,
+    (p) => `block ${p.height} of ${p.had} is corrupt, and no reachable peer has a copy`,
     'Nothing was changed. Run the repair again when other validators are reachable at their peer addresses.',
   ),
   SNAPSHOT_BUCKET: entry<{ bucket: number; reason: string }>(
@@ -185,12 +185,12 @@ export const nodeErrors = {
   ETCD_INVALID: entry<{ height: number; reason: string }>(
     400,
     (p) => `a batch, block or snapshot of the store is invalid at height ${p.height}: ${p.reason}`,
-    'The node ignores it. If this repeats, check the clock and the version of the node that sent it.',
+    'The node ignores the invalid data. If this repeats, check the clock and the version of the node that sent it.',
   ),
   ETCD_VALUE_MISSING: entry<{ revision: number }>(
     500,
     (p) => `the database of the store lacks a value of revision ${p.revision}`,
-    'Stop the node and remove the folder `store` in its data folder: it then fetches the store from its peers.',
+    'Stop the node and remove the directory `store` in its data directory: it then fetches the store from its peers.',
   ),
   SYNC_RANGE_INVALID: entry<{ height: number; reason: string }>(
     400,

@@ -3,35 +3,35 @@ import { entry } from '../define.ts';
 export const storeErrors = {
   STORE_OTHER_CHAIN: entry<{ dir: string; expected: string; found: string }>(
     500,
-    (p) => `the data folder ${p.dir} belongs to chain ${p.found}, not to ${p.expected}`,
-    'Nothing was changed. Use the genesis of the chain in that folder, or set dataDir (in the chart: storage.folder) to a new folder.',
+    (p) => `the data directory ${p.dir} belongs to chain ${p.found}, not to ${p.expected}`,
+    'Nothing was changed. Use the genesis of the chain in that directory, or set dataDir (in the chart: storage.folder) to a new directory.',
   ),
   STORE_IN_USE: entry<{ dir: string; pid: number | null; host: string | null; isLocked: boolean }>(
     500,
     (p) =>
-      `the data folder ${p.dir} is in use by ${p.pid === null ? 'another process' : `process ${p.pid} on host ${p.host}`}, ` +
+      `the data directory ${p.dir} is in use by ${p.pid === null ? 'another process' : `process ${p.pid} on host ${p.host}`}, ` +
       (p.isLocked ? 'which is running' : 'according to its file "lock"'),
     'Stop that process first; it may be in another container. Only if the message names the file "lock", and you are sure that the process has ended, delete that file.',
   ),
   STORE_REPAIR_UNFINISHED: entry<{ dir: string }>(
     500,
-    (p) => `a repair of the data folder ${p.dir} was interrupted before its last step`,
+    (p) => `a repair of the data directory ${p.dir} was interrupted before its last step`,
     'Run chain-node repair again: only the last step remains.',
   ),
   STORE_PERMISSION: entry<{ path: string; operation: string }>(
     500,
     (p) => `no permission to ${p.operation} ${p.path}`,
-    'Use a writable file system, and give the user of chain-node read and write permission for the data folder and all files in it.',
+    'Use a writable file system, and give the user of chain-node read and write permission for the data directory and all files in it.',
   ),
   STORE_NOT_A_FOLDER: entry<{ path: string }>(
     500,
-    (p) => `${p.path} is not a folder`,
-    'Set dataDir to a folder, or to a path that does not exist yet.',
+    (p) => `${p.path} is not a directory`,
+    'Set dataDir to a directory, or to a path that does not exist yet.',
   ),
   STORE_NOT_FOUND: entry<{ dir: string }>(
     500,
-    (p) => `the data folder ${p.dir} contains no store`,
-    'Check the path. A node creates its store when it starts for the first time.',
+    (p) => `the data directory ${p.dir} contains no node database`,
+    'Check the path. A node creates its database when it starts for the first time.',
   ),
   STORE_FULL: entry<{ path: string }>(
     507,
@@ -41,17 +41,18 @@ export const storeErrors = {
   STORE_IO: entry<{ path: string; operation: string; detail: string }>(
     500,
     (p) => `${p.operation} failed on ${p.path}: ${p.detail}`,
-    'Check the disk (dmesg, SMART), run chain-node fsck, then start the node again. After a failed write the store stays closed until then.',
+    'Check the disk (dmesg, SMART), run chain-node fsck, then start the node again. After a failed write the node database stays closed until then.',
   ),
   STORE_SCHEMA_NEWER: entry<{ found: number; supported: number }>(
     500,
-    (p) => `the store has schema ${p.found}, but this release supports only up to schema ${p.supported}`,
-    'Use the release of chain-node that wrote this data folder, or a newer one.',
+    (p) => `the node database has schema ${p.found}, but this release supports only up to schema ${p.supported}`,
+    'Use the release of chain-node that wrote this data directory, or a newer one.',
   ),
   STORE_SCHEMA_OLDER: entry<{ found: number; supported: number }>(
     500,
-    (p) => `the store has the old schema ${p.found}, and this command cannot migrate it to schema ${p.supported}`,
-    'Start the node once to migrate the data folder. If the node refuses too, start an intermediate release first.',
+    (p) =>
+      `the node database has the old schema ${p.found}, and this command cannot migrate it to schema ${p.supported}`,
+    'Start the node once to migrate the data directory. If the node refuses too, start an intermediate release first.',
   ),
   STORE_HEIGHT: entry<{ height: number; last: number }>(
     500,
@@ -60,7 +61,7 @@ export const storeErrors = {
   ),
   STORE_KEY: entry<{ what: string; detail: string }>(
     500,
-    (p) => `invalid store key for ${p.what}: ${p.detail}`,
+    (p) => `invalid database key for ${p.what}: ${p.detail}`,
     'This is a bug: report it.',
   ),
   STORE_BODY_HASH: entry<{ expected: string; found: string }>(
@@ -70,23 +71,23 @@ export const storeErrors = {
   ),
   STORE_DAMAGED: entry<{ where: string; detail: string }>(
     500,
-    (p) => `the store is damaged at ${p.where}: ${p.detail}`,
-    'Stop the node and run chain-node repair: it rebuilds the store from verified blocks, its own and those of its peers.',
+    (p) => `the node database is corrupt at ${p.where}: ${p.detail}`,
+    'Stop the node and run chain-node repair: it rebuilds the node database from verified blocks, its own and those of its peers.',
   ),
   STORE_CLOSED: entry<{ operation: string }>(
     503,
-    (p) => `cannot ${p.operation}: the store is closed`,
+    (p) => `cannot ${p.operation}: the node database is closed`,
     'Start the node again.',
   ),
   WAL_IO: entry<{ file: string; operation: string; detail: string }>(
     500,
     (p) => `${p.operation} failed on the write-ahead log file ${p.file}: ${p.detail}`,
-    'Check the disk (dmesg, SMART) and start the node again. Until then it signs nothing, because the state of the disk is unknown.',
+    'Check the disk (dmesg, SMART) and start the node again. Until then the node signs nothing, because the state of the disk is unknown.',
   ),
   WAL_FULL: entry<{ file: string }>(
     507,
     (p) => `no space left for the write-ahead log file ${p.file}`,
-    'Free space on the disk (or raise the quota) and start the node again. Until then it signs nothing.',
+    'Free space on the disk (or raise the quota) and start the node again. Until then the node signs nothing.',
   ),
   WAL_UNUSABLE: entry<{ condition: string; detail: string }>(
     503,

@@ -15,7 +15,7 @@ export const transferErrors = {
   DUMP_UNWRITABLE: entry<{ file: string; reason: string }>(
     500,
     (p) => `cannot write ${p.file}: ${p.reason}`,
-    'Nothing was written. Choose a folder that exists, that you may write to, and that has enough space.',
+    'Nothing was written. Choose a directory that exists, that you may write to, and that has enough space.',
   ),
   ETCD_ACCESS_INVALID: entry<{ problem: string }>(
     400,
@@ -56,7 +56,7 @@ export const transferErrors = {
     502,
     (p) =>
       `the export failed, and ${p.endpoint} ${p.isEmpty ? 'is empty again' : 'may hold a part of it'}: ${p.reason}`,
-    'Do not start an API server on it. Remove the cause, and export again into an empty etcd.',
+    'Do not start an API server on that etcd. Remove the cause, and export again into an empty etcd.',
   ),
   TRANSFER_INTERRUPTED: entry<{ keys: number }>(
     500,
@@ -66,7 +66,7 @@ export const transferErrors = {
   STORE_NOT_CONFIGURED: entry<{ file: string }>(
     400,
     (p) => `${p.file} has no section \`store\``,
-    'Add it as docs/optional/store.md shows.',
+    'Add the section as docs/optional/store.md shows.',
   ),
   STORE_CERTIFICATES_UNFIT: entry<{ problem: string; files: readonly string[] }>(
     409,

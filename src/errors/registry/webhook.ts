@@ -48,12 +48,12 @@ export const webhookErrors = {
   ),
   WEBHOOK_BODIES_FULL: entry<{ bytesMax: number }>(
     429,
-    (p) => `the reviews in progress use all of the ${p.bytesMax} bytes of memory for them`,
+    (p) => `the admission requests in flight use all of their ${p.bytesMax} bytes of memory`,
     'Wait a second and try again; the API server retries automatically.',
   ),
   WEBHOOK_BUSY: entry<{ max: number }>(
     429,
-    (p) => `the limit of ${p.max} reviews in progress is reached`,
+    (p) => `the limit of ${p.max} admission requests in flight is reached`,
     'Wait a second and try again; most clients retry automatically.',
   ),
   WEBHOOK_USER_BUSY: entry<{ max: number }>(
@@ -63,7 +63,7 @@ export const webhookErrors = {
   ),
   WEBHOOK_REVIEW_COSTLY: entry<{ timeoutMs: number }>(
     503,
-    (p) => `timed out after ${p.timeoutMs} ms reading the review; nothing was recorded`,
+    (p) => `timed out after ${p.timeoutMs} ms reading the AdmissionReview; nothing was recorded`,
     'Try again. If the object has a hundred thousand values or more, make it smaller.',
   ),
   WEBHOOK_NO_CLUSTER_KEY: entry<Record<never, never>>(
@@ -73,13 +73,13 @@ export const webhookErrors = {
   ),
   WEBHOOK_HOOK_DOWN: entry<Record<never, never>>(
     503,
-    () => 'no node of another hook is connected, and a decision needs every hook',
+    () => 'no node of another webhook is connected, and a decision needs every webhook',
     'Start the missing nodes; kubectl chain status names them.',
   ),
   WEBHOOK_LEFT_HOOK: entry<Record<never, never>>(
     429,
-    () => 'a vote has taken this node out of its hook',
-    'The API server retries automatically. If the address of the hook leads only to this node, run kubectl chain install with that of another one.',
+    () => 'a vote has removed this node from its webhook',
+    'The API server retries automatically. If the address of the webhook leads only to this node, run kubectl chain install with that of another one.',
   ),
   WEBHOOK_DEADLINE: entry<{ timeoutMs: number }>(
     503,
@@ -88,7 +88,7 @@ export const webhookErrors = {
   ),
   WEBHOOK_NOT_RECORDED: entry<{ reason: string }>(
     503,
-    (p) => `cannot record a write of the control plane: ${p.reason}`,
+    (p) => `cannot record a control plane write: ${p.reason}`,
     'Check the disk of the node. The API server admits the write, or refuses it in the profile strict; kubectl chain status shows the gap in the records.',
   ),
   WEBHOOK_NOT_OF_CONTROLLER: entry<{ user: string }>(
@@ -100,11 +100,11 @@ export const webhookErrors = {
   WEBHOOK_CANARY: entry<{ hook: string }>(
     403,
     (p) => `canary answered by the hook ${p.hook}: the gate is in place`,
-    'No action needed: this hook always refuses this dry run.',
+    'No action needed: this webhook always refuses this dry run.',
   ),
   WEBHOOK_INTERNAL: entry<Record<never, never>>(
     500,
     () => 'the admission webhook failed, so the change is refused',
-    'Check the log of the node that serves this hook.',
+    'Check the log of the node that serves this webhook.',
   ),
 } as const;

@@ -22,13 +22,13 @@ export function etcdApiMetrics(registry: Registry, countWatches: () => number): 
     registry,
     requests: new Counter({
       name: 'kubectl_chain_store_api_requests_total',
-      help: 'Answers of the etcd API, by gRPC status',
+      help: 'Responses of the etcd API, by gRPC status',
       labelNames: ['method', 'code'],
       registers,
     }),
     requestSeconds: new Histogram({
       name: 'kubectl_chain_store_api_request_seconds',
-      help: 'Time from a request of the etcd API to its answer',
+      help: 'Latency of etcd API requests',
       labelNames: ['method'],
       buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5],
       registers,

@@ -117,7 +117,7 @@ function* checkedEntries(file: string): Generator<DumpEntry, DumpSummary> {
       if (revision === 0) throw invalid('this is not a file of `chain-node store import` or `export`');
     } else {
       const line = lineSchema.safeParse(jsonOf(text)).data;
-      if (line === undefined) throw invalid('the line is incomplete or damaged');
+      if (line === undefined) throw invalid('the line is incomplete or corrupt');
       if ('keys' in line) {
         keys = line.keys;
         if (keys !== number - 2 || line.checksum !== hash.copy().digest('hex'))

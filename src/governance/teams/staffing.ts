@@ -15,7 +15,7 @@ const APPROVERS_MAX = 256;
 export function checkNamedMembers({ name, spec }: NamedSpec, orgs: readonly Organisation[]): void {
   const known = voterIds(orgs);
   const stranger = spec.require.approvers?.flatMap(({ members }) => members).find((id) => !known.includes(id));
-  if (stranger !== undefined) throw unmet(name, `${stranger} is no member who votes`);
+  if (stranger !== undefined) throw unmet(name, `${stranger} is not a voting member`);
 }
 
 /** Refuses a configuration in which no author could get the approvers of some policy. Throws GOVERNANCE_APPROVERS_NEVER_MET. */

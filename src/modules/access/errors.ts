@@ -4,7 +4,7 @@ export const accessErrors = {
   GOVERNANCE_ACCESS: entry<{ proposal: number }>(
     403,
     (p) => `the access that proposal/${p.proposal} granted has admitted this request`,
-    'Nothing. To list all uses: kubectl chain audit --decision ACCESS.',
+    'No action needed. To list all uses: kubectl chain audit --decision ACCESS.',
   ),
   GOVERNANCE_ACCESS_REFUSED: entry<{ reason: string }>(
     409,

@@ -13,7 +13,7 @@ export const accessNames = some(
   z
     .string()
     .max(NAME_MAX)
-    .regex(/^[a-z0-9.*-]+$/, 'a name, where * stands for any text'),
+    .regex(/^[a-z0-9.*-]+$/, 'a name, where * is a wildcard'),
 );
 
 export const transactions = {

@@ -63,7 +63,7 @@ export function grantAccess(x: Execution, grant: AccessGrant, id: number): void 
   const { org, member, cluster, user, verbs, replicas, forMs } = grant;
   clusterByName(x.docs, cluster);
   if (!isBoundToGrantee(x, grant))
-    throw refusal(`the Kubernetes user ${user} is not bound to ${org}/${member}: kubectl chain propose binding`);
+    throw refusal(`the Kubernetes user ${user} is not mapped to ${org}/${member}: kubectl chain propose binding`);
   if (verbs.includes('scale') ? replicas === undefined || replicas.min > replicas.max : replicas !== undefined)
     throw refusal('scale needs a range of replicas, and no other verb has one');
   const proposal = readProposal(x.docs, id);

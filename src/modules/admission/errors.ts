@@ -20,7 +20,7 @@ export const admissionErrors = {
   LEDGER_NOT_THE_KEY_MAKER: entry<{ cluster: string; node: string }>(
     403,
     (p) => `${p.node} may not create the key of cluster ${p.cluster}`,
-    'Only the node of the first organisation of the first hook creates it.',
+    'Only the node of the first organisation of the first webhook creates the key.',
   ),
   LEDGER_REFUSALS: entry<{ node: string; reason: string }>(
     409,

@@ -17,10 +17,10 @@ export function putCluster(x: Execution, { cluster, replaces }: ConfigChanges['c
   const refuse = (reason: string): ChainError => invalidConfig('cluster-put', reason);
   const inHooks = cluster.hooks.flatMap((hook) => hook.orgs);
   if (cluster.hooks.length === 0 || cluster.hooks.some((hook) => hook.orgs.length === 0))
-    throw refuse('each hook needs at least one organisation');
+    throw refuse('each webhook needs at least one organisation');
   if (new Set(cluster.hooks.map((hook) => hook.name)).size !== cluster.hooks.length)
-    throw refuse('two hooks have the same name');
-  if (new Set(inHooks).size !== inHooks.length) throw refuse('an organisation serves two hooks');
+    throw refuse('two webhooks have the same name');
+  if (new Set(inHooks).size !== inHooks.length) throw refuse('an organisation serves two webhooks');
   if (new Set(cluster.observers).size !== cluster.observers.length) throw refuse('an observer is listed twice');
   const unknownOrg = [...inHooks, ...cluster.observers].find((org) => organisation(x.docs, org) === undefined);
   if (unknownOrg !== undefined) throw refuse(`there is no organisation ${unknownOrg}`);
@@ -73,7 +73,7 @@ export function putUserBinding(x: Execution, { binding, replaces }: ConfigChange
     throw invalidConfig('binding-put', `${org} has no member ${member}`);
   addToList(x, userBindingsKey(cluster), user);
   if (listOf(x.docs, userBindingsKey(cluster)).length > BINDINGS_MAX)
-    throw invalidConfig('binding-put', `there are already ${BINDINGS_MAX} bindings`);
+    throw invalidConfig('binding-put', `there are already ${BINDINGS_MAX} user mappings`);
   x.docs.put(key, binding);
 }
 

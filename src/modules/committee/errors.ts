@@ -15,7 +15,7 @@ export const committeeErrors = {
   LEDGER_ROTATION_LIMIT: entry<{ node: string; max: number; days: number; hours: number }>(
     409,
     (p) => `${p.node} has replaced its keys ${p.max} times within ${p.days} days, and may do so again in ${p.hours}h`,
-    'If it cannot wait, let the committee replace the keys: kubectl chain propose validator -f descriptor.json.',
+    'If the rotation cannot wait, let the committee replace the keys: kubectl chain propose validator -f descriptor.json.',
   ),
   LEDGER_JOIN: entry<{ node: string; reason: string }>(
     409,

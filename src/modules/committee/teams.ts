@@ -17,7 +17,7 @@ export function putTeam(x: Execution, { type, name, members, replaces }: ConfigC
   checkReplaces(type, name, versionAt(x, teamOf(x.docs, name)), replaces);
   const known = voterIds(organisations(x.docs));
   const stranger = members.find((id) => !known.includes(id));
-  if (stranger !== undefined) throw invalidConfig(type, `${stranger} is no member who votes`);
+  if (stranger !== undefined) throw invalidConfig(type, `${stranger} is not a voting member`);
   const others = teamsOf(x.docs).filter((team) => team.name !== name);
   if (others.length >= TEAMS_MAX) throw invalidConfig(type, `there are already ${TEAMS_MAX} teams`);
   x.docs.put(

@@ -137,7 +137,7 @@ function namedBy(x: Execution, org: OrgId): string | undefined {
     const user = listOf(x.docs, userBindingsKey(cluster)).find(
       (name) => x.docs.get<UserBinding>(userBindingKey(x.chain.sha256, cluster, name))?.org === org,
     );
-    if (user !== undefined) return `the binding of ${user}`;
+    if (user !== undefined) return `the mapping of ${user}`;
   }
   return undefined;
 }

@@ -52,7 +52,7 @@ export function moveBrake(x: Execution, change: Extract<ConfigChange, { type: 'b
   checkReplaces(type, org, versionAt(x, before), replaces);
   if (before === undefined) return;
   if (untilMs === 0) {
-    if (before.untilMs <= x.timeMs) throw invalidConfig(type, `the brake of ${org} has already ended`);
+    if (before.untilMs <= x.timeMs) throw invalidConfig(type, `the brake of ${org} has already expired`);
     // The organisation must still wait as long as before.
     return putBrake(x, { ...before, untilMs: x.timeMs });
   }

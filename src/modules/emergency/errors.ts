@@ -9,12 +9,12 @@ export const emergencyErrors = {
   GOVERNANCE_BRAKE_AGAIN: entry<{ org: string; hours: number }>(
     409,
     (p) => `${p.org} may not engage the brake again for another ${p.hours} h`,
-    'Ask another organisation to engage it, or extend one by vote: kubectl chain propose brake --extend ORG --for 1h.',
+    'Ask another organisation to engage the brake, or extend a brake by vote: kubectl chain propose brake --extend ORG --for 1h.',
   ),
   GOVERNANCE_BREAK_GLASS: entry<{ org: string }>(
     403,
     (p) => `${p.org} made this change without votes`,
-    'The committee votes on it afterwards: kubectl chain proposals.',
+    'The committee votes on the change afterwards: kubectl chain proposals.',
   ),
   GOVERNANCE_BREAK_GLASS_REFUSED: entry<{ org: string; reason: string }>(
     409,
@@ -25,7 +25,7 @@ export const emergencyErrors = {
     409,
     (p) =>
       `a node reports that the store refused the last change of proposal ${p.proposal}, so its break-glass is open again`,
-    'Nothing: another vote begins when the break-glass ends.',
+    'No action needed: another vote begins when the break-glass ends.',
   ),
   GOVERNANCE_TICKET: entry<{ ticket: string; reason: string }>(
     403,
@@ -35,6 +35,6 @@ export const emergencyErrors = {
   GOVERNANCE_TICKET_TWICE: entry<{ ticket: string; org: string }>(
     409,
     (p) => `the node of ${p.org} admitted two changes with ticket ${p.ticket}`,
-    'Find out whether the node lost its data, or whether somebody changed its program: kubectl chain status.',
+    'Find out whether the node lost its data, or whether somebody changed its binary: kubectl chain status.',
   ),
 };

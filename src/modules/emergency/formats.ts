@@ -22,7 +22,7 @@ const glob = z
   .string()
   .min(1)
   .max(NAME_MAX)
-  .regex(/^(?!.*\*\*)[^\s?[\]{}\\]+$/, 'a name, where * stands for any text');
+  .regex(/^(?!.*\*\*)[^\s?[\]{}\\]+$/, 'a name, where * is a wildcard');
 
 const resource = z.strictObject({
   group: z

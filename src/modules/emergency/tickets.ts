@@ -72,11 +72,11 @@ export function issueTickets(
   const problem = storeReason(x.docs, cluster) ?? scopeProblem(match);
   if (problem !== undefined) throw invalidConfig(type, problem);
   if (untilMs <= x.timeMs || untilMs > x.timeMs + VALID_MAX_MS)
-    throw invalidConfig(type, 'they must end within a year');
+    throw invalidConfig(type, 'tickets must expire within a year');
   const issued = issuedTickets(x.docs).filter((one) => x.timeMs < one.untilMs + KEPT_MS);
   if (issued.some(({ id }) => id === proposal)) throw invalidConfig(type, 'a proposal can issue tickets only once');
   if (issued.filter((one) => x.timeMs < one.untilMs).length >= ISSUED_MAX)
-    throw invalidConfig(type, `tickets of ${ISSUED_MAX} proposals are still valid; wait until some end`);
+    throw invalidConfig(type, `tickets of ${ISSUED_MAX} proposals are still valid; wait until some expire`);
   const { key } = memberOf(x.docs, org, member);
   const added: Tickets = { id: proposal, org, member, key, cluster, match, untilMs, count, spent: [] };
   x.docs.put(TICKETS_KEY, [...issued, added]);

@@ -24,7 +24,8 @@ export function readinessFor(docs: ReadDocuments, engine: EngineName, height: nu
   return (docs.get<readonly Validator[]>(KEY.validators) ?? []).map(({ id, org }) => ({
     org,
     obstacle:
-      votingObstacle(docs, org, engine) ?? (tookPartLately(docs, id, height) ? null : 'has not signed a block lately'),
+      votingObstacle(docs, org, engine) ??
+      (tookPartLately(docs, id, height) ? null : 'has not signed a block recently'),
   }));
 }
 

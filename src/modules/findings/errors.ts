@@ -18,7 +18,7 @@ export const findingsErrors = {
   ),
   LEDGER_GUARD: entry<{ cluster: string; reason: string }>(
     409,
-    (p) => `the report about the hooks of cluster ${p.cluster} was not used: ${p.reason}`,
+    (p) => `the report about the webhooks of cluster ${p.cluster} was not used: ${p.reason}`,
     'No action needed.',
   ),
 };

@@ -82,7 +82,7 @@ export function announceHook(x: Execution, change: Extract<ConfigChange, { type:
   const { type, cluster, hook: name, announced, replaces } = change;
   const expected = x.docs.get<ExpectedHooks>(expectedHooksKey(cluster))?.hooks.find((hook) => hook.name === name);
   if (expected === undefined || clusterRecord(x.docs, cluster) === undefined)
-    throw invalidConfig(type, `the chain expects no entry for hook ${name} of cluster ${cluster}`);
+    throw invalidConfig(type, `the chain expects no entry for webhook ${name} of cluster ${cluster}`);
   checkReplaces(type, name, versionHash(x.chain.sha256, expected), replaces);
   const expectation = expectedHooksOf(x, cluster);
   // The API server has its own order of fields, so the hash is over the canonical form.

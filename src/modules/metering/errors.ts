@@ -4,12 +4,12 @@ export const meteringErrors = {
   METERING_READING: entry<{ cluster: string; reason: string }>(
     409,
     (p) => `the chain refuses this reading for cluster ${p.cluster}: ${p.reason}`,
-    'The node sends it again while its window is open. If this lasts, check the clock of the node.',
+    'The node resends the reading while its window is open. If this lasts, check the clock of the node.',
   ),
   METERING_STATEMENT: entry<{ cluster: string; period: string }>(
     502,
     (p) => `the amounts of statement ${p.period} of cluster ${p.cluster} do not follow from its quantities and prices`,
-    'Do not pay it. A quorum has signed it, so either too many nodes are faulty or this program is: report it, with the output of `kubectl chain version`.',
+    'Do not pay this statement. A quorum has signed it, so either too many nodes are faulty or this client is: report it, with the output of `kubectl chain version`.',
   ),
   METERING_DISPUTE: entry<{ reason: string }>(
     409,

@@ -29,7 +29,7 @@ export const resourceName = z
   .max(QUALIFIED_NAME_MAX)
   .regex(/^(?:[a-z0-9][a-z0-9.-]*\/)?[A-Za-z0-9][\w.-]*$/, 'must be the name of a resource');
 
-const namespacePattern = z.string().regex(/^[a-z0-9*-]{1,63}$/, 'must be a namespace, in which * stands for any text');
+const namespacePattern = z.string().regex(/^[a-z0-9*-]{1,63}$/, 'must be a namespace, in which * is a wildcard');
 
 const pool = z.strictObject({
   name: label,

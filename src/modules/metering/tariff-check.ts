@@ -60,7 +60,7 @@ function* ofCommittee(docs: ReadDocuments, cluster: string, { accounts, pools, s
     const known = listOf(docs, KEY.clusters).join(', ') || 'none';
     yield { path: ['cluster'], problem: `there is no cluster ${cluster}; the chain has ${known}` };
   } else if (record.observers.length < needed) {
-    const problem = `cluster ${cluster} has too few observers (${record.observers.length}): with ${orgs.length} organisations, ${needed} must measure, so that liars cannot decide`;
+    const problem = `cluster ${cluster} has too few observers (${record.observers.length}): with ${orgs.length} organisations, ${needed} must measure, so that dishonest observers cannot decide`;
     yield { path: ['cluster'], problem };
   }
   const named = [

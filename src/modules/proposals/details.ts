@@ -107,7 +107,7 @@ export function checkDetails(
     const title = changeTitle(attributes);
     if (matched.length === 0) throw refuse(`${title}, which no policy matches,`);
     if (bindingOf(matched, attributes, digest.result !== undefined) !== binding)
-      throw refuse(`the binding of ${title}`);
+      throw refuse(`the approval scope of ${title}`);
     if (commitment.ignored?.every(freePathTest(policies, attributes)) === false)
       throw refuse(`the paths that need no votes in ${title}`);
     if (proposal.reviews !== undefined && binding === 'result' && commitment.base === undefined)

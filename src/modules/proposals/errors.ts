@@ -27,7 +27,7 @@ export const proposalsErrors = {
   GOVERNANCE_PROPOSALS_CAP: entry<{ who: string; max: number }>(
     429,
     (p) => `${p.who} already has ${p.max} open proposals`,
-    'Vote on some of them or withdraw them first.',
+    'Vote on some of these proposals, or withdraw them, first.',
   ),
   GOVERNANCE_COMMENTS_CAP: entry<{ proposal: number; who: string; max: number }>(
     409,
@@ -72,7 +72,7 @@ export const proposalsErrors = {
   GOVERNANCE_DETAILS: entry<{ proposal: number; part: string }>(
     409,
     (p) => `the body of proposal ${p.proposal} does not match the chain: ${p.part} differs`,
-    'Do not approve it: the proposer misstated its content, or the policies have changed. Propose the change again.',
+    'Do not approve the proposal: the proposer misstated its content, or the policies have changed. Propose the change again.',
   ),
   GOVERNANCE_BALLOT_STRANGER: entry<{ proposal: number; org: string }>(
     403,
@@ -86,19 +86,19 @@ export const proposalsErrors = {
   ),
   GOVERNANCE_BALLOT_NOT_NAMED: entry<{ proposal: number; org: string; member: string }>(
     403,
-    (p) => `${p.member} of ${p.org} is none of the approvers of proposal ${p.proposal}`,
+    (p) => `${p.member} of ${p.org} is not an approver of proposal ${p.proposal}`,
     'kubectl chain show proposal/ID says who is awaited. Every member can comment.',
   ),
   GOVERNANCE_AUTHOR_IS_APPROVER: entry<{ policy: string; needs: string; author: string }>(
     409,
     (p) => `policy ${p.policy} needs ${p.needs}, and too few of them are left if ${p.author} is the author`,
-    'Let somebody else propose it, or add an approver: kubectl chain propose team NAME --add ORG/MEMBER.',
+    'Let somebody else propose the change, or add an approver: kubectl chain propose team NAME --add ORG/MEMBER.',
   ),
   GOVERNANCE_BALLOT_OWN: entry<{ proposal: number; org: string; member: string }>(
     403,
     (p) =>
       `proposal ${p.proposal} removes ${p.member} of ${p.org} or takes a role or team away, so this member can only approve it`,
-    'Ask a colleague or another organisation to reject it.',
+    'Ask a colleague or another organisation to reject the proposal.',
   ),
   GOVERNANCE_BALLOT_LATE: entry<{ proposal: number; deadlineMs: number }>(
     409,

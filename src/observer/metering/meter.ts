@@ -127,7 +127,10 @@ export class ClusterMeter {
     const count = (): void => {
       this.#tally.countUntil(atMs, scheduleOf(docs, cluster));
       if (!isBlind()) return;
-      warn('the meter was blind for too long, and does not report these windows', { cluster, sinceMs: atMs });
+      warn('the meter could not observe the cluster for too long, and does not report these windows', {
+        cluster,
+        sinceMs: atMs,
+      });
       this.#tally.skipTo(now() - blindMsMax);
     };
     const next = await this.#nextCheckpoint().catch((error: unknown) => {

@@ -20,7 +20,7 @@ const unprovenMs = 30_000;
 export type FenceCause = 'empty' | 'restored' | 'elsewhere';
 
 const causeTexts: Readonly<Record<FenceCause, string>> = {
-  empty: 'its data folder was empty',
+  empty: 'its data directory was empty',
   restored: 'it was restored from a backup',
   elsewhere: 'another process signed with its vote key',
 };

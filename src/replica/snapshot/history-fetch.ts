@@ -123,7 +123,8 @@ export class HistoryFetch {
     const { store } = this.#deps;
     const block = store.block(height);
     const certificate = store.certificate(height);
-    if (block === undefined || certificate === undefined) throw new Error(`block ${height} is not in the store`);
+    if (block === undefined || certificate === undefined)
+      throw new Error(`block ${height} is not in the node database`);
     return [{ block: decodeBlock(block), certificate: decodeCertificate(certificate) }];
   }
 

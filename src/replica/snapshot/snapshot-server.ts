@@ -119,11 +119,12 @@ export class SnapshotServer {
     const { height, state } = app.info();
     const bytes = store.block(height);
     const certificate = store.certificate(height);
-    if (bytes === undefined || certificate === undefined) throw new Error(`block ${height} is not in the store`);
+    if (bytes === undefined || certificate === undefined)
+      throw new Error(`block ${height} is not in the node database`);
     const block = decodeBlock(bytes);
     const firstLeaf = state.logSize - block.txs.length - 1;
     const there = (what: string, value: Uint8Array | undefined): Uint8Array => {
-      if (value === undefined) throw new Error(`${what} is not in the store`);
+      if (value === undefined) throw new Error(`${what} is not in the node database`);
       return value;
     };
     const leaves = Array.from({ length: block.txs.length + 1 }, (_, i) =>

@@ -64,7 +64,7 @@ describe('the open route', () => {
     expect(message).toContain('GOVERNANCE_VOTES_REQUIRED');
     expect(JSON.parse((await chain('status', '-o', 'json')).stdout)).toMatchObject({
       health: 'degraded',
-      reasons: expect.arrayContaining([expect.stringContaining('no longer serves a hook')]),
+      reasons: expect.arrayContaining([expect.stringContaining('no longer serves a webhook')]),
     });
     await vote({ ...before, hooks }, before);
     await expectHealthy();

@@ -156,7 +156,7 @@ describe('an audit index', () => {
     expect(store.indexRange('time', {}, { limit: 99 })).toEqual(listed('time', () => true, { limit: 99 }));
     await Promise.all(pending);
     expect(store.indexRange('time', { since: minuteOf(20) }, { limit: 99 })).toHaveLength(26);
-    expect(() => store.indexRange('object', {}, { limit: 1 })).toThrow(/invalid store key/);
+    expect(() => store.indexRange('object', {}, { limit: 1 })).toThrow(/invalid database key/);
   });
 
   test('of times gives all leaves of the same time', async () => {

@@ -24,7 +24,7 @@ test.each([
   [4, 2],
   [6, 4],
 ])('of %i validators more than two thirds must be live to decide: %i are too few, one more is enough', (n, live) => {
-  expect(problem(n, n, 1, live)).toContain('took part lately');
+  expect(problem(n, n, 1, live)).toContain('took part recently');
   expect(problem(n, n, 1, live + 1)).toBe('');
 });
 

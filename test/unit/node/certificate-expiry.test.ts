@@ -25,10 +25,10 @@ test('a node warns four weeks before a certificate expires: in its status, each 
     return ends.warnings().map((warning) => warning.replace(/ \(.*/, ''));
   };
   expect(at(1)).toEqual([]);
-  expect(at(2)).toEqual(['a CA certificate in the webhook configuration ends in 28 days']);
+  expect(at(2)).toEqual(['a CA certificate in the webhook configuration expires in 28 days']);
   expect(at(39)).toEqual([
-    'the certificate of its webhook ends in 1 day',
-    'a CA certificate in the webhook configuration has ended',
+    'its webhook certificate expires in 1 day',
+    'a CA certificate in the webhook configuration has expired',
   ]);
   expect(log).toHaveLength(3);
   expect(log[0]).toContain('(2030-01-31T00:00:00.000Z): replace it, see docs/operate/certificates.md');

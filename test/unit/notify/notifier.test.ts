@@ -236,8 +236,8 @@ test('a receiver that was away hears the latest of everything, and of no vote th
   await quiet();
   expect([...server.heard].sort()).toEqual([`proposal/${first}/approved`, 'proposal/2/waiting']);
   expect(logged).toEqual([
-    'cannot notify a receiver, and tries again {"format":"cloudevents","reason":"HTTP 503"}',
-    'notifies a receiver again {"format":"cloudevents"}',
+    'notification failed; retrying {"format":"cloudevents","reason":"HTTP 503"}',
+    'notifications to a receiver succeed again {"format":"cloudevents"}',
   ]);
 });
 
@@ -261,7 +261,7 @@ test('one message that cannot be written does not hold back the others, nor end 
   start();
   await until(() => server.received.length === 1);
   expect(server.heard).toEqual(['proposal/2/waiting']);
-  expect(logged).toEqual(['cannot notify a receiver, and tries again {"format":"cloudevents","reason":"TypeError"}']);
+  expect(logged).toEqual(['notification failed; retrying {"format":"cloudevents","reason":"TypeError"}']);
 });
 
 test('after a crash nothing is lost: what was not stored comes again with the same id', async () => {

@@ -22,7 +22,7 @@ describe('P3: a store without problems is not rebuilt', () => {
     ],
     ['somebody ended', { ...ended, signal: 'SIGTERM' as const }],
   ])('because an fsck %s', (_, end) => {
-    expect(() => problemOf(end)).toThrow('is not damage');
+    expect(() => problemOf(end)).toThrow('is not corrupt');
   });
 
   it('but one with a page that LMDB cannot read is', () => {

@@ -216,7 +216,7 @@ describe('a change that lacks votes', () => {
 
   it.each([
     [true, [], 'kubectl chain breakglass use'],
-    [true, [{ name: 'b', orgs: ['beta', 'gamma'] }], 'only once a node of hook b (beta or gamma) runs'],
+    [true, [{ name: 'b', orgs: ['beta', 'gamma'] }], 'only once a node of webhook b (beta or gamma) runs'],
     [false, [], 'kubectl chain status'],
   ])('without a quorum, recommends a ticket only if it can work: %s, %j', async (hasTicket, missingHooks, end) => {
     const outage = { missing: ['beta', 'gamma'], missingHooks, hasTicket } as never;

@@ -67,7 +67,7 @@ export async function checkCluster(kube: KubeApi, file: string, backup: PodBacku
   if (saved !== undefined && present !== undefined ? saved === present : await mayBeCalledHere(kube, backup)) return;
   refuse(
     `${file} seems to be the backup of a node in another cluster, and two nodes with the same keys could sign twice`,
-    'Nothing was changed. Check --context. If the old node is gone for good, add --new-cluster.',
+    'Nothing was changed. Check --context. If the old node is permanently gone, add --new-cluster.',
   );
 }
 

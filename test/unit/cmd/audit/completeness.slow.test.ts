@@ -69,7 +69,7 @@ describe('a list of audit', () => {
     chain.propose('alpha', [update('ann@alpha', 'prod-web')]);
     const { items, truncated } = await audit('--actor=alpha/ann', '--limit=3');
     expect([items.map(({ actor }) => actor), truncated]).toEqual([['alpha/ann', 'ann@alpha', 'ann@alpha'], true]);
-    expect((await world.run('audit', '--actor=alpha/bob')).err).toContain('no Kubernetes user is bound to alpha/bob');
+    expect((await world.run('audit', '--actor=alpha/bob')).err).toContain('no Kubernetes user is mapped to alpha/bob');
   });
 
   test('keeps what observers reported after they have stopped observing', async () => {

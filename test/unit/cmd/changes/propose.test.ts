@@ -441,7 +441,9 @@ describe('propose for the configuration', () => {
       expect((await propose({ operators: [] })).code).toBe(0);
       agree(3);
       expect((await record()).spec).not.toHaveProperty('operators');
-      expect((await propose({ operators: [writes] }, 'edge')).err).toContain('a new cluster needs hooks and observers');
+      expect((await propose({ operators: [writes] }, 'edge')).err).toContain(
+        'a new cluster needs webhooks and observers',
+      );
     });
 
     test('like manifests/operators.yaml for a network and a storage driver', async () => {
@@ -452,7 +454,7 @@ describe('propose for the configuration', () => {
 
     test.each([
       [{ resources: ['*'] }, 'is not the exact name of a resource'],
-      [{ user: 'system:serviceaccount:kube-system:deployment-controller' }, 'what it may write is built in'],
+      [{ user: 'system:serviceaccount:kube-system:deployment-controller' }, 'whose exemptions are built in'],
       [{ operations: ['CONNECT'] }, '/spec/operators/0/operations/0'],
       [{ reason: undefined }, '/spec/operators/0/reason'],
     ])('not %j, and explains why before anything is signed', async (change, named) => {

@@ -60,7 +60,10 @@ test.each([
     'admission webhook "a.gate.kubectl-chain.dev" denied the request: not recorded (NO_QUORUM).',
     'the chain has no quorum',
   ],
-  ['Internal error occurred: failed calling webhook "a.gate.kubectl-chain.dev": EOF', 'all nodes of a hook are down'],
+  [
+    'Internal error occurred: failed calling webhook "a.gate.kubectl-chain.dev": EOF',
+    'all nodes of a webhook are down',
+  ],
 ])('if the hooks refuse the connection, the error says how to find the missing nodes: %s', async (refusal, why) => {
   const { env } = fakeKubectl(`echo 'error: unable to upgrade connection: ${refusal}' >&2; exit 1`);
   await expect(new PortForwards(env, [], 5_000).portTo('dev.shop.svc', 7001)).rejects.toThrow(

@@ -273,7 +273,7 @@ test('what cannot be exported or verified is named', async () => {
     [['export', '99999', '--out', bundle], 'record 99999 was not found'],
     [['export', '--out', bundle], 'specify the INDEX of a record, or --file FILE'],
     [['export', 'x', '--out', bundle], 'specify the INDEX'],
-    [['export', '1', '--out', world.home], 'it is not an empty folder'],
+    [['export', '1', '--out', world.home], 'it is not an empty directory'],
     [['export', '--file', join(world.home, 'none'), '--out', bundle], 'it does not exist'],
     [['verify', '--bundle', join(world.home, 'none'), '--offline'], 'it does not exist'],
     [['verify', '--bundle', file('flat', 'x'), '--offline'], 'ENOTDIR'],

@@ -158,7 +158,7 @@ test.each([
 });
 
 test.each([
-  [{ user: 'ann@alpha' }, 'is no ServiceAccount'],
+  [{ user: 'ann@alpha' }, 'is not a ServiceAccount'],
   [{ user: account('argocd-application-controller') }, 'looks like a deployer'],
   [{ paths: ['/spec/template/spec/containers/[name=web]/image'] }, 'looks like a deployer'],
   [{ name: '*' }, 'would be read as a pattern'],

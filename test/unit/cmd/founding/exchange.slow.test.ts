@@ -103,12 +103,12 @@ test('join shows what a founder has changed in the plan, and who is no founder',
   };
   const usual = await shown({});
   expect(usual).toMatch(/policy workloads: in (shop, bank|bank, shop), requires/);
-  expect(usual).not.toMatch(/not the default|NOT a founder/);
+  expect(usual).not.toMatch(/not the default|NOT an initial organisation/);
   const changed = await shown({ exclude: [{ namespaces: ['bank'] }] }, { blockTxsMax: 1_000 });
   expect(changed).toMatch(/not the one that init writes: .*"exclude":\[\{"namespaces":\["bank"\]/);
   expect(changed).toContain('parameter blockTxsMax: 1000');
   const descriptors = [...invitation.descriptors, gamma.request.line];
-  expect((await gamma.accept({ ...invitation, descriptors })).err).toContain('gamma is NOT a founder');
+  expect((await gamma.accept({ ...invitation, descriptors })).err).toContain('gamma is NOT an initial organisation');
 });
 
 const planned = JSON.parse(invitation.genesis) as { clusters: object[]; params: object };

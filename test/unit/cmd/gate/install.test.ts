@@ -142,7 +142,7 @@ describe('install', () => {
     expect(err).toContain('name: gate-a.chain.svc:443');
     expect(err).toContain('name: gate-b.chain.svc:8443');
     const guard = await world.run('install', ...services, '--webhook-ca', ca, '--static-guard', join(world.home, 'guard.yaml'), '--yes');
-    expect([guard.code, guard.err]).toEqual([1, expect.stringContaining('hook hook-0 is the Service')]);
+    expect([guard.code, guard.err]).toEqual([1, expect.stringContaining('webhook hook-0 is the Service')]);
     expect(applied).toEqual([]);
   }); // prettier-ignore
 

@@ -88,7 +88,7 @@ describe('check: names that are useful to impersonate (P1)', () => {
   });
 });
 
-describe('check: who can impersonate a bound user (P1)', () => {
+describe('check: who can impersonate a mapped user (P1)', () => {
   beforeEach(() => {
     const sudo = { verbs: ['impersonate'], resources: ['users'], apiGroups: [''] };
     lists['clusterroles'] = [{ metadata: { name: 'some' }, rules: [{ ...sudo, resourceNames: ['dave', 'zoe'] }] }, role('any', ['*'], ['*'])];
@@ -100,7 +100,7 @@ describe('check: who can impersonate a bound user (P1)', () => {
     expect(await layer('authors', policyOf())).toMatchObject({
       state: 'missing',
       found: expect.stringMatching(
-        /^may impersonate a bound user: User bob \(dave\), User eve \(system:serviceaccount:dev:ci\), User root \(all\); without require.signedAuthor/,
+        /^may impersonate a mapped user: User bob \(dave\), User eve \(system:serviceaccount:dev:ci\), User root \(all\); without require.signedAuthor/,
       ) as string,
     });
   });

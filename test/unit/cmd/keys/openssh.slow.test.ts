@@ -63,9 +63,9 @@ writeFileSync(at('two.pub'), readFileSync(at('zoe.pub'), 'utf8').repeat(2));
 
 test.each([
   ['rsa.pub', ', not ssh-rsa'],
-  ['fido.pub', 'damaged'],
+  ['fido.pub', 'corrupt'],
   ['other', 'this is a private key'],
-  ['cut.pub', 'damaged'],
+  ['cut.pub', 'corrupt'],
   ['two.pub', 'must have one line'],
   ['absent.pub', 'does not have the key'],
   ['nothing.pub', 'CLI_FILE'],

@@ -111,7 +111,7 @@ describe('a tariff file', () => {
     ['0.04', '0.04 USD', 14, 'is not in EUR'],
     ['0.04', '-0.04', 14, 'must not be negative'],
     ['0.04', '4e-7', 14, 'more than 6 decimals'],
-    ['0.04', '.inf', 14, 'is no number'],
+    ['0.04', '.inf', 14, 'is not a number'],
     ['memory:', 'ram:', 15, 'Pods request no ram'],
     ['maximum: 500', 'maximum: 500,50', 17, 'a comma ends the number'],
     ['account: shop', 'account: lab', 17, 'there is no account lab'],

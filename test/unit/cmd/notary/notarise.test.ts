@@ -97,8 +97,8 @@ test('what cannot be notarised is named, and nothing is signed', async () => {
   const blocks = chain.blocks.length;
   for (const [path, problem] of [
     [join(world.home, 'missing'), 'it does not exist'],
-    [join(world.home, 'folder'), 'it is a folder'],
-    [file('empty', ''), 'it is empty'],
+    [join(world.home, 'folder'), 'it is a directory'],
+    [file('empty', ''), 'the file is empty'],
   ] as const) {
     expect(await notarise('ann of alpha', good, path)).toMatchObject({
       code: 1,

@@ -190,7 +190,7 @@ describe('P9: propose upgrade', () => {
 describe('propose receipts', () => {
   const params = (spec: string): string =>
     `{apiVersion: kubectl-chain.dev/v1alpha1, kind: ChainParams, spec: {${spec}}}`;
-  const NOTE = 'this turns receipts on, for good';
+  const NOTE = 'this turns receipts on, permanently';
 
   test('turns them on by a vote that says what changes for scripts', async () => {
     serve(new TestChain({ appVersion: 7 }).ready());

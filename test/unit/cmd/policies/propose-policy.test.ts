@@ -162,7 +162,7 @@ test('propose policy accepts the output of policies -o yaml: unchanged it does n
 test('folders are read like in kubectl', async () => {
   const folder = join(world.home, 'policies');
   mkdirSync(folder);
-  expect((await propose('-f', folder)).err).toContain('the folder has no .yaml, .yml or .json file');
+  expect((await propose('-f', folder)).err).toContain('the directory has no .yaml, .yml or .json file');
   write('policies/a.yaml', policy('{}', '["*"]', 'a'));
   write('policies/b.json', '{}');
   write('policies/README.md', 'not read');

@@ -139,7 +139,7 @@ test('teams are proposed, named by a policy and listed, and reviews say what tha
   const answers = {
     'team database --add gamma/bob': /Weakenings:\n.*gamma\/bob joins team database, and so approves for policy orders/,
     'team database --add bob': 'CLI_NOTHING',
-    'team database --add eve': 'alpha/eve is no member who votes',
+    'team database --add eve': 'alpha/eve is not a voting member',
     'team database --remove ann': 'alpha/ann is not in team database',
     'team database --remove bob --dry-run': 'GOVERNANCE_APPROVERS_NEVER_MET',
     'team database --delete': 'GOVERNANCE_APPROVERS_NEVER_MET',

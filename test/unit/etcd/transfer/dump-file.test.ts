@@ -58,7 +58,7 @@ test.each<[string, (text: string) => string]>([
   ['the file is empty', () => ''],
   ['this is not a file of', () => 'SQLite format 3\0'],
   ['the end of the file is missing', (text) => text.replace(/\{"keys".*\n/, '')],
-  ['the line is incomplete or damaged', (text) => text.slice(0, 80)],
+  ['the line is incomplete or corrupt', (text) => text.slice(0, 80)],
   ['the checksum does not fit', (text) => text.replace('Zmlyc3Q=', 'Zmlyc3U=')],
   ['there is text after the last line', (text) => text + text],
 ])('a changed dump is refused: %s', async (problem, change) => {

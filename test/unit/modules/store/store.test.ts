@@ -32,7 +32,7 @@ describe('the store begins', () => {
   const few = ['alpha', 'beta'] as OrgId[];
   test.each<[string, Partial<Genesis>]>([
     ['needs version 7', { appVersion: 6 }],
-    ['needs 2 hooks, but cluster prod has 1', { clusters: genesisOf({ hooks: 1 }).clusters }],
+    ['needs 2 webhooks, but cluster prod has 1', { clusters: genesisOf({ hooks: 1 }).clusters }],
     ['there is no cluster other', { store: { cluster: 'other' as ClusterId } }],
     [
       'does not name gamma, delta',

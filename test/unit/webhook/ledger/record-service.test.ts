@@ -416,7 +416,7 @@ test('at most 1,024 writes wait for the disk', async () => {
   await begin();
   hasQuorum = false;
   const all = await Promise.all(names(1_025).map((name) => record(name)));
-  expect(all.slice(-2)).toEqual([{ kind: 'spooled' }, { kind: 'lost', reason: 'the disk does not keep up' }]);
+  expect(all.slice(-2)).toEqual([{ kind: 'spooled' }, { kind: 'lost', reason: 'the disk cannot keep up' }]);
 });
 
 test('a spool that has exactly its limit of bytes is full, and its gap stays open as long as it is', async () => {
