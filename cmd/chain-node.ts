@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The node of one organisation: its keys, the genesis, the running node, the failover of a hook, and the maintenance of its data. */
+/** The node of one organisation: its keys, the genesis, the running node, the failover of a webhook, and the maintenance of its data. */
 import { isIP } from 'node:net';
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { isChainError } from '../src/errors/chain-error.ts';
@@ -379,7 +379,7 @@ try {
     console.error(`error: ${error.message} [${error.code}]\n${error.remedy}`);
     process.exitCode = 1;
   } else {
-    // An error of the operating system names the file or the address; anything else is a fault of this program.
+    // An error of the operating system names the file or the address; anything else is a bug.
     console.error(error instanceof Error && 'syscall' in error ? `error: ${error.message}` : error);
     process.exitCode = 1;
   }

@@ -17,7 +17,7 @@ const growingPercent = 100;
  */
 export function limitHeapGrowth(): void {
   setFlagsFromString(`--heap-growing-percent=${growingPercent}`);
-  // The setting is for the whole process: the young generation of the thread that reads large reviews has its maximum size from the start.
+  // The setting is for the whole process: the young generation of the thread that reads large admission requests has its maximum size from the start.
   setFlagsFromString(`--min-semi-space-size=${halfMegabytes}`);
   setFlagsFromString(`--max-semi-space-size=${halfMegabytes}`);
   let grows = true;

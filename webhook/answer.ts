@@ -2,7 +2,7 @@ import { visibleLines, visibleText } from '../src/codec/visible-text.ts';
 import type { ReviewOutcome } from './metrics.ts';
 import type { Status } from '../src/types/kubernetes.ts';
 
-/** One entry of status.details.causes, for programs: `field` names the value in `message`. */
+/** One entry of status.details.causes, for API clients: `field` names the value in `message`. */
 export interface Cause {
   readonly reason: string;
   readonly message: string;
@@ -25,7 +25,7 @@ export interface Answer {
   readonly auditAnnotations?: Readonly<Record<string, string>>;
 }
 
-/** An answer, and the uid of the review that it is for. */
+/** An answer, and the uid of the request that it is for. */
 export interface Answered {
   readonly uid: string;
   readonly answer: Answer;
@@ -54,7 +54,7 @@ export function admissionReview(uid: string, answer: Answer): object {
       allowed: refusal === undefined,
       ...(refusal === undefined ? {} : { status: statusOf(refusal) }),
       ...(warnings.length === 0 ? {} : { warnings }),
-      // Every answer has one: an audit event without it shows that the API server did not call the hook.
+      // Every answer has one: an audit event without it shows that the API server did not call the webhook.
       auditAnnotations: { outcome, ...auditAnnotations },
     },
   };

@@ -6,7 +6,7 @@ import type { ReadReview } from './review/read-review.ts';
 import type { StepContext } from './steps/step.ts';
 import { withTimeout } from './with-timeout.ts';
 
-/** Of a review's time. The decision needs the rest. */
+/** Of a request's time. The decision needs the rest. */
 const LOOKUP_SHARE = 0.5;
 
 interface Inspected {

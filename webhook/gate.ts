@@ -14,12 +14,12 @@ interface Deps {
   /** Each route has its own slots, so that a flood in one zone does not affect the other. */
   readonly reviewsMax: number;
   readonly logger: WebhookLogger;
-  /** Called when another review is in progress. */
+  /** Called when another request is in progress. */
   readonly measured: () => void;
 }
 
 /**
- * The hook that can refuse changes. Each review needs one of a limited number of slots, and gets an answer in time. Reviews that are refused because
+ * The webhook that can refuse changes. Each request needs one of a limited number of slots, and gets an answer in time. Requests that are refused because
  * of load are not parsed.
  */
 export class Gate implements ReviewHook {
@@ -31,16 +31,16 @@ export class Gate implements ReviewHook {
     this.#inFlight = new InFlightReviews(deps.reviewsMax);
   }
 
-  /** Number of reviews in progress. */
+  /** Number of requests in progress. */
   get reviews(): number {
     return this.#inFlight.reviews;
   }
 
-  /** Throws WEBHOOK_BUSY, WEBHOOK_USER_BUSY, and parse errors if the review has no uid for an answer. */
+  /** Throws WEBHOOK_BUSY, WEBHOOK_USER_BUSY, and parse errors if the request has no uid for an answer. */
   async answer(bytes: Uint8Array<ArrayBuffer>, answerByMs: number): Promise<Answered> {
     const { reviewsMax, measured, context } = this.#deps;
     const load = this.#inFlight;
-    // The bytes of a large review are moved to the thread that reads it, and are gone here.
+    // The bytes of a large request are moved to the thread that reads it, and are gone here.
     const uid = peekUid(bytes);
     if (load.isFull) {
       // Without a uid there is no AdmissionReview to answer with: then it is an HTTP error.
@@ -66,7 +66,7 @@ export class Gate implements ReviewHook {
     }
   }
 
-  /** `within`: counts the work for this user if its name was not found at the start of the review. */
+  /** `within`: counts the work for this user if its name was not found at the start of the request. */
   async #handle(
     bytes: Uint8Array<ArrayBuffer>,
     answerByMs: number,
@@ -80,7 +80,7 @@ export class Gate implements ReviewHook {
       return { uid: read.uid, answer: failureAnswer(read.error, logger) };
     }
     const { review } = read;
-    // The open route spools what is not decided, and the bytes of a large review have moved to another thread.
+    // The open route spools what is not decided, and the bytes of a large request have moved to another thread.
     const isRepeatable = context.route === 'closed' && !bytes.buffer.detached;
     const answer = await within(review.subject.user, () =>
       withReattestation(review, {

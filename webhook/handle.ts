@@ -24,7 +24,7 @@ const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap,
 const LEDGER_RESERVE_MS = 200;
 
 /**
- * Answers a parsed review by `answerByMs` (epoch) in every case: an exception becomes a refusal, a timeout becomes "outcome unknown". Only the answer
+ * Answers a parsed request by `answerByMs` (epoch) in every case: an exception becomes a refusal, a timeout becomes "outcome unknown". Only the answer
  * of a step can allow a change.
  */
 export async function handleReview(

@@ -1,7 +1,7 @@
 import { ChainError } from '../src/errors/chain-error.ts';
 
 /**
- * Reviews in progress, in total and for each user. No user may have more than are still free for the others: a single user may have half of all, and
+ * Requests in progress, in total and for each user. No user may have more than are still free for the others: a single user may have half of all, and
  * each of three users a quarter. So there is always room for another user.
  */
 export class InFlightReviews {
@@ -17,7 +17,7 @@ export class InFlightReviews {
     return this.reviews >= this.#max;
   }
 
-  /** Runs `work` for a review that is already counted in total, and counts it for this user too. Throws WEBHOOK_USER_BUSY before any work. */
+  /** Runs `work` for a request that is already counted in total, and counts it for this user too. Throws WEBHOOK_USER_BUSY before any work. */
   async ofUser<T>(user: string, work: () => Promise<T>): Promise<T> {
     const before = this.#perUser.get(user) ?? 0;
     if (before > this.#max - this.reviews) throw new ChainError('WEBHOOK_USER_BUSY', { max: before });

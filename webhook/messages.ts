@@ -100,7 +100,7 @@ function lapseOf(previous: Proposal | null): { readonly proposal: number; readon
 /** A name with a newline must not start a line that looks like ours. */
 const linesOf = (...lines: readonly string[]): string => lines.map(visibleText).join('\n');
 
-/** The hooks cannot see whether a deletion is the first half of `kubectl replace --force`, or of a forced sync. */
+/** The webhooks cannot see whether a deletion is the first half of `kubectl replace --force`, or of a forced sync. */
 function deletionWarning({ state, origin, changeCount }: Proposal, attributes: ChangeAttributes): readonly string[] {
   const { operation, group, resource, name } = attributes;
   // Refusals never gather two changes of one object; a member's proposal may contain the CREATE.
@@ -193,7 +193,7 @@ export function unavailableAnswer(code: ErrorCode, outage?: Outage): Answer {
   return refusal(503, UNAVAILABLE, message, [cause(code, 'not recorded', '')], { outcome: 'unavailable' });
 }
 
-/** The API server asks every hook, so a ticket is recommended only while each has a node. */
+/** The API server asks every webhook, so a ticket is recommended only while each has a node. */
 function outageLines({ missing, missingHooks, hasTicket }: Outage): readonly string[] {
   const start = `Start the missing nodes: ${missing.join(', ')}. To check them: kubectl chain status`;
   if (!hasTicket) return [start];
@@ -234,7 +234,7 @@ export function podUnreadAnswer(): Answer {
   return refusal(429, TOO_MANY, message, [cause('CLUSTER_REQUEST', 'not recorded', '')], { outcome: 'unavailable' });
 }
 
-/** An invalid review, or an internal error: never allowed. Not 409, because kubectl apply retries it. */
+/** An invalid request, or an internal error: never allowed. Not 409, because kubectl apply retries it. */
 export function invalidAnswer(code: ErrorCode, message: string): Answer {
   const { httpStatus, remedy } = registry[code];
   const status = httpStatus < 400 || httpStatus === 409 || httpStatus === 429 ? 400 : httpStatus;
@@ -256,7 +256,7 @@ export function notOfControllerAnswer(subject: ReviewSubject): Answer {
   return refusal(403, FORBIDDEN, message, [cause(code, subject.user, '')], { outcome: 'refused' });
 }
 
-/** The same answer, which also says that the API server is newer than this program. */
+/** The same answer, which also says that the API server is newer than this binary. */
 export function withUnknown(answer: Answer, fields: readonly string[] | undefined): Answer {
   if (fields === undefined || answer.outcome === 'excluded') return answer;
   const named = fields.join(', ').slice(0, 200);

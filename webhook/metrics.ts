@@ -1,4 +1,4 @@
-/** How a review ended. */
+/** How a request ended. */
 export type ReviewOutcome =
   | 'admitted'
   /** Admitted, but a policy that only warns would refuse it if it were enforced. */
@@ -16,7 +16,7 @@ export type ReviewOutcome =
   | 'invalid'
   | 'failed';
 
-/** Why a call was refused before its review was read. */
+/** Why a call was refused before its request was read. */
 export type Refusal =
   | 'no-certificate'
   | 'wrong-certificate'
@@ -28,7 +28,7 @@ export type Refusal =
   | 'body-broken'
   | 'bodies-full'
   | 'busy'
-  /** The body is not a review, and has no uid for an answer. */
+  /** The body is not an AdmissionReview, and has no uid for an answer. */
   | 'no-review'
   /** The TLS handshake failed, or the client uses a version before 1.3. */
   | 'tls'
@@ -42,9 +42,9 @@ export type Refusal =
 export interface WebhookMetrics {
   answered(outcome: ReviewOutcome, durationMs: number): void;
   rejected(reason: Refusal): void;
-  /** Reviews in progress, and the memory of their bodies. */
+  /** Requests in progress, and the memory of their bodies. */
   load(reviews: number, bodyBytes: number): void;
-  /** A review had fields that this version does not know. */
+  /** A request had fields that this version does not know. */
   unknownFields?(): void;
 }
 

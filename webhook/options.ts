@@ -17,7 +17,7 @@ export interface WebhookTls {
   readonly clientCa?: string;
 }
 
-/** The part of a logger that is used; pino fits. It never gets reviews or their content. */
+/** The part of a logger that is used; pino fits. It never gets requests or their content. */
 export interface WebhookLogger {
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
@@ -25,15 +25,15 @@ export interface WebhookLogger {
 }
 
 export interface WebhookLimits {
-  /** Size of a whole review: an UPDATE of a built-in kind may reach 30 MB, because `<`, `>` and `&` are sent as six bytes each. */
+  /** Size of a whole request: an UPDATE of a built-in kind may reach 30 MB, because `<`, `>` and `&` are sent as six bytes each. */
   readonly bodyBytesMax: number;
-  /** Bodies of all reviews in progress together. */
+  /** Bodies of all requests in progress together. */
   readonly bodiesBytesMax: number;
   /** From headers to the end of the body. */
   readonly bodyTimeoutMs: number;
-  /** Reviews in progress of all users; see load.ts. */
+  /** Requests in progress of all users; see load.ts. */
   readonly reviewsMax: number;
-  /** Reviews up to this size are parsed in the event loop. Larger ones would block it, so `reader` parses them. */
+  /** Requests up to this size are parsed in the event loop. Larger ones would block it, so `reader` parses them. */
   readonly inlineBytesMax: number;
   readonly connectionsMax: number;
   /** Maximum number of connections that have not authenticated as the API server yet; a new one replaces the oldest. */
@@ -46,11 +46,11 @@ export interface WebhookLimits {
   readonly headersTimeoutMs: number;
   /** An answer is sent at most this long after the request arrived, and at least 1.5 s before the caller's own timeout. */
   readonly answerTimeoutMs: number;
-  /** The same for writes of the control plane: their hook times out after 2 s. */
+  /** The same for writes of the control plane: their webhook times out after 2 s. */
   readonly recordTimeoutMs: number;
   /** The API server closes idle connections after 90 s. It must close first: otherwise a request is sometimes lost. */
   readonly keepAliveTimeoutMs: number;
-  /** How long close() waits for reviews in progress. */
+  /** How long close() waits for requests in progress. */
   readonly drainTimeoutMs: number;
 }
 
@@ -80,7 +80,7 @@ export interface WebhookOptions {
   readonly openZone?: OpenZoneLedger;
   readonly records: RecordLedger;
   readonly cluster: ClusterId;
-  /** Name of the hook group that this node answers for; only its own canary is refused. */
+  /** Name of the webhook group that this node answers for; only its own canary is refused. */
   readonly hookName: string;
   readonly sha256: Sha256;
   readonly hmacSha256: HmacSha256;
@@ -98,18 +98,18 @@ export interface WebhookOptions {
   readonly isForged?: (precondition: ControllerPrecondition, of: ReviewSubject) => Promise<boolean>;
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. Absent: no eviction is free. */
   readonly evictionObstacle?: (eviction: ChangeAttributes, setsGracePeriod: boolean) => Promise<string | undefined>;
-  /** Parses large reviews outside of the event loop; without it, all are parsed in the event loop. */
+  /** Parses large requests outside of the event loop; without it, all are parsed in the event loop. */
   readonly reader?: ReviewReader;
   /** For /readyz, which shows the reasons. */
   readonly ready: () => { readonly ready: boolean; readonly reasons: readonly string[] };
-  /** True for a while after a vote has taken this node out of its hook: callers of the gate are sent to another node. */
+  /** True for a while after a vote has taken this node out of its webhook: callers of the gate are sent to another node. */
   readonly isLeaving?: () => boolean;
   readonly logger: WebhookLogger;
   readonly metrics?: WebhookMetrics;
   readonly limits?: Partial<WebhookLimits>;
 }
 
-/** Paths of the gate and of the record hook. */
+/** Paths of the gate and of the record webhook. */
 export const ADMISSION_PATH = '/admit';
 export const RECORD_PATH = '/record';
 export const CLIENT_COMMON_NAME = 'apiserver-webhook-client';

@@ -8,14 +8,14 @@ import { withTimeout } from './with-timeout.ts';
 const CHECK_INTERVAL_MS = 1_000;
 
 interface Deps {
-  /** Whether a vote has changed the rules or the policies since the review was read. */
+  /** Whether a vote has changed the rules or the policies since the request was read. */
   readonly isOutdated: () => boolean;
   readonly readAgain: () => Promise<ReadOutcome>;
   readonly handle: (review: ReadReview) => Promise<Answer>;
 }
 
 /**
- * An attestation depends on the rules and policies in force. If a vote takes effect between the reviews of two webhooks, their attestations never
+ * An attestation depends on the rules and policies in force. If a vote takes effect between the requests of two webhooks, their attestations never
  * match, and the request would time out. So the webhook that was first attests again, and answers with whichever attestation is decided.
  */
 export async function withReattestation(review: ReadReview, deps: Deps): Promise<Answer> {

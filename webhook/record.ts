@@ -20,11 +20,11 @@ interface Deps {
   readonly logger: WebhookLogger;
   readonly records: RecordLedger;
   readonly reader: ReviewReader;
-  /** Reviews in progress. Counted separately, so that a flood at the gate does not affect the control plane. */
+  /** Requests in progress. Counted separately, so that a flood at the gate does not affect the control plane. */
   readonly reviewsMax: number;
 }
 
-/** The hook that records writes and allows them, except those under the name of a controller that did not make them. If it cannot record a write, it counts it and returns an error. */
+/** The webhook that records writes and allows them, except those under the name of a controller that did not make them. If it cannot record a write, it counts it and returns an error. */
 export class RecordHook implements ReviewHook {
   readonly #deps: Deps;
   #inFlight = 0;
@@ -55,7 +55,7 @@ export class RecordHook implements ReviewHook {
     }
   }
 
-  /** Counts a write whose review could not be received or read, and returns the error for the caller. */
+  /** Counts a write whose request could not be received or read, and returns the error for the caller. */
   missed(cause: unknown): ChainError {
     this.#deps.records.missed();
     return new ChainError('WEBHOOK_NOT_RECORDED', { reason: isChainError(cause) ? cause.code : 'internal error' });
@@ -82,7 +82,7 @@ export class RecordHook implements ReviewHook {
 }
 
 /**
- * Records a write of the control plane and allows it. If it cannot be recorded, there is no answer, and the failurePolicy of the hook decides.
+ * Records a write of the control plane and allows it. If it cannot be recorded, there is no answer, and the failurePolicy of the webhook decides.
  * Throws WEBHOOK_NOT_RECORDED by `answerByMs` (epoch) at the latest.
  */
 async function recordReview(

@@ -68,7 +68,7 @@ export class Grants {
   readonly #changes = new EventEmitter().setMaxListeners(0);
   #state: State;
 
-  /** The caller holds the lock of the folder. Throws BROKER_DATA. */
+  /** The caller holds the lock of the directory. Throws BROKER_DATA. */
   constructor(dataDir: string, chain: Hash) {
     this.#file = join(dataDir, 'grants.json');
     this.#documents = join(dataDir, 'documents');

@@ -55,7 +55,7 @@ async function historyIn(reader: ChainReader, cluster: ClusterId, query: History
       ? (['namespace', (of: ChangeAttributes) => auditKey.namespace(of.cluster, of.namespace), namespaceKey] as const)
       : (['object', auditKey.object, objectKey] as const);
   const key = keyOf(place);
-  // A change usually has a record for each of two hooks.
+  // A change usually has a record for each of two webhooks.
   const { records, isProvenComplete } = await reader.history(
     by,
     key,

@@ -38,7 +38,7 @@ export interface AttestContext {
   readonly policies?: readonly Policy[];
 }
 
-/** A review in the form that the ledger accepts. Attestation and body contain no value of a Secret, no token and no command line. */
+/** An admission request in the form that the ledger accepts. Attestation and body contain no value of a Secret, no token and no command line. */
 export interface AttestedChange {
   readonly attestation: ChangeAttestation;
   /** The bytes of `attestation.bodyHash`; equal on every node that receives the same change. */
@@ -137,12 +137,12 @@ function committed(
   return { salt, commitment: commitmentOf(salt, change, sha256) };
 }
 
-/** The new object of a review as its body shows it, without computing digests. Null for a DELETE. Throws CODEC_ and CHANGE_ codes only. */
+/** The new object of an admission request as its body shows it, without computing digests. Null for a DELETE. Throws CODEC_ and CHANGE_ codes only. */
 export function redactedObject(request: Json, context: AttestContext): JsonObject | null {
   return redactedPair(decodeRequest(request), context)[1];
 }
 
-/** Both objects of a review as its body shows them. */
+/** Both objects of an admission request as its body shows them. */
 export function redactedPair(
   review: Review,
   context: AttestContext,

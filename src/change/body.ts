@@ -47,7 +47,7 @@ export interface VerifiedBody {
 
 /**
  * Canonical JSON {v, alg, salts, change}. The diff is not stored: every reader derives it from the change, so that the shown diff and the signed one
- * cannot differ. `change` is the canonical form of the whole change, which may have many megabytes. Version 2 means that strict binding ignores an
+ * cannot differ. `change` is the canonical form of the whole change, which may have many megabytes. Version 2 means that strict approval scope ignores an
  * unchanged status.
  */
 export function encodeBody({ whole, strict }: CanonicalChanges['bytes'], salts: Salts): Uint8Array {

@@ -22,7 +22,7 @@ export function clusterKeyId(key: Uint8Array, sha256: Sha256): Hash {
   return toHex(sha256(utf8Encode('kubectl-chain/cluster-key/v1\0'), key)) as Hash;
 }
 
-/** The cache key is the array object itself, because each review uses the same one. */
+/** The cache key is the array object itself, because each admission request uses the same one. */
 const derived = new WeakMap<Uint8Array, ClusterKeys>();
 
 /** Sub-keys are HMAC-SHA-256(K_cluster, label); the label contains the version. The caller must not change `key` afterwards. */

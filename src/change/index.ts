@@ -1,4 +1,4 @@
-/** The public interface: turns a review into a canonical, redacted change with digests; verifies and shows a body. */
+/** The public interface: turns an admission request into a canonical, redacted change with digests; verifies and shows a body. */
 export {
   attest,
   attestRequest,

@@ -23,9 +23,9 @@ export const UID_CHARS_MAX = 128;
 export const RESOURCE_VERSION_CHARS_MAX = 64;
 /** Canonical DeleteOptions. */
 export const OPTIONS_CHARS_MAX = 4_096;
-/** A body contains both objects of a review once, and redaction can make values longer. */
+/** A body contains both objects of an admission request once, and redaction can make values longer. */
 export const BODY_BYTES_MAX = 48 * 1024 * 1024;
-/** The parser's limit for reviews, plus some levels, because a body contains the review's objects. */
+/** The parser's limit for admission requests, plus some levels, because a body contains the admission request's objects. */
 export const BODY_DEPTH_MAX = 300;
 /** ownerReferences of a recorded write: one controller, and the few others that there may be. */
 export const OWNERS_MAX = 8;

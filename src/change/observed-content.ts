@@ -10,18 +10,18 @@ export interface ObjectPair {
 
 const OBSERVED = 'observed:';
 
-/** Replaces a review's uid if observers attest a change for which the API server called no webhook. */
+/** Replaces an admission request's uid if observers attest a change for which the API server called no webhook. */
 export function observedUid(id: string): string {
   return `${OBSERVED}${id}`;
 }
 
-/** Whether observers attested the change after it was made, instead of hooks before it. */
+/** Whether observers attested the change after it was made, instead of webhooks before it. */
 export function isObserved({ admissionUid }: Pick<ChangeAttestation, 'admissionUid'>): boolean {
   return admissionUid.startsWith(OBSERVED);
 }
 
 /**
- * Names of the hooks in a webhook configuration whose certificate authority (`caBundle`) an approval has set. All others are managed by the
+ * Names of the webhooks in a webhook configuration whose certificate authority (`caBundle`) an approval has set. All others are managed by the
  * controller of the webhook, which sets the field and renews it. `changes`: the approved ones, oldest first.
  */
 export function approvedCaBundles(changes: readonly ObjectPair[]): ReadonlySet<string> {

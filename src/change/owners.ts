@@ -27,7 +27,7 @@ export function ownersOf({ object, oldObject }: Pick<Review, 'object' | 'oldObje
     .slice(0, OWNERS_MAX);
 }
 
-/** `Kind.group` of the first owner, if that is a custom resource and the change keeps it. So a program cannot make an object its own by adopting it. */
+/** `Kind.group` of the first owner, if that is a custom resource and the change keeps it. So a controller cannot make an object its own by adopting it. */
 export function customOwnerOf(sides: readonly (JsonObject | null)[]): string | undefined {
   const [first, ...others] = sides.flatMap((object) =>
     object === null ? [] : [ownersOf({ object, oldObject: null })[0]],

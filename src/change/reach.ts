@@ -1,7 +1,7 @@
 import type { Operation } from '../types/change.ts';
 
 /**
- * How a policy can apply to a change. `asked`: the API server calls the hooks first. `observed`: it calls no webhook, so observers compare the
+ * How a policy can apply to a change. `asked`: the API server calls the webhooks first. `observed`: it calls no webhook, so observers compare the
  * cluster with the approved changes; they cannot see who wrote it. `never`: no policy can apply.
  */
 export type Reach =

@@ -14,7 +14,7 @@ import {
 } from './limits.ts';
 import { unknownFields } from './unknown-fields.ts';
 
-/** The request of an AdmissionReview, checked; strings are empty where the review has none. */
+/** The request of an AdmissionReview, checked; strings are empty where the AdmissionReview has none. */
 export interface Review {
   /** request.uid: different for every webhook call. */
   readonly admissionUid: string;

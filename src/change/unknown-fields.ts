@@ -21,17 +21,17 @@ const MADE_PER_CALL = '{made-per-call}';
 /** A types.UID, a metav1.Time or MicroTime, and the identifiers of traces and spans. */
 const PER_CALL =
   /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)|\b(?:[0-9a-f]{16}|[0-9a-f]{32})\b/gi;
-/** An entry of the webhook configuration; each hook has a different one. */
+/** An entry of the webhook configuration; each webhook has a different one. */
 const OWN_ENTRY = /[-a-z0-9]+(?:\.open)?\.gate\.kubectl-chain\.dev/g;
 
 /**
  * Fields of a newer API server that this version does not know, by path. They could change the meaning of a request, so a change is bound to them:
- * hooks that saw different values do not agree, and an approval is valid only for the value that was voted on. A request with such a field is not
+ * webhooks that saw different values do not agree, and an approval is valid only for the value that was voted on. A request with such a field is not
  * refused, because that would stop a cluster during its upgrade.
  *
- * Two things are left out, because with them no approval would ever match, or no two hooks would agree:
+ * Two things are left out, because with them no approval would ever match, or no two webhooks would agree:
  * - An empty value, which Go's API types do not distinguish from an absent one.
- * - Values that are generated for each call, like `request.uid`: UUIDs, times, traces, the name of the called hook. The rest of the field stays
+ * - Values that are generated for each call, like `request.uid`: UUIDs, times, traces, the name of the called webhook. The rest of the field stays
  *   bound. Options come from the client, and are bound unchanged.
  *
  * DeleteOptions are bound as a whole, with all their fields. Undefined if there are no unknown fields.

@@ -59,7 +59,7 @@ export function accepted(answer: Answer): Answer {
   try {
     refusal = (parseJson(answer.body) ?? {}) as typeof refusal;
   } catch {
-    // The answer comes from another program, for example a proxy.
+    // The answer comes from another process, for example a proxy.
   }
   const text = (value: Json | undefined, fallback: string): string =>
     typeof value === 'string' ? value.slice(0, textCharsMax) : fallback;

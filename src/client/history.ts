@@ -41,7 +41,7 @@ export class ChainWalk {
   /** The next older record. Throws CLIENT_INCOMPLETE. */
   step(record: VerifiedRecord): void {
     const { index, leaf } = record;
-    // A review that expired before its block is listed, but was never executed: it has no links.
+    // An admission request that expired before its block is listed, but was never executed: it has no links.
     if (leaf.result.decision === 'EXPIRED' && index > (this.#expected ?? this.#latest ?? -1)) return;
     if (this.#expected !== undefined && index !== this.#expected) throw this.#missing(this.#expected ?? index);
     if (this.#latest !== null) {

@@ -11,7 +11,7 @@ export interface JsonLimits {
   readonly nodesMax: number;
 }
 
-/** An admission body has at most 32 MiB. Dense manifests have a value every 12 bytes, and the largest review contains two copies of 3 MiB. */
+/** An admission body has at most 32 MiB. Dense manifests have a value every 12 bytes, and the largest admission request contains two copies of 3 MiB. */
 export const JSON_LIMITS_DEFAULT: JsonLimits = { bytesMax: 32 * 1024 * 1024, depthMax: 256, nodesMax: 2_000_000 };
 
 /** The parser is recursive: with a deeper limit, input could overflow the stack instead of being refused. */

@@ -1,6 +1,6 @@
 import { ChainError } from '../errors/chain-error.ts';
 
-// The pure folders use only these two parts of the platform besides the language; both are the same everywhere.
+// The pure directories use only these two parts of the platform besides the language; both are the same everywhere.
 declare class TextEncoder {
   encode(text: string): Uint8Array;
 }

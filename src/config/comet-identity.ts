@@ -13,7 +13,7 @@ const idBytes = 20;
 
 /**
  * The seed of the key by which CometBFT's peers know this node. A new id needs a block, which may need this node. So the key follows from that of the
- * mesh, and survives the loss of the data folder; and it is kept there, and survives a new key of the mesh. Throws NODE_FILE_UNREADABLE, CRYPTO_PEM.
+ * mesh, and survives the loss of the data directory; and it is kept there, and survives a new key of the mesh. Throws NODE_FILE_UNREADABLE, CRYPTO_PEM.
  */
 export function loadCometNodeKey(dataDir: string, mesh: Pick<CertificateFiles, 'key'>): Uint8Array {
   const file = join(dataDir, 'cometbft-node.pem');

@@ -25,7 +25,7 @@ const seen = {
   context: z.string().min(1).optional(),
   /**
    * The API server's audit log, one JSON event per line. Without it, the node does not detect writes during a webhook failure, writes without a
-   * hook, and impersonation.
+   * webhook, and impersonation.
    */
   auditLog: file.optional(),
   /**
@@ -37,7 +37,7 @@ const seen = {
   apply: z.boolean().optional(),
   /** Users that act as the kubelet of every node (kwok), as in the webhook configuration; none in production. */
   nodeAgents: z.array(z.string().regex(/^[A-Za-z0-9:._@/+-]+$/, 'must be the name of a user')).optional(),
-  /** How often to test that each hook refuses a change, and after which silence of a hook to report a finding. */
+  /** How often to test that each webhook refuses a change, and after which silence of a webhook to report a finding. */
   canary: z
     .strictObject({
       everyMs: millisecondsSchema(z.number().int().min(500).max(60_000)).optional(),
@@ -87,14 +87,14 @@ const engineSchema = z.strictObject({
   listen: listenSchema,
   /** What the others dial. Default: the host of this validator's peer address, with the port of `listen`. */
   address: listenSchema.optional(),
-  /** For its sockets and, during its start, its keys. Default: /dev/shm, or else the temporary folder. */
+  /** For its sockets and, during its start, its keys. Default: /dev/shm, or else the temporary directory. */
   runDir: file.optional(),
   /** CometBFT talks only to these, and the others dial them instead. */
   sentries: z
     .array(z.string().regex(/^[0-9a-f]{40}@(\[[0-9a-fA-F:]+\]|[^:\s@]+):\d{1,5}$/, 'must be id@host:port'))
     .max(4)
     .default([]),
-  /** Only after all validators have lost CometBFT's folder: all set the height after the chain's last block, and CometBFT begins anew there. */
+  /** Only after all validators have lost CometBFT's directory: all set the height after the chain's last block, and CometBFT begins anew there. */
   restartHeight: z.int().min(1).optional(),
   /** Where CometBFT listens for a remote signer, which has the vote key. */
   signer: listenSchema.optional(),
@@ -113,7 +113,7 @@ export const nodeConfigSchema = z.strictObject({
   peer: z.strictObject({ listen: listenSchema, key: file, certificate: file }),
   api: z.strictObject({ listen: listenSchema, key: file, certificate: file }),
   metrics: z.strictObject({ listen: listenSchema }).optional(),
-  /** Without it, this node answers no hook. */
+  /** Without it, this node answers no webhook. */
   webhook: z
     .strictObject({
       listen: listenSchema,
@@ -122,7 +122,7 @@ export const nodeConfigSchema = z.strictObject({
       /** CA of the client certificate that the API server presents. Set exactly one of the two. */
       clientCa: file.optional(),
       pathSecretFile: file.optional(),
-      /** Limits for records that the record hook keeps while there is no quorum. */
+      /** Limits for records that the record webhook keeps while there is no quorum. */
       spool: z
         .strictObject({
           recordsMax: z.int().min(100).max(1_000_000),

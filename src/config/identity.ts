@@ -108,7 +108,7 @@ export function readSigningKey(purpose: string, file: string, passphrase: string
   return readKey(purpose, file, (pem) => decodePrivateKeyPem(pem, passphrase));
 }
 
-/** A key without a passphrase, for another program to sign with. */
+/** A key without a passphrase, for another process to sign with. */
 export function readSeed(purpose: string, file: string): Uint8Array {
   return readKey(purpose, file, (pem) => decodeSeedPem(pem, null));
 }

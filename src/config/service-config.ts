@@ -5,7 +5,7 @@ import { apiVersionSchema, logSchema, readConfigFile } from './config.ts';
 /** A path that is relative to the configuration file; the result is absolute. */
 export type FileSchema = z.ZodType<string, string>;
 
-/** Reads the configuration of a program beside the node, with these fields and `log`. Throws CONFIG_UNREADABLE, CONFIG_INVALID. */
+/** Reads the configuration of a process beside the node, with these fields and `log`. Throws CONFIG_UNREADABLE, CONFIG_INVALID. */
 export function readServiceConfig<Fields extends z.ZodRawShape>(
   kind: string,
   path: string,

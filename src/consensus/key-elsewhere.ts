@@ -6,7 +6,7 @@ import type { ConsensusState } from './state.ts';
 /**
  * Whether a verified message of the current height contains a signature of this node's key that this node did not make: one above its last signed
  * position, which it remembers over every restart, or one at that position with other content. Then a second process signs with this key, or this
- * data folder is an old copy. Always false for heights that are only observed, because there the node does not know what it signed.
+ * data directory is an old copy. Always false for heights that are only observed, because there the node does not know what it signed.
  */
 export function showsKeyElsewhere(state: ConsensusState, message: ConsensusMessage): boolean {
   const config = state.current?.config;
@@ -27,7 +27,7 @@ export function showsKeyElsewhere(state: ConsensusState, message: ConsensusMessa
 
 /**
  * The same check for the certificate of a fetched block, which may be far above the current height; `self` is the index of this node in the set of
- * that height. This finds signatures that an old copy of the data folder does not know of.
+ * that height. This finds signatures that an old copy of the data directory does not know of.
  */
 export function holdsForeign(state: ConsensusState, certificate: Certificate, self: number | null): boolean {
   const { height, round, blockId, signatures } = certificate;

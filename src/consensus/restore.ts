@@ -73,7 +73,7 @@ export function resumeHeight(turn: Turn, h: HeightState): void {
 
 /**
  * Nothing was written at this height yet, or only its decision, which is written with the next height. If the slot is further, the log is incomplete
- * or the store is an older copy, and it is unknown what this node signed.
+ * or the database is an older copy, and it is unknown what this node signed.
  */
 function missRecords(state: ConsensusState, height: number): void {
   if (height <= state.droppedThrough) {

@@ -52,7 +52,7 @@ export function decodePrivateKeyPem(pem: string, passphrase: string | null): Sig
   return signerFromKey(readPrivateKey(pem, passphrase));
 }
 
-/** The same as 32 bytes of seed, for a program that signs by itself. */
+/** The same as 32 bytes of seed, for a process that signs by itself. */
 export function decodeSeedPem(pem: string, passphrase: string | null): Uint8Array {
   const key = readPrivateKey(pem, passphrase);
   if (key.asymmetricKeyType !== 'ed25519')

@@ -60,8 +60,8 @@ export interface LedgerFunctions {
 }
 
 /**
- * Checks everything in a store and returns the problems as data. It does not change the store. It reads the file once and takes about as long as
- * reading and hashing it. The store must be open for reading only, so that the node can keep running. Records that are missing because of a known
+ * Checks everything in a database and returns the problems as data. It does not change the database. It reads the file once and takes about as long as
+ * reading and hashing it. The database must be open for reading only, so that the node can keep running. Records that are missing because of a known
  * history gap are not problems.
  */
 export function* checkStore(store: Store, ledger: LedgerFunctions): Generator<Problem> {

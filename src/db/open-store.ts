@@ -14,12 +14,12 @@ import { databaseFolder, Store } from './store.ts';
 import type { Hash } from '../types/brand.ts';
 
 /**
- * The folder inside a data folder in which a repair builds the new store. With the marker in it, the store is complete and only has to be moved into
+ * The directory inside a data directory in which a repair builds the new database. With the marker in it, the database is complete and only has to be moved into
  * place.
  */
 export const repairFolder = 'repairing';
 export const repairCompleteMarker = 'complete';
-/** Exists in a data folder while its store is being opened. If it is there at the start, the process before ended while opening. */
+/** Exists in a data directory while its database is being opened. If it is there at the start, the process before ended while opening. */
 const openingMarker = 'opening';
 /** LMDB crashes the process if it cannot write even its first pages. */
 const freeBytesMin = 256 * 1024;
@@ -27,14 +27,14 @@ const chainKey = nameKey('meta', 'chain');
 
 export interface NewStore {
   readonly chain: Hash;
-  /** Node-local values that are written in the first transaction of a new store. */
+  /** Node-local values that are written in the first transaction of a new database. */
   readonly local?: readonly (readonly [name: string, value: Uint8Array])[];
 }
 
 /**
- * Opens the store of `<dataDir>/db` for this process only, and creates the folder if necessary. Throws STORE_OTHER_CHAIN, STORE_IN_USE,
+ * Opens the database of `<dataDir>/db` for this process only, and creates the directory if necessary. Throws STORE_OTHER_CHAIN, STORE_IN_USE,
  * STORE_SCHEMA_NEWER, STORE_PERMISSION, STORE_NOT_A_FOLDER, STORE_FULL, STORE_DAMAGED or STORE_IO, and then leaves no lock behind. Call `opened()` of
- * the store after reading what you need: if the process ends before that, the next start checks the whole store first.
+ * the database after reading what you need: if the process ends before that, the next start checks the whole store first.
  */
 export async function openStore(dataDir: string, options: NewStore): Promise<Store> {
   prepareFolder(dataDir);
@@ -64,7 +64,7 @@ export async function openStore(dataDir: string, options: NewStore): Promise<Sto
   }
 }
 
-/** Creates a store over an open table that is empty or belongs to this chain. Throws the same errors as `openStore`; the table stays open then. */
+/** Creates a database over an open table that is empty or belongs to this chain. Throws the same errors as `openStore`; the table stays open then. */
 export async function openStoreOver(
   table: Table,
   options: NewStore & { readonly dir: string; readonly onOpened?: () => void; readonly onClose: () => void },
@@ -75,7 +75,7 @@ export async function openStoreOver(
 
 /**
  * Opens an existing store for reading, also while a node uses it. It takes no lock and writes nothing. Without `chain`, it uses the chain of the
- * folder. `whole` reads all data first, in a child process. Throws STORE_NOT_FOUND or STORE_DAMAGED.
+ * directory. `whole` reads all data first, in a child process. Throws STORE_NOT_FOUND or STORE_DAMAGED.
  */
 export async function openStoreForReading(
   dataDir: string,
@@ -100,7 +100,7 @@ export async function openStoreForReading(
 }
 
 /**
- * Copies all synced data of `dataDir` to the data folder `to`, which must not exist. A node may be using `dataDir`. Throws STORE_NOT_FOUND,
+ * Copies all synced data of `dataDir` to the data directory `to`, which must not exist. A node may be using `dataDir`. Throws STORE_NOT_FOUND,
  * STORE_FULL, STORE_DAMAGED or STORE_IO.
  */
 export async function copyStore(dataDir: string, to: string): Promise<void> {

@@ -13,7 +13,7 @@ import type { AppState } from '../types/chain.ts';
 import type { Hash } from '../types/brand.ts';
 import type { BlockWrites, TreeSource } from '../ports/state.ts';
 
-/** Folder of the LMDB environment inside a data folder. */
+/** Directory of the LMDB environment inside a data directory. */
 export const databaseFolder = 'db';
 
 const deletedAtOnce = 2_048;
@@ -33,7 +33,7 @@ export interface CommittedBlock {
 
 /**
  * All chain data of a node. Reads are synchronous and see each commit from the moment of its call. A commit is durable when its promise resolves.
- * Commits become durable in order; under load many share one sync (see lmdb/table.ts). After a failed write the store refuses every further one with
+ * Commits become durable in order; under load many share one sync (see lmdb/table.ts). After a failed write the database refuses every further one with
  * the same error.
  */
 export class Store implements TreeSource {
@@ -73,7 +73,7 @@ export class Store implements TreeSource {
     this.#durableHeight = this.#lastHeight;
   }
 
-  /** Call this after reading everything that the program needs to start. */
+  /** Call this after reading everything that the binary needs to start. */
   opened(): void {
     this.#onOpened();
   }

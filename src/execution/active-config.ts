@@ -93,7 +93,7 @@ export function validatorById(validators: readonly Validator[], id: ValidatorId)
   return found;
 }
 
-/** Throws LEDGER_CLUSTER_UNKNOWN, or LEDGER_NOT_A_HOOK unless the node serves one of the cluster's hooks. */
+/** Throws LEDGER_CLUSTER_UNKNOWN, or LEDGER_NOT_A_HOOK unless the node serves one of the cluster's webhooks. */
 export function hookNode(
   docs: ReadDocuments,
   validators: readonly Validator[],
@@ -142,7 +142,7 @@ export function observersNeeded(validators: number, cluster: Pick<ClusterRecord,
 }
 
 /**
- * The organisation that reports for a cluster: the one that made the key of the cluster. Others may be in the hooks of several clusters, and
+ * The organisation that reports for a cluster: the one that made the key of the cluster. Others may be in the webhooks of several clusters, and
  * would have several votes.
  */
 export function keyMakerOf({ hooks }: Pick<ClusterRecord, 'hooks'>): OrgId | undefined {

@@ -88,7 +88,7 @@ export class Documents extends DocumentReader {
   }
 }
 
-/** This program wrote the bytes, so they need no checks for external data. */
+/** This binary wrote the bytes, so they need no checks for external data. */
 export function parseDocument<T>(bytes: Uint8Array): T {
   return JSON.parse(utf8Decode(bytes)) as T;
 }

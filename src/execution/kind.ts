@@ -30,7 +30,7 @@ export interface MempoolCheck {
 /** The rules of one kind of transaction. No field has a default: each is a decision. */
 export interface Kind<P> {
   /**
-   * The first version of the rules whose programs can read it. No earlier block may contain it, not even as REFUSED or EXPIRED: these programs would
+   * The first version of the rules whose binaries can read it. No earlier block may contain it, not even as REFUSED or EXPIRED: these binaries would
    * stop.
    */
   readonly since: number | ((payload: P, configKinds: ConfigKinds) => number);

@@ -5,7 +5,7 @@ import type { ErrorCode } from '../errors/registry.ts';
 const DETERMINISTIC_ERRORS: readonly ErrorCode[] = ['LEDGER_STATE_VALUE', 'LEDGER_STATE_KEY', 'GOVERNANCE_TRANSITION'];
 
 /**
- * True if every node refuses this transaction or block in the same way. Any other error, such as a damaged store, is a
+ * True if every node refuses this transaction or block in the same way. Any other error, such as a corrupt database, is a
  * problem of this node: it must stop the node, and not look like an invalid block.
  */
 export function isRefusal(error: unknown): error is ChainError {

@@ -9,7 +9,7 @@ export interface FilePlace {
 }
 
 type Path = readonly PropertyKey[];
-/** Creates the error: the two programs use different codes. */
+/** Creates the error: the two binaries use different codes. */
 export type Refusal = (place: FilePlace, problem: string) => ChainError;
 
 /** `as-text`: a number is the text that was written, for values that must not pass through floating point. */

@@ -9,7 +9,7 @@ export const INPUT_BYTES_MAX = 32 * MIB;
 export const DOCUMENT_CHARS_MAX = 8 * MIB;
 /** The API server refuses a larger request, so no object has a longer string either. */
 export const OBJECT_BYTES_MAX = 3 * MIB;
-/** The parser needs about 400 bytes of memory for a token. A plan with 10,000 bindings has 350,000. */
+/** The parser needs about 400 bytes of memory for a token. A plan with 10,000 user mappings has 350,000. */
 export const TOKENS_MAX = 400_000;
 /** Each costs the parser as much as ten tokens. */
 export const DOCUMENTS_MAX = 20_000;

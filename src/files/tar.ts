@@ -8,7 +8,7 @@ export type Entry = { readonly path: string; readonly mode?: number } & (
 const BLOCK_BYTES = 512;
 const TYPES = { file: '0', link: '2', folder: '5' };
 
-/** A POSIX (ustar) archive. Folders above an entry are added. */
+/** A POSIX (ustar) archive. Directories above an entry are added. */
 export function tar(entries: readonly Entry[]): Buffer {
   const byPath = new Map<string, Entry>(entries.map((entry) => [entry.path, entry]));
   for (const { path } of entries)

@@ -9,7 +9,7 @@ export const isSamePerson = (a: Proposal['requester'] | Person, b: Person): bool
   a.org === b.org && a.member === b.member;
 
 /**
- * The organisations of a proposal's authors: the requester's by its binding (a service account's is its owner), and
+ * The organisations of a proposal's authors: the requester's by its user mapping (a service account's is its owner), and
  * those of all claimants. The requester is stated only by the cluster, whose administrator can use any name.
  */
 export function authorOrgs(proposal: Pick<Proposal, 'requester' | 'claims'>): ReadonlySet<OrgId> {
@@ -28,7 +28,7 @@ export function consentingAuthors({ claims }: Pick<Proposal, 'claims'>): readonl
   return signedAuthors({ claims: claims.filter(({ nonVoting }) => nonVoting !== true) });
 }
 
-/** True while nobody answers for the requester: neither a binding nor a claim. */
+/** True while nobody answers for the requester: neither a user mapping nor a claim. */
 export function isUnclaimed(proposal: Pick<Proposal, 'requester' | 'claims'>): boolean {
   return proposal.requester.org === null && signedAuthors(proposal).length === 0;
 }

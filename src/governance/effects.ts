@@ -15,7 +15,7 @@ const ENDING_PATHS: Readonly<Record<string, readonly string[]>> = {
  * The change itself, and what else it amounts to. Most subresources such as `/status` also write metadata, which
  * changes the object itself. The garbage collector deletes objects whose owners do not exist, and other controllers
  * what some field tells them to, without waiting for the gate: so a change of these may be a deletion. An eviction
- * deletes its pod without another review, and a binding writes its labels and annotations to the pod.
+ * deletes its pod without another admission request, and a binding writes its labels and annotations to the pod.
  */
 export function effectsOf(change: ChangeAttributes): readonly ChangeAttributes[] {
   const ofObject = { ...change, subresource: '' };

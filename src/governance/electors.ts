@@ -21,7 +21,7 @@ export function canVoteNow(org: Organisation): boolean {
   return voters(org).filter(({ frozen }) => frozen !== true).length >= org.votesRequired;
 }
 
-/** How many of n organisations must always be able to vote, to replace the frozen keys of the others: one more than may lie, and never one alone. */
+/** How many of n organisations must always be able to vote, to replace the frozen keys of the others: f + 1, and never one alone. */
 export function votingOrgsMin(n: number): number {
   return Math.max(faultyMax(n) + 1, Math.min(2, n));
 }

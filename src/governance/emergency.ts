@@ -5,7 +5,7 @@ import { isAbout, policyMatches, STRICT_GROUPS } from './match.ts';
 import type { Policy } from './policy.ts';
 
 /**
- * Why nobody may get these changes without votes; undefined if they may. Whoever may change access rules, hooks, kinds or namespaces can do
+ * Why nobody may get these changes without votes; undefined if they may. Whoever may change access rules, webhooks, kinds or namespaces can do
  * everything else.
  */
 export function scopeProblem(scopes: readonly Scope[]): string | undefined {

@@ -24,7 +24,7 @@ const NEVER_REVIEWED: readonly ResourcePattern[] = [
 ];
 
 /**
- * Refuses a policy that these organisations could never meet, or that matches nothing a hook is ever asked about.
+ * Refuses a policy that these organisations could never meet, or that matches nothing a webhook is ever asked about.
  * Checked when the policy is proposed, when it takes effect, and whenever organisations or clusters change. Throws
  * GOVERNANCE_POLICY_NEVER_MET or _NEVER_MATCHES.
  */

@@ -32,7 +32,7 @@ const EXCLUSIONS: readonly AuthorExclusion[] = ['org', 'person', 'none'];
 const TRAITS: readonly Trait[] = ['replaced-pod', 'empty-namespace'];
 /** Bounds of one policy: matching costs selectors x patterns for every change of every block. */
 const SELECTORS_MAX = 32;
-/** From app version 8 on: the exemption of one program has up to ten entries. */
+/** From app version 8 on: the exemption of one controller has up to ten entries. */
 const EXCLUDES_MAX = 128;
 const LATER_IN_EXCLUDE = ['secretTypes', 'traits', 'owners'];
 export const PATTERNS_MAX = 64;

@@ -41,7 +41,7 @@ export interface PolicySpec {
   readonly clusters: readonly string[];
   readonly match: readonly Selector[];
   readonly exclude: readonly Selector[];
-  /** A condition in CEL on `object` and `oldObject`. The policy applies unless it is false. The nodes of the hooks judge it, never a block. From app version 4 on. */
+  /** A condition in CEL on `object` and `oldObject`. The policy applies unless it is false. The nodes of the webhooks judge it, never a block. From app version 4 on. */
   readonly when?: string;
   readonly require: {
     /** Organisations. It can be 0 only with `approvers`. */

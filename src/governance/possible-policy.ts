@@ -12,7 +12,7 @@ export function unknownChange(write: ZoneRequest & { readonly cluster?: ClusterI
 }
 
 /**
- * An enforced policy that could match a write that no hook has attested. Whatever is unknown counts as matched: the changed paths, conditions, an
+ * An enforced policy that could match a write that no webhook has attested. Whatever is unknown counts as matched: the changed paths, conditions, an
  * empty name, and the user unless `actor` is given.
  */
 export function possiblePolicy(

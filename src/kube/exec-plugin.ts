@@ -5,7 +5,7 @@ import * as z from 'zod';
 const timeoutMs = 60_000;
 const outputBytesMax = 1024 * 1024;
 
-/** A program that prints credentials (client.authentication.k8s.io, as kubectl runs it). */
+/** A binary that prints credentials (client.authentication.k8s.io, as kubectl runs it). */
 export interface ExecPlugin {
   readonly command: string;
   readonly args: readonly string[];

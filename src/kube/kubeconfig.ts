@@ -7,7 +7,7 @@ import { ChainError } from '../errors/chain-error.ts';
 import { decodeText } from '../files/text.ts';
 import type { ExecPlugin } from './exec-plugin.ts';
 
-/** Folder of the identity that Kubernetes gives a pod. */
+/** Directory of the identity that Kubernetes gives a pod. */
 const serviceAccountFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
 const execConfigExtension = 'client.authentication.k8s.io/exec';
 
@@ -156,7 +156,7 @@ export function readServiceAccount(env: NodeJS.ProcessEnv, folder = serviceAccou
   }
 }
 
-/** Paths are relative to the folder of `source.file`. */
+/** Paths are relative to the directory of `source.file`. */
 function configOf(cluster: Cluster, user: User, source: Pick<OidcProvider, 'file' | 'user'>): ClusterConfig {
   const at = (path: string): string => resolve(dirname(source.file), path);
   const inlineOrFile = (data: string, file: string): string => {
@@ -262,7 +262,7 @@ function execOf(
     config: cluster.extensions.find(({ name }) => name === execConfigExtension)?.extension ?? null,
   };
   return {
-    // A name without a folder is searched in the PATH.
+    // A name without a directory is searched in the PATH.
     command: command.includes(sep) ? at(command) : command,
     args,
     env: Object.fromEntries(env.map(({ name, value }) => [name, value])),

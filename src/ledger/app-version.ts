@@ -4,7 +4,7 @@ import { canonicalText } from '../codec/index.ts';
 import { domainHashHex } from './domain-hash.ts';
 
 /**
- * The newest version of the rules that this program can execute. It also executes all older ones: each block by the version under which it was made.
+ * The newest version of the rules that this binary can execute. It also executes all older ones: each block by the version under which it was made.
  * The meaning of a block never changes without a new version:
  *   1  the first release
  *   2  policies that only warn
@@ -20,7 +20,7 @@ export const APP_VERSION_NEWEST = 8;
 
 /**
  * The hash that the committee erases to activate a version. Version 1 has no transaction that names a version, and erasing a body is the only vote
- * that leaves a permanent mark and has no other effect. So programs that know only version 1 execute the vote like all others, and differ from them
+ * that leaves a permanent mark and has no other effect. So binaries that know only version 1 execute the vote like all others, and differ from them
  * only from the next block on. No body has this hash.
  */
 export function upgradeMark(sha256: Sha256, appVersion: number): Hash {

@@ -1,7 +1,7 @@
 import { concatBytes } from '../codec/index.ts';
 
 /**
- * Fields of the binary layouts in this folder. concatBytes joins them once, so that a block of a megabyte is not copied while it grows. The callers
+ * Fields of the binary layouts in this directory. concatBytes joins them once, so that a block of a megabyte is not copied while it grows. The callers
  * have checked the ranges.
  */
 export const u8 = (value: number): Uint8Array => new Uint8Array([value]);

@@ -61,7 +61,7 @@ export function storeProblem(
   return `every node keeps the store, but cluster ${cluster.name} does not name ${missing.join(', ')}: add them as observers`;
 }
 
-/** The store believes a record that all hooks have witnessed, so f organisations must not be able to answer all of them. */
+/** The store believes a record that all webhooks have witnessed, so f organisations must not be able to answer all of them. */
 export function storeHooksProblem({ name, hooks, failClosed }: ClusterRecord, validators: number): string | undefined {
   if (failClosed === 'governed')
     return `the store takes no write without a quorum, so cluster ${name} needs failClosed: all`;
@@ -179,7 +179,7 @@ function checkClusters({ appVersion, clusters, orgs }: Genesis): void {
   });
 }
 
-/** Whether only programs that know zones can read the record. */
+/** Whether only binaries that know zones can read the record. */
 export function hasZoneFields({ failClosed, chainNamespace, driverNamespaces }: ClusterRecord): boolean {
   return (failClosed ?? chainNamespace ?? driverNamespaces) !== undefined;
 }

@@ -13,7 +13,7 @@ export const appStateSchema: z.ZodType<AppState> = z.strictObject({ logSize: cou
 
 const canonical = (value: unknown): Uint8Array => canonicalJson(value);
 
-/** A node encodes each header for its id, for its log, and for its store. */
+/** A node encodes each header for its id, for its log, and for its database. */
 const encoded = new WeakMap<BlockHeader, Uint8Array>();
 
 /** The caller must change neither `header` nor the bytes afterwards. */

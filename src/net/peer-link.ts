@@ -118,7 +118,7 @@ export class PeerLink implements FrameSink {
     try {
       this.#owner.onMessage(channel, payload);
     } catch (error) {
-      // A bug of this program. It must not look like an invalid frame, and must not end the process from inside a socket event.
+      // A bug in this node. It must not look like an invalid frame, and must not end the process from inside a socket event.
       this.#owner.onDefect(channel, error);
       this.socket.close('NET_HANDLER_FAILED', `on channel ${channel}`);
     }

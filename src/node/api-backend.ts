@@ -64,7 +64,7 @@ interface Deps {
   readonly status: () => NodeStatus;
   /** Why no transaction can be decided now, or null. */
   readonly notReadyReason: () => ChainError | null;
-  /** Resolves to true when every change that any hook allowed before the call is in the log, and to false if nobody knows. */
+  /** Resolves to true when every change that any webhook allowed before the call is in the log, and to false if nobody knows. */
   readonly allowedAreRecorded: () => Promise<boolean>;
   /** SHA-256 of the certificates that callers of the API saw. */
   readonly apiCertificates: () => readonly Hash[];
@@ -73,7 +73,7 @@ interface Deps {
 
 const { sha256 } = nativeBackend;
 
-/** Answers the HTTP API from the committed state and the store. */
+/** Answers the HTTP API from the committed state and the database. */
 export class NodeApiBackend implements ApiBackend {
   readonly #deps: Deps;
 
@@ -96,7 +96,7 @@ export class NodeApiBackend implements ApiBackend {
     return header === undefined || certificate === undefined ? undefined : { header, certificate, state: info.state };
   }
 
-  /** While the node fetches blocks, the engine gets a certificate only after its block is applied; the store has it already. */
+  /** While the node fetches blocks, the engine gets a certificate only after its block is applied; the database has it already. */
   #certificateOf(height: number): Certificate | undefined {
     const last = this.#deps.lastCertificate();
     if (last?.height === height) return last;

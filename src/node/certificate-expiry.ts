@@ -22,7 +22,7 @@ const names = {
   'hook-ca': 'a CA certificate in the webhook configuration',
 } as const;
 
-/** Warns before a certificate expires: in the metrics, the log and the status of the node. Without the hook's certificates, every change is refused. */
+/** Warns before a certificate expires: in the metrics, the log and the status of the node. Without the webhook's certificates, every change is refused. */
 export class CertificateExpiry {
   readonly #deps: Deps;
   #lastWarnings = '';

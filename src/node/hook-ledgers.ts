@@ -28,7 +28,7 @@ interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly refusedAgain: (proposal: number) => void;
 }
 
-/** Connects the ledgers of the two routes of a hook to the replica. They share their limits. */
+/** Connects the ledgers of the two routes of a webhook to the replica. They share their limits. */
 export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; readonly openZone: OpenZoneLedger } {
   const { chain, cluster, self, host, own, bodies, commandLines, clusterKeys, tickets, refusedAgain, log } = deps;
   const { app, mempool, submitter } = host;

@@ -56,7 +56,7 @@ interface Deps {
 }
 
 /**
- * Answers the hook of this node's organisation: runs the webhook and the parts that it needs. Does nothing if the
+ * Answers the webhook of this node's organisation: runs its server and the parts that it needs. Does nothing if the
  * configuration names no webhook.
  */
 export class HookService {
@@ -84,7 +84,7 @@ export class HookService {
     if (webhook === undefined || cluster === undefined || tls === null) return;
     const name = cluster.name as ClusterId;
     const hookName = this.#hookOf(name);
-    // The block that gives a joining node its hook may be one that it has yet to fetch.
+    // The block that gives a joining node its webhook may be one that it has yet to fetch.
     this.#awaitsHook = hookName === null && config.joining;
     if (this.#awaitsHook) return;
     if (hookName === null) throw new ChainError('NODE_NO_HOOK', { org: self.org, cluster: name });
@@ -138,7 +138,7 @@ export class HookService {
     if (this.#awaitsHook) await (this.#lateStart = this.start());
   }
 
-  /** Submits changes for a decision; undefined while this node answers no hook. */
+  /** Submits changes for a decision; undefined while this node answers no webhook. */
   get admission(): AdmissionLedger | undefined {
     return this.#admission;
   }
@@ -160,7 +160,7 @@ export class HookService {
     this.#webhook?.setTls(tls);
   }
 
-  /** Whether this node is ready. If it answers a hook, this includes the parts that the hook needs. */
+  /** Whether this node is ready. If it answers a webhook, this includes the parts that the webhook needs. */
   ready(): Ready {
     const { readiness, config, clusterKeys } = this.#deps;
     const name = config.cluster?.name as ClusterId | undefined;
@@ -187,7 +187,7 @@ export class HookService {
     return this.#leftHookMs !== undefined && performance.now() - this.#leftHookMs < leavingMs;
   }
 
-  /** The hook of this organisation in the chain's record of the cluster. */
+  /** The webhook of this organisation in the chain's record of the cluster. */
   #hookOf(cluster: ClusterId): string | null {
     const { host, self } = this.#deps;
     return host.app.cluster(cluster)?.hooks.find(({ orgs }) => orgs.includes(self.org))?.name ?? null;

@@ -43,7 +43,7 @@ interface Deps {
   readonly own: OwnTransactions;
   readonly bodies: Bodies;
   readonly clusterKeys: ClusterKeys;
-  /** Ledger access of the hook that this node answers in this cluster. */
+  /** Ledger access of the webhook that this node answers in this cluster. */
   readonly admission: () => AdmissionLedger | undefined;
   readonly metrics: NodeMetrics;
   readonly log: Logger;

@@ -13,7 +13,7 @@ export interface NodePorts {
   readonly loadObserver: () => Promise<{ readonly startObserver: typeof startObserver }>;
   /** Changes the ports of the store, which only a node with a store loads. */
   readonly wrapStore?: (ports: StorePorts) => StorePorts;
-  /** Holds the spool of the record hook. */
+  /** Holds the spool of the record webhook. */
   readonly spoolDisk: Disk;
 }
 

@@ -17,7 +17,7 @@ const stopSignals = ['SIGTERM', 'SIGINT'] as const;
 
 /**
  * Runs a node until SIGTERM or SIGINT, then drains and exits 0. Throws a coded error if it cannot start; a failure
- * while running that makes the promises impossible (the log or the store cannot be written) ends the process with
+ * while running that makes the promises impossible (the log or the database cannot be written) ends the process with
  * exit 1. With `waitForGenesis`, it can start before the committee has agreed on a genesis.
  */
 export async function runNode(config: NodeConfig, waitForGenesis = false, ports = realPorts): Promise<void> {

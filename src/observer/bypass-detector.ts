@@ -21,7 +21,7 @@ export interface BypassOutputs {
   readonly eventWritten: () => void;
   /** Rejects unless it is on the log. */
   readonly publishCanaries: (report: CanaryReportDraft) => Promise<void>;
-  /** The API server admitted a write of the control plane although the record hook did not answer. */
+  /** The API server admitted a write of the control plane although the record webhook did not answer. */
   readonly recordPassed: () => void;
   readonly measured: (open: readonly Finding[], compared: number) => void;
   /** The report of a found object is on the log. */

@@ -1,4 +1,4 @@
-/** Whether a Pod would come back after its eviction. The review of an eviction shows only a name, so the webhook asks this node's observer. */
+/** Whether a Pod would come back after its eviction. The admission request of an eviction shows only a name, so the webhook asks this node's observer. */
 import { at, customOwnerOf, isList, textAt, isTerminating } from '../change/index.ts';
 import { dependsOnReplacement, EVICTION } from '../governance/free-evictions.ts';
 import { matchedPolicies } from '../governance/match.ts';

@@ -12,7 +12,7 @@ import type { Proposal, ProposedChange } from '../modules/proposals/types.ts';
 import type { DeleteOptions } from '../kube/objects.ts';
 
 const { sha256 } = nativeBackend;
-/** Admission takes up to 10 s for each of our hooks. */
+/** Admission takes up to 10 s for each of our webhooks. */
 const answerWithinMs = 40_000;
 /** The time until the next attempt doubles from the first of these to the second. */
 const retryMs = 5_000;
@@ -40,7 +40,7 @@ interface Attempt {
 }
 
 /**
- * Applies approved releases in a cluster, as this node's user there. The hooks treat these requests like all others. What the cluster refuses is
+ * Applies approved releases in a cluster, as this node's user there. The webhooks treat these requests like all others. What the cluster refuses is
  * requested again as long as it is approved: the next release ends that.
  */
 export class ReleaseApplier {

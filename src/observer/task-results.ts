@@ -44,7 +44,7 @@ export async function reportTaskResults(deps: Deps): Promise<void> {
   for (const id of ids) {
     const task = stateDocument<Task>(reader, taskKey(id));
     const part = task?.parts.find((one) => one.cluster === cluster);
-    // Who has sealed a result shows it, also if the cluster has other hooks by then.
+    // Who has sealed a result shows it, also if the cluster has other webhooks by then.
     const speaker = part?.sealed?.org ?? keyMakerOf(record);
     if (task !== undefined && part !== undefined && speaker === org)
       await reportPart(deps, part, isRevealed(task, now()));

@@ -25,7 +25,7 @@ interface Done {
 }
 
 /**
- * Does one step of a certificate rotation in the folder that `keygen` created. A running node loads the new files automatically.
+ * Does one step of a certificate rotation in the directory that `keygen` created. A running node loads the new files automatically.
  *
  * `renew` creates the next server certificate with the current authority. Replacing the authority takes three steps, with a pause after each, so that
  * clients always trust the certificate that the node shows: `prepare-authority` (the new authority, which the clients need first),
@@ -58,7 +58,7 @@ export async function rotateCertificates(dir: string, purpose: ServerPurpose, st
       const { certificatePem } = next();
       replaceDurableFile(bundle, joinCaBundles(read(bundle), certificatePem), 0o644);
       const again = isKept ? `this CA is from an earlier run (for another one, delete ${file('-ca-next.crt')}); ` : '';
-      // Members replace the bundle of their nodes; the hooks' bundle has the certificates of all nodes, and is extended.
+      // Members replace the bundle of their nodes; the webhooks' bundle has the certificates of all nodes, and is extended.
       const [pem, first] =
         purpose === 'api'
           ? [read(bundle), 'all members must trust these certificates']

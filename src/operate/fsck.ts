@@ -21,7 +21,7 @@ import { ledgerFunctions } from '../replica/blocks/ledger-functions.ts';
 import { storedSets } from '../replica/blocks/stored-sets.ts';
 
 const { sha256 } = nativeBackend;
-/** Maximum number of problems that are printed; a damaged file may have millions. */
+/** Maximum number of problems that are printed; a corrupt file may have millions. */
 const problemsMax = 1_000;
 
 export interface FsckOptions {
@@ -38,8 +38,8 @@ interface FsckProblem {
 }
 
 /**
- * Verifies a data folder: every hash, block, certificate signature, index and body. Also executes every block again, to verify that each state
- * follows from the one before. Changes nothing. Resolves with the exit code: 0 without problems, 1 if the folder is damaged.
+ * Verifies a data directory: every hash, block, certificate signature, index and body. Also executes every block again, to verify that each state
+ * follows from the one before. Changes nothing. Resolves with the exit code: 0 without problems, 1 if the directory is corrupt.
  */
 export async function runFsck(options: FsckOptions): Promise<number> {
   const { dataDir, genesisFile } = pathsOf(options);
@@ -141,7 +141,7 @@ function* badExecution(store: Store, { genesis }: LoadedGenesis): Generator<Fsck
   const app = createApplication({ genesis, backend: nativeBackend, source: tree, precommitBytes: signBytes });
   for (let height = 1; height <= store.lastHeight(); height += 1) {
     const bytes = store.block(height);
-    // The block is damaged, or in the gap of a store that began with a snapshot: later blocks cannot be executed.
+    // The block is corrupt, or in the gap of a database that began with a snapshot: later blocks cannot be executed.
     if (bytes === undefined) return;
     const result = app.processProposal(decodeBlock(bytes));
     if (!result.ok)
@@ -156,8 +156,8 @@ function* badExecution(store: Store, { genesis }: LoadedGenesis): Generator<Fsck
 }
 
 /**
- * The data that the replay reads. It has its own state, in memory. Log and tree only grow, and the store's hashes are verified already, so they are
- * read from the store; in memory they would be as large as the store.
+ * The data that the replay reads. It has its own state, in memory. Log and tree only grow, and the database's hashes are verified already, so they are
+ * read from the database; in memory they would be as large as the database.
  */
 class ReplayedTree implements TreeSource {
   readonly #buckets = new Map<number, Uint8Array>();

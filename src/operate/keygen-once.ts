@@ -12,7 +12,7 @@ import { nameServer } from './certificates-command.ts';
 import { keygen, readMembers, serverNames, type KeygenOptions } from './keygen.ts';
 
 /**
- * Returns the descriptor of the folder, and creates the keys if there are none. If the process is killed, the folder has all keys or none. Existing keys
+ * Returns the descriptor of the directory, and creates the keys if there are none. If the process is killed, the directory has all keys or none. Existing keys
  * stay, but the descriptor and the names in the certificates follow the options, so that a wrong address or a forgotten member can be corrected before
  * the genesis. Throws DESCRIPTOR_INVALID if the keys belong to another organisation.
  */

@@ -12,7 +12,7 @@ import { hostAndPort } from '../config/config.ts';
 import { descriptorLine } from '../config/files.ts';
 
 /**
- * Ten years, also for the server certificates: the key of their authority is in the same folder, so a shorter life would protect nothing, and somebody
+ * Ten years, also for the server certificates: the key of their authority is in the same directory, so a shorter life would protect nothing, and somebody
  * would have to remember a date. If a key is stolen, replace the authority.
  */
 export const serverCertificateDays = 3_650;
@@ -35,7 +35,7 @@ export interface KeygenOptions {
 
 /**
  * Creates all keys and certificates for the node of one organisation, and `descriptor.json`, the one file that the other organisations need. Never
- * overwrites a file (NODE_FILE_EXISTS). No private key leaves the folder.
+ * overwrites a file (NODE_FILE_EXISTS). No private key leaves the directory.
  */
 export async function keygen(options: KeygenOptions): Promise<{ descriptorFile: string; descriptor: NodeDescriptor }> {
   const { dir, org } = options;
@@ -97,7 +97,7 @@ export async function keygen(options: KeygenOptions): Promise<{ descriptorFile: 
     await writeFile(join(dir, 'tls', `${name}-ca.crt`), made.caBundlePem);
     createDurableFile(join(dir, 'tls', `${name}-ca.key`), made.authority.privateKeyPem, 0o600);
   }
-  // Written last, so a folder with a descriptor is complete.
+  // Written last, so a directory with a descriptor is complete.
   await writeFile(descriptorFile, signed);
   return { descriptorFile, descriptor };
 }

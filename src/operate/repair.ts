@@ -50,14 +50,14 @@ interface ReplacedBlock {
 }
 
 /**
- * Builds a correct store from a damaged one. Executes every block again: this node's own block if its certificate proves it, otherwise that of a
+ * Builds a correct database from a corrupt one. Executes every block again: this node's own block if its certificate proves it, otherwise that of a
  * peer. Everything that follows from the blocks (leaves, tree, state, indexes) is written again. Keeps bodies that still match their hash; the node
- * fetches the others. Keeps the damaged folder under another name. Changes nothing unless the whole repair succeeds. Resolves with the exit code.
+ * fetches the others. Keeps the corrupt directory under another name. Changes nothing unless the whole repair succeeds. Resolves with the exit code.
  * Throws REPAIR_NO_SOURCE, STATE_DIVERGENCE, STORE_IN_USE.
  */
 export async function runRepair(options: RepairOptions): Promise<number> {
   const config = readNodeConfig(options.config);
-  // Without a folder, fsck says what is wrong.
+  // Without a directory, fsck says what is wrong.
   const lock = existsSync(config.dataDir) ? await ProcessLock.take(config.dataDir) : undefined;
   try {
     return await repair(config, options);
@@ -128,7 +128,7 @@ export function problemOf({
   if (signal !== null) throw new ChainError('REPAIR_NOT_DAMAGE', { said: `chain-node fsck was stopped by ${signal}` });
   if (stdout === '') {
     const coded = /\[([A-Z_]+)\]/.exec(stderr)?.[1];
-    // A store of another chain, or a missing store, is not damaged.
+    // A database of another chain, or a missing database, is not corrupt.
     if (coded !== 'STORE_IO' && coded !== 'STORE_DAMAGED')
       throw new ChainError('REPAIR_NOT_DAMAGE', { said: stderr.trim() });
     return { text: stderr.split('\n')[0] ?? '', isReadable: false };
@@ -184,7 +184,7 @@ interface Replay {
   readonly say: (line: string) => void;
 }
 
-/** Executes blocks of this node and of its peers into the new store, until no node has a next one. */
+/** Executes blocks of this node and of its peers into the new database, until no node has a next one. */
 async function replay({ app, store, old, peers, genesis, say }: Replay): Promise<ReplacedBlock[]> {
   const context = {
     app,
@@ -271,7 +271,7 @@ async function copyLocalData(old: Store | null, store: Store): Promise<{ kept: n
   return { kept, lost };
 }
 
-/** Replaces the damaged store with the complete new one, also after an interrupted repair. True if there was a new one. */
+/** Replaces the corrupt database with the complete new one, also after an interrupted repair. True if there was a new one. */
 function finishSwap(dataDir: string): boolean {
   const work = join(dataDir, repairFolder);
   if (!existsSync(join(work, repairCompleteMarker))) return false;

@@ -1,4 +1,4 @@
-/** The folder of the store that takes the place of etcd, in `fsck`, `repair`, `backup` and `restore`. Each function does nothing on a node without one. */
+/** The directory of the store that takes the place of etcd, in `fsck`, `repair`, `backup` and `restore`. Each function does nothing on a node without one. */
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { storeDirOf } from '../config/config.ts';
@@ -12,7 +12,7 @@ import { copyStore, databaseFolder, LocalValues, requireReadable, Table } from '
 const hasStore = (dataDir: string): boolean => existsSync(join(storeDirOf(dataDir), databaseFolder, 'data.mdb'));
 
 interface Checked {
-  /** Only of a sound folder. */
+  /** Only of a sound directory. */
   readonly summary?: FolderSummary | undefined;
   /** At most one, because the remedy is the same for all. */
   readonly problems: readonly { readonly code: string; readonly where: string; readonly detail: string }[];
@@ -30,7 +30,7 @@ export async function checkStoreFolder(dataDir: string): Promise<Checked> {
   }
 }
 
-/** The store has forgotten its old blocks, so it cannot be executed again. A node without the folder fetches the state from its peers. */
+/** The store has forgotten its old blocks, so it cannot be executed again. A node without the directory fetches the state from its peers. */
 export async function repairStoreFolder(
   dataDir: string,
   say: (line: string) => void,
@@ -50,7 +50,7 @@ export async function backUpStoreFolder(dataDir: string, out: string): Promise<b
   return true;
 }
 
-/** The store is a second chain, in which an old copy could sign twice as well. The caller has the lock of the data folder. */
+/** The store is a second chain, in which an old copy could sign twice as well. The caller has the lock of the data directory. */
 export async function fenceStoreFolder(dataDir: string, through: number | undefined): Promise<void> {
   if (!hasStore(dataDir)) return;
   const [path, wal] = [join(storeDirOf(dataDir), databaseFolder), join(storeDirOf(dataDir), 'wal')];

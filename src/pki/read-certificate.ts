@@ -24,7 +24,7 @@ function parseCertificate(certificatePem: string): X509Certificate {
   }
 }
 
-/** When the first certificate of a PEM text ends, in milliseconds since 1970; Infinity without a certificate that can be read. */
+/** When the first certificate of a PEM text expires, in milliseconds since 1970; Infinity without a certificate that can be read. */
 export function earliestExpiryMs(pem: string): number {
   const ends = (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((each) => {
     try {

@@ -21,7 +21,7 @@ export interface Count {
 export interface Outage {
   /** Validators to which it is not connected. */
   readonly missing: readonly OrgId[];
-  /** Hooks of the cluster that have only such nodes. */
+  /** Webhooks of the cluster that have only such nodes. */
   readonly missingHooks: readonly { readonly name: string; readonly orgs: readonly OrgId[] }[];
   /** It has an unused ticket of the user. */
   readonly hasTicket: boolean;
@@ -114,7 +114,7 @@ export interface AdmissionLedger {
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
-  /** Key of the cluster with its id, or undefined while the node does not have it. Without it the node serves no hook. */
+  /** Key of the cluster with its id, or undefined while the node does not have it. Without it the node serves no webhook. */
   clusterKey(): { readonly keyId: Hash; readonly key: Uint8Array } | undefined;
   /** The version of the rules, which defines what is attested about a change. */
   appVersion(): number;

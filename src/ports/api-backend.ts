@@ -57,7 +57,7 @@ export interface SpoolStatus {
 export interface NodeStatus {
   readonly org: string;
   readonly version: string;
-  /** Rules of the next block, and the newest that this program knows. */
+  /** Rules of the next block, and the newest that this binary knows. */
   readonly appVersion: number;
   readonly appVersionNewest: number;
   /** The engine of the next block. */
@@ -85,14 +85,14 @@ export interface NodeStatus {
   readonly cluster: {
     readonly name: string;
     readonly hook: string | null;
-    /** When the API server first called the hook of this node since the node started; null if it has not. */
+    /** When the API server first called the webhook of this node since the node started; null if it has not. */
     readonly askedSinceMs: number | null;
     readonly hasKey: boolean;
     /** `observing` as a sentence, for the released plugin. */
     readonly observer: string;
     /** Null if this node does not observe the cluster. */
     readonly observing: ObserverStatus | null;
-    /** Entries of the record hook that are not in the log yet; null if this node serves no hook. */
+    /** Entries of the record webhook that are not in the log yet; null if this node serves no webhook. */
     readonly spool: SpoolStatus | null;
   } | null;
   /** Further clusters that this node only observes. */

@@ -127,9 +127,9 @@ export interface Application {
   ):
     | { readonly ok: true; readonly executed: ExecutedBlock }
     | { readonly ok: false; readonly code: ErrorCode; readonly message: string };
-  /** Makes an executed block the current state for reads and the next execution. Its writes are already in the store. */
+  /** Makes an executed block the current state for reads and the next execution. Its writes are already in the database. */
   commit(executed: ExecutedBlock): void;
   headerOf(height: Height): BlockHeader | undefined;
-  /** The rules that the committee has activated and this program does not know, so that it can execute no further block; null if it knows them. */
+  /** The rules that the committee has activated and this binary does not know, so that it can execute no further block; null if it knows them. */
   outdated(): { readonly appVersion: number; readonly newest: number } | null;
 }

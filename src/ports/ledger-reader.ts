@@ -23,7 +23,7 @@ export interface Receiptable {
   readonly epoch: number;
   readonly node: ValidatorId;
   readonly hook: string;
-  /** Number of hooks of the cluster: one equal attestation of each is needed. */
+  /** Number of webhooks of the cluster: one equal attestation of each is needed. */
   readonly hooks: number;
   readonly pair: Hash;
   readonly cluster: string;
@@ -56,7 +56,7 @@ export interface LedgerReader {
   ticketProblem(request: TicketRequest, use: TicketUse, change?: ChangeAttributes): string | undefined;
   /** Computed from everything that is equal in the attestations of all witnesses of a change. */
   pairHash(attestation: ChangeAttestation): Hash;
-  /** Organisations whose attestation of this change is in the log and waits for that of another hook. */
+  /** Organisations whose attestation of this change is in the log and waits for that of another webhook. */
   waitingOrgs(pair: Hash, nowMs: number): readonly OrgId[];
   proposal(id: number): Proposal | undefined;
   /** The current state of the vote, by policy. */

@@ -6,7 +6,7 @@ export interface WriteAheadLog {
    * ones share one sync.
    */
   append(records: readonly Uint8Array[], triple: SignedTriple, height?: number): Promise<void>;
-  /** Drops the oldest records below `height`, once the blocks of these heights are durable in the store: call it with h + 1 when h is stored. */
+  /** Drops the oldest records below `height`, once the blocks of these heights are durable in the database: call it with h + 1 when h is stored. */
   truncateBefore(height: number): Promise<void>;
   close(): Promise<void>;
 }
@@ -22,7 +22,7 @@ export interface WalReplay {
   readonly records: readonly Uint8Array[];
   readonly triple: SignedTriple | null;
   /**
-   * clean; torn: an incomplete end, of which nothing was sent, was dropped; damaged: do not sign, see `detail`; missing: the data folder says that
+   * clean; torn: an incomplete end, of which nothing was sent, was dropped; corrupt: do not sign, see `detail`; missing: the data directory says that
    * there was a log.
    */
   readonly condition: 'clean' | 'torn' | 'damaged' | 'missing';

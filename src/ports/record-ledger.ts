@@ -7,7 +7,7 @@ export type RecordOutcome =
   /** The spool is full or its disk too slow. The record is counted as lost, unless it reaches the log later. */
   | { readonly kind: 'lost'; readonly reason: string };
 
-/** How the record hook writes to the log. */
+/** How the record webhook writes to the log. */
 export interface RecordLedger {
   /** Never rejects. Resolves at `deadlineMs` (epoch) at the latest, whatever the state of chain and disk. */
   record(change: RecordedChange, keyId: Hash, deadlineMs: number): Promise<RecordOutcome>;

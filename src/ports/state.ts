@@ -22,7 +22,7 @@ export interface TreeSource {
   readLeaf(index: number): Uint8Array | undefined;
 }
 
-/** The writes of one executed block. The store applies them in one transaction. */
+/** The writes of one executed block. The database applies them in one transaction. */
 export interface BlockWrites {
   readonly buckets: readonly (readonly [bucket: number, bytes: Uint8Array | null])[];
   readonly nodes: readonly (readonly [level: number, index: number, hash: Uint8Array])[];

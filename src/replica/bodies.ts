@@ -146,7 +146,7 @@ export class Bodies {
     }
   }
 
-  /** Organisations that the store names may read a body, and electors may read what they vote on. */
+  /** Organisations that the database names may read a body, and electors may read what they vote on. */
   mayRead(org: string, hash: Hash): boolean {
     const { store, live, isErased } = this.#deps;
     if (isErased(hash)) return false;

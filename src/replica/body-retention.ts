@@ -24,7 +24,7 @@ interface Deps {
 /** Deletes expired bodies, and immediately those that a vote erases, also if that happened while this node was down. */
 export class BodyRetention {
   readonly #deps: Deps;
-  /** Erased like bodies, but no reason to rewrite the store. */
+  /** Erased like bodies, but no reason to rewrite the database. */
   readonly #upgradeMarks: ReadonlySet<Hash>;
   #expiry: NodeJS.Timeout | undefined;
 

@@ -22,7 +22,7 @@ export class HaltState {
   divergence: string | null = null;
   /** Another process signs with this node's key; empty if none is known. */
   duplicateSigner = '';
-  /** The committee's rules are newer than this program; null if it knows them. */
+  /** The committee's rules are newer than this binary; null if it knows them. */
   outdated: string | null = null;
 
   constructor(deps: Deps) {
@@ -50,7 +50,7 @@ export class HaltState {
     );
   }
 
-  /** Checks whether the committee activated rules that this program does not know. Then no further height begins. */
+  /** Checks whether the committee activated rules that this binary does not know. Then no further height begins. */
   checkVersion(app: Pick<Application, 'info' | 'outdated'>): void {
     const outdated = app.outdated();
     if (outdated === null || this.outdated !== null) return;

@@ -56,15 +56,15 @@ export interface HostOptions {
 export interface HostWorld {
   readonly openStore: (dataDir: string, options: NewStore) => Promise<Store>;
   readonly openWal: typeof openWal;
-  /** Opens the list of receipted changes. If it is damaged, it is replaced by an empty one with another id. */
+  /** Opens the list of receipted changes. If it is corrupt, it is replaced by an empty one with another id. */
   readonly openReceiptSpool: (dir: string) => Promise<Spool>;
   createMesh(options: MeshOptions): Mesh;
   readonly backend: CryptoBackend;
   /** Verifies signatures of fetched blocks on another thread. Absent: they are verified when they are needed. */
   readonly verifyAhead?: () => BatchVerifier;
-  /** Default: the state machine of this program. */
+  /** Default: the state machine of this binary. */
   readonly createApp?: typeof createApplication;
-  /** The newest rules that the program knows. Default: all that exist. */
+  /** The newest rules that the binary knows. Default: all that exist. */
   readonly appVersionNewest?: number;
   /** Called with the name of each rule of the consensus core that fires. */
   readonly trace?: (rule: string) => void;

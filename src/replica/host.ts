@@ -47,7 +47,7 @@ export class ConsensusHost {
   #housekeeping: NodeJS.Timeout | undefined;
   #peers = '';
 
-  /** Opens the store and the log and applies all decided blocks. Connects to nobody yet. */
+  /** Opens the database and the log and applies all decided blocks. Connects to nobody yet. */
   static async open(options: HostOptions): Promise<ConsensusHost> {
     const { config, genesis, world = realWorld } = options;
     const store = await world.openStore(config.dataDir, {
@@ -237,7 +237,7 @@ export class ConsensusHost {
   }
 
   /**
-   * Resolves to true when every change that any hook allowed before the call is in a decided block, and to false if nobody knows after `limitMs`, or after 2 s.
+   * Resolves to true when every change that any webhook allowed before the call is in a decided block, and to false if nobody knows after `limitMs`, or after 2 s.
    * What this node submits afterwards comes after all of them.
    */
   allowedAreRecorded(limitMs?: number): Promise<boolean> {
@@ -297,8 +297,8 @@ export class ConsensusHost {
     if (this.halted !== null) return new ChainError('NODE_NOT_READY', { reason: this.halted });
     const { needed, connected } = this.quorum;
     if (connected < needed) return new ChainError('NO_QUORUM', { connected, needed });
-    // A change needs the attestation of a node of each hook. If this node refused it for a short delay, the node of the
-    // other hook would wait until its timeout.
+    // A change needs the attestation of a node of each webhook. If this node refused it for a short delay, the node of the
+    // other webhook would wait until its timeout.
     if (this.catchingUpTo !== null && this.catchingUpTo > this.app.info().height + fewBlocks)
       return new ChainError('NODE_NOT_READY', { reason: `it is catching up to height ${this.catchingUpTo}` });
     return null;

@@ -51,7 +51,7 @@ export class PeerRouter implements PeerHandlers {
     } catch (error) {
       if (isPeersFault(error)) return mesh.drop(from, error.message);
       if (!isOwnFault(error)) throw error;
-      // The store of this node failed. The peer did nothing wrong, and the next message would fail too.
+      // The database of this node failed. The peer did nothing wrong, and the next message would fail too.
       this.#options.fatal(error);
     }
   }

@@ -1,7 +1,7 @@
 import type { ChangeAttributes } from '../types/change.ts';
 
 /**
- * Each node has its own audit indexes; they are not part of the state, because every leaf found through them has its own proof. The store keeps the
+ * Each node has its own audit indexes; they are not part of the state, because every leaf found through them has its own proof. The database keeps the
  * leaves of a key newest first. The keys of `time` are ordered: block times in milliseconds, with 16 digits.
  */
 const AUDIT_INDEXES = [

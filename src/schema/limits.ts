@@ -18,10 +18,10 @@ export const HEADER_BYTES_MAX = 4_096;
 /** Hard caps of the block wire; the governed limits are within them. */
 export const BLOCK_BYTES_CAP = 8 * 1024 * 1024;
 export const BLOCK_TXS_CAP = 10_000;
-/** A genesis with 23 organisations of 500 members and 10,000 bindings stays below this. */
+/** A genesis with 23 organisations of 500 members and 10,000 user mappings stays below this. */
 export const GENESIS_BYTES_MAX = 8 * 1024 * 1024;
 
-/** RFC 1123 label: organisations, validators, clusters, policies' and hooks' names. */
+/** RFC 1123 label: organisations, validators, clusters, policies' and webhooks' names. */
 export const LABEL_MAX = 63;
 /** RFC 1123 subdomain: group, resource, namespace, a member's name. */
 export const NAME_MAX = 253;
@@ -65,7 +65,7 @@ export const TITLE_MAX = 1_600;
 export const PROPOSAL_POLICIES_MAX = 64;
 /** 500 changes with 16 KiB of paths each, and what one answer between nodes may hold. */
 export const DETAILS_BYTES_MAX = 15 * 1024 * 1024;
-/** A hook, or a Kubernetes user whose name somebody else used. */
+/** A webhook, or a Kubernetes user whose name somebody else used. */
 export const FINDING_SUBJECT_MAX = 512;
 export const FINDING_DETAIL_MAX = 1_000;
 /** Objects that one finding lists; the others are only counted. Their names must fit into one transaction. */
@@ -100,7 +100,7 @@ export const CLUSTERS_MAX = 100;
 export const BINDINGS_MAX = 10_000;
 /** Only bounds the parsing of a genesis: the state machine accepts fewer (`POLICIES_MAX`). */
 export const GENESIS_POLICIES_MAX = 500;
-/** w, the number of hooks that must all allow. */
+/** w, the number of webhooks that must all allow. */
 export const HOOKS_MAX = 8;
 /** Writes of a cluster's operators: a network driver, a storage driver and a cloud controller have about twenty. They fit into one proposal. */
 export const OPERATORS_MAX = 64;

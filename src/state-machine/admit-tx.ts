@@ -22,7 +22,7 @@ const HORIZON_MS = 86_400_000;
  */
 export const EXPIRED_RECORDED_MS = 60_000;
 
-/** Throws LEDGER_RULES for a transaction that programs which know only the rules in force cannot read. */
+/** Throws LEDGER_RULES for a transaction that binaries which know only the rules in force cannot read. */
 export function checkRules({ appVersion, chain }: Execution, payload: Payload): void {
   const { since } = kindOf(payload);
   const needed = Math.max(

@@ -44,13 +44,13 @@ export interface ApplicationOptions {
   readonly verifyVote?: VerifyEd25519;
   /** Absent on a new chain. */
   readonly last?: LastBlock;
-  /** Lower only if the simulator runs an older program. */
+  /** Lower only if the simulator runs an older binary. */
   readonly appVersionNewest?: number;
-  /** Called once for each defect of this program that a transaction or a block met. */
+  /** Called once for each bug in this release that a transaction or a block met. */
   readonly onDefect?: (error: TypeError) => void;
 }
 
-/** Number of headers that are kept for `headerOf`; the store has the older ones. */
+/** Number of headers that are kept for `headerOf`; the database has the older ones. */
 const HEADERS_MAX = 64;
 /** Number of executed blocks that are kept: one per round, for the rounds that still matter. */
 const EXECUTED_MAX = 16;
@@ -111,7 +111,7 @@ class StateMachine {
       configKinds,
     };
     this.#tree = StateTree.load(source, backend.sha256);
-    // Before the first block the store is empty: the genesis state is an overlay, which is written with the first block.
+    // Before the first block the database is empty: the genesis state is an overlay, which is written with the first block.
     const base = last === undefined ? this.#overlay() : this.#tree;
     this.#base = base;
     this.#docs = new DocumentReader(base);
@@ -146,7 +146,7 @@ class StateMachine {
   }
 
   /**
-   * The refusal that this error means. A defect of this program is one too: every node has the same program, so whoever sends such a transaction or
+   * The refusal that this error means. A bug in this release is one too: every node has the same binary, so whoever sends such a transaction or
    * block would stop all of them. Throws any other error, which is a problem of this node.
    */
   #refusalOf(error: unknown): ChainError {

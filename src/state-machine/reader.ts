@@ -176,7 +176,7 @@ export function createReader(
   };
 }
 
-/** Hooks and observers ask for the same few keys for each change. Callers must not change the bytes. */
+/** Webhooks and observers ask for the same few keys for each change. Callers must not change the bytes. */
 function valuesOfLastBlock(committed: () => Committed): LedgerReader['stateGet'] {
   const values = new Map<string, Uint8Array | undefined>();
   let of: AppState | undefined;

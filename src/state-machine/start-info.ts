@@ -11,7 +11,7 @@ import { cometAt } from '../modules/engine/heights.ts';
 import { blockIdOf } from '../ledger/header.ts';
 import { rootOf } from '../ledger/log/merkle.ts';
 
-/** The last committed block, from the store. */
+/** The last committed block, from the database. */
 export interface LastBlock {
   readonly header: BlockHeader;
   readonly state: AppState;

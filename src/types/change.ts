@@ -11,7 +11,7 @@ export type Trait = 'replaced-pod' | 'empty-namespace' | 'no-namespaced-objects'
 
 /**
  * The complete list of attributes: everything that a policy may read of a change, and that validators see of it. Strings are empty, never absent, if
- * the review has no value.
+ * the admission request has no value.
  */
 export interface ChangeAttributes {
   readonly cluster: ClusterId;
@@ -47,7 +47,7 @@ export interface ChangeAttributes {
   readonly scaleTo?: number;
 }
 
-/** One hash for each binding mode. For CREATE and CONNECT `diff` and `strict` cover the same content. */
+/** One hash for each approval scope. For CREATE and CONNECT `diff` and `strict` cover the same content. */
 export interface PerBinding {
   readonly diff: Hash;
   readonly strict: Hash;
@@ -88,10 +88,10 @@ export interface Transition {
   readonly next?: Hash;
 }
 
-/** The commitments that only the binding `result` has. */
+/** The commitments that only the approval scope `result` has. */
 export type ResultPart = 'result' | keyof Transition;
 
-/** SHA-256(salt || content) for each binding mode, salt = HMAC-SHA-256(K_cluster, content). */
+/** SHA-256(salt || content) for each approval scope, salt = HMAC-SHA-256(K_cluster, content). */
 export interface Commitments extends PerBinding, ResultMarks, Transition {}
 
 /** The name of an object of one cluster. */
@@ -119,6 +119,6 @@ export interface ChangeAttestation {
   readonly bodyHash: Hash;
   /** Id of the K_cluster used. */
   readonly keyId: Hash;
-  /** request.uid of the review that this node received. */
+  /** request.uid of the AdmissionReview that this node received. */
   readonly admissionUid: string;
 }

@@ -1,5 +1,5 @@
-// The Kubernetes objects that pure folders and hooks create; the others are in `src/kube/objects.ts`. Each model is imported from its own file: the index
-// of the package would bring the types of Node.js into folders that are compiled without them.
+// The Kubernetes objects that pure directories and webhooks create; the others are in `src/kube/objects.ts`. Each model is imported from its own file: the index
+// of the package would bring the types of Node.js into directories that are compiled without them.
 import type { V1ObjectMeta } from '@kubernetes/client-node/dist/gen/models/V1ObjectMeta.js';
 import type { V1Status } from '@kubernetes/client-node/dist/gen/models/V1Status.js';
 import type { V1ValidatingAdmissionPolicy } from '@kubernetes/client-node/dist/gen/models/V1ValidatingAdmissionPolicy.js';

@@ -1,7 +1,7 @@
 /**
  * The repeated tasks of an observer, each with a heartbeat. `observer`: it runs, with its current kubeconfig; `api-server`: the API server answers
  * and allows it to read; `approvals`, `never-stored`: it checks whether admitted changes were stored; `tasks`: it reads the
- * results of tasks; `releases`: it applies approved releases; `new-hooks`: it looks for hooks that the chain does not expect yet; `reports`: its reports reach the log;
+ * results of tasks; `releases`: it applies approved releases; `new-hooks`: it looks for webhooks that the chain does not expect yet; `reports`: its reports reach the log;
  * `gaps`, only with an open zone: the results of its canaries reach the log; `baselines`: it attests what new policies adopt;
  * `meter`, `usage`, `readings`, only with a tariff: it counts requests, samples usage, and its readings reach the log; the others are detectors.
  */
@@ -64,13 +64,13 @@ export interface ObserverStatus {
   readonly looks: readonly CheckStatus[];
   /** Null until it has started, and for nodes that do not report it. */
   readonly coverage: ObserverCoverage | null;
-  /** Hooks that the chain expects and a canary can test: true if the last canary was refused recently. */
+  /** Webhooks that the chain expects and a canary can test: true if the last canary was refused recently. */
   readonly hooks: readonly { readonly name: string; readonly proven: boolean }[];
-  /** Whether its canaries prove that all hooks receive the writes of the open zone. Absent without an open zone. */
+  /** Whether its canaries prove that all webhooks receive the writes of the open zone. Absent without an open zone. */
   readonly openZoneProven?: boolean;
-  /** False if the installed hooks exempt other writes of operators than the committee voted. */
+  /** False if the installed webhooks exempt other writes of operators than the committee voted. */
   readonly operatorsInstalled: boolean;
-  /** When the first CA certificate in the installed hooks ends. Absent without one. */
+  /** When the first CA certificate in the installed webhooks expires. Absent without one. */
   readonly authoritiesEndMs?: number;
   /** False if the node is configured not to compare objects of controllers with the templates of their owners. */
   readonly templatesCompared: boolean;

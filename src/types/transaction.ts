@@ -22,7 +22,7 @@ export interface TxResult {
   readonly proposal: number | null;
   /** Leaves of the other witnesses of this decision, ascending; otherwise empty. */
   readonly witnesses: readonly LeafIndex[];
-  /** Binding mode for a mutation that a policy matches; otherwise null. */
+  /** Approval scope for a mutation that a policy matches; otherwise null. */
   readonly binding: BindingMode | null;
   /** Leaf of the earlier identical transaction for DUPLICATE, else null. */
   readonly original: LeafIndex | null;

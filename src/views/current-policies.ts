@@ -2,7 +2,7 @@ import type { Policy } from '../governance/policy.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import { stateDocument, stateText } from '../replica/state-document.ts';
 
-/** The policies in force. Asked for each review, and for each resource after each block; parsed only when one of them has changed. */
+/** The policies in force. Asked for each admission request, and for each resource after each block; parsed only when one of them has changed. */
 export function policiesOf(reader: Pick<LedgerReader, 'stateGet'>): () => readonly Policy[] {
   let texts: readonly string[] = [];
   let parsed: readonly Policy[] = [];

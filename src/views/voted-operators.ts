@@ -7,7 +7,7 @@ import type { ClusterId } from '../types/brand.ts';
 import type { ClusterRecord } from '../types/chain.ts';
 import { stateText } from '../replica/state-document.ts';
 
-/** Asked for each review and each object; parsed only when a vote has changed it. */
+/** Asked for each admission request and each object; parsed only when a vote has changed it. */
 export function operatorsOf(reader: Pick<LedgerReader, 'stateGet'>, cluster: ClusterId): () => ClusterOperators {
   let texts: readonly (string | undefined)[] = [];
   let operators = clusterOperators();

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** Programs of the test control plane and of a real node, programs that install charts and plugins, and CometBFT. */
+/** Binaries of the test control plane and of a real node, binaries that install charts and plugins, and CometBFT. */
 export const BINARY_NAMES = [
   'kube-apiserver',
   'etcd',
@@ -33,7 +33,7 @@ export type BinaryName = (typeof BINARY_NAMES)[number];
 export interface Binary {
   /** Without the leading v; also the version that its go.mod requires. */
   readonly version: string;
-  /** Absolute folder of the Go module that pins it. */
+  /** Absolute directory of the Go module that pins it. */
   readonly moduleDir: string;
   /** Go package of its main function. */
   readonly goPackage: string;
@@ -43,7 +43,7 @@ export interface Binary {
   readonly isOptimised?: false;
   /** It is built for Linux on this architecture, for an image. Default: for this machine. */
   readonly architecture?: 'amd64' | 'arm64';
-  /** The program is the package's tests, built from a copy of their module in which `file` has the content of our file `replacement`. */
+  /** The binary is the package's tests, built from a copy of their module in which `file` has the content of our file `replacement`. */
   readonly tests?: { readonly module: string; readonly file: string; readonly replacement: string };
 }
 
@@ -63,10 +63,10 @@ const KUSTOMIZE_CONTROLLER_VERSION = '1.9.4';
 const COMETBFT_VERSION = '0.38.27';
 const KREW_VERSION = '0.4.3';
 
-/** Programs of one module share the packages that they need, so each is compiled once. */
+/** Binaries of one module share the packages that they need, so each is compiled once. */
 const CONTROL_PLANE_MODULE = join(import.meta.dirname, 'kubernetes');
 
-/** Where a Kubernetes release build writes its version. Without these the programs report v0.0.0. */
+/** Where a Kubernetes release build writes its version. Without these the binaries report v0.0.0. */
 const KUBERNETES_VERSION_PACKAGES = ['k8s.io/component-base/version', 'k8s.io/client-go/pkg/version'];
 
 /** No symbol table and no DWARF: smaller files, faster links. */

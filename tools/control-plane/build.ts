@@ -43,13 +43,13 @@ go list -deps "$package" || go list -deps "$package" || exit
 exec nice -n 19 "$@"`;
 /** The linker drops all debug information, so the compiler need not write it. */
 const BUILD_FLAGS = ['-mod=readonly', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false'];
-/** The last matching pattern counts, so the standard library stays the one that all other programs use. */
+/** The last matching pattern counts, so the standard library stays the one that all other binaries use. */
 const NOT_OPTIMISED = ['-gcflags=all=-dwarf=false -N -l', '-gcflags=std=-dwarf=false'];
 /** The last lines of a failed build that help to explain it. */
 const ERROR_LINES_MAX = 40;
 
 /**
- * Absolute paths of the named binaries; builds missing ones. If `KUBEBUILDER_ASSETS` is set, a binary in that folder is used, whatever its version. A
+ * Absolute paths of the named binaries; builds missing ones. If `KUBEBUILDER_ASSETS` is set, a binary in that directory is used, whatever its version. A
  * kubectl on the PATH must have the right version.
  * @throws Error naming Go if it is missing or too old, with the last lines of the compiler if a build fails, or naming a binary that cannot run.
  */
@@ -89,7 +89,7 @@ function cachedPath(name: BinaryName): string {
   return join(cacheDir(), `${name}-${describeBinary(name).version}`, name);
 }
 
-/** One build at a time: the compiler uses every core by itself, and two runs never build the same program twice. */
+/** One build at a time: the compiler uses every core by itself, and two runs never build the same binary twice. */
 function buildLocked(name: BinaryName, onProgress: (line: string) => void, signal?: AbortSignal): Promise<string> {
   return withLock(
     join(cacheDir(), 'build.lock'),
@@ -209,7 +209,7 @@ function runGoBuild(
 }
 
 /**
- * Static binaries, no go.work of a parent folder, and a compiler that collects its garbage less often. Everything else (GOPROXY, GOFLAGS, caches) comes
+ * Static binaries, no go.work of a parent directory, and a compiler that collects its garbage less often. Everything else (GOPROXY, GOFLAGS, caches) comes
  * from the caller.
  */
 export function goEnvironment({ architecture }: Pick<Binary, 'architecture'> = {}): NodeJS.ProcessEnv {
@@ -221,7 +221,7 @@ async function requireGo(name: BinaryName, binary: Binary): Promise<void> {
   const wanted = `Go ${GO_VERSION_MIN.major}.${GO_VERSION_MIN.minor} or newer is needed to build ${name} ${binary.version}`;
   let version: string;
   try {
-    // In the module's folder, where Go may switch to a newer toolchain by itself.
+    // In the module's directory, where Go may switch to a newer toolchain by itself.
     const run = await promisify(execFile)('go', ['env', 'GOVERSION'], { cwd: binary.moduleDir, env: goEnvironment() });
     version = run.stdout.trim();
   } catch (error) {

@@ -41,7 +41,7 @@ interface ClusterUser {
 type OptionalComponent = 'controller-manager' | 'scheduler' | 'kwok';
 
 export interface ClusterOptions {
-  /** The folder for everything. It is created if it does not exist. */
+  /** The directory for everything. It is created if it does not exist. */
   readonly dir: string;
   /** In addition to etcd and the API server. Default: none. */
   readonly components?: readonly OptionalComponent[];
@@ -66,16 +66,16 @@ export interface ClusterOptions {
   readonly detached?: boolean;
   /** A complete audit.k8s.io/v1 Policy. Default: level Metadata at ResponseComplete for everything except leases and events. */
   readonly auditPolicy?: object;
-  /** For each program. Default: 90,000. */
+  /** For each process. Default: 90,000. */
   readonly readyTimeoutMs?: number;
   /** Lines about long steps. Default: standard error. */
   readonly onProgress?: (line: string) => void;
   /**
-   * Called when all files are written, including the kubeconfig, and before the programs start, which may have to be built first. Called again if
+   * Called when all files are written, including the kubeconfig, and before the processes start, which may have to be built first. Called again if
    * they start on other ports.
    */
   readonly onConfigured?: (cluster: Cluster) => void;
-  /** Ends the build of a missing program. */
+  /** Ends the build of a missing binary. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -83,7 +83,7 @@ const PORT_ATTEMPTS_MAX = 5;
 
 /**
  * Starts an isolated control plane and returns when it answers: etcd and kube-apiserver, and the requested controllers.
- * @throws ComponentStartError with the end of the log if a program does not start (the others are stopped again), Error if the folder already has a
+ * @throws ComponentStartError with the end of the log if a process does not start (the others are stopped again), Error if the directory already has a
  * cluster or a binary cannot be built.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
@@ -160,8 +160,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 }
 
 /**
- * Opens a cluster that another process started, from its `cluster.json`. Its programs may be running or not.
- * @throws Error if the folder has no cluster.
+ * Opens a cluster that another process started, from its `cluster.json`. Its processes may be running or not.
+ * @throws Error if the directory has no cluster.
  */
 export function attachCluster(dir: string): Promise<Cluster> {
   const layout = layoutOf(resolve(dir));

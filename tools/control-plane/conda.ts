@@ -1,4 +1,4 @@
-/** Programs from conda-forge: compiling each would take minutes. */
+/** Binaries from conda-forge: compiling each would take minutes. */
 import { execFile } from 'node:child_process';
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -3,9 +3,9 @@ import { writeFileAtomically } from './files.ts';
 import type { Layout, PairFiles } from './layout.ts';
 
 export interface StaticManifests {
-  /** Folder of webhook configurations that the API server reads from files; their names end in `.static.k8s.io`. */
+  /** Directory of webhook configurations that the API server reads from files; their names end in `.static.k8s.io`. */
   readonly webhooksDir?: string;
-  /** Folder of ValidatingAdmissionPolicies and bindings, also read from files. */
+  /** Directory of ValidatingAdmissionPolicies and bindings, also read from files. */
   readonly policiesDir?: string;
 }
 

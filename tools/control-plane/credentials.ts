@@ -8,7 +8,7 @@ import type { UserState } from './state.ts';
 /** Context, and user name, of the administrator: client certificate with the group system:masters. */
 export const ADMIN = 'admin';
 
-/** Names below the PKI folder. */
+/** Names below the PKI directory. */
 export const CLUSTER_CA = 'cluster-ca';
 export const API_SERVER = 'kube-apiserver';
 export const ETCD_CA = 'etcd-ca';
@@ -17,7 +17,7 @@ export const ETCD_CLIENT = 'etcd-client';
 export const WEBHOOK_CA = 'webhook-client-ca';
 export const WEBHOOK_CLIENT = 'webhook-client';
 
-/** The identities of the other programs for the API server. */
+/** The identities of the other processes for the API server. */
 const PROGRAMS = [
   { name: 'kube-controller-manager', user: 'system:kube-controller-manager', groups: [] },
   { name: 'kube-scheduler', user: 'system:kube-scheduler', groups: [] },
@@ -29,7 +29,7 @@ const LOOPBACK = ['127.0.0.1', 'localhost'];
 /** CN of the certificate that the API server uses for webhooks. */
 const WEBHOOK_CLIENT_COMMON_NAME = 'apiserver-webhook-client';
 
-/** Creates three authorities (cluster, etcd, webhook clients), so that the callers of each are separate, and the certificates of all programs. */
+/** Creates three authorities (cluster, etcd, webhook clients), so that the callers of each are separate, and the certificates of all processes. */
 export async function createCredentials(layout: Layout, serviceIp: string): Promise<void> {
   mkdirSync(layout.pkiDir, { recursive: true, mode: 0o700 });
   const [cluster, etcd, webhook] = await Promise.all([
@@ -84,7 +84,7 @@ export function writeKubeconfig(layout: Layout, apiServerUrl: string, userNames:
   writeFileAtomically(layout.kubeconfig, kubeconfig(layout, apiServerUrl, identities));
 }
 
-/** A kubeconfig for each program that is a client of the API server: `config/<name>.kubeconfig`. */
+/** A kubeconfig for each process that is a client of the API server: `config/<name>.kubeconfig`. */
 export function writeProgramKubeconfigs(layout: Layout, apiServerUrl: string): void {
   for (const { name } of PROGRAMS) {
     const identity = { name, pair: layout.pair(name) };

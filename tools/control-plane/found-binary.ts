@@ -18,7 +18,7 @@ const QUESTIONS: { readonly [Name in BinaryName]?: readonly string[] } = {
 /** Each is checked once, unless the check failed. */
 const runnable = new Map<string, Promise<unknown>>();
 
-/** @throws Error with a solution unless the program can print its version here. */
+/** @throws Error with a solution unless the binary can print its version here. */
 export async function requireRunnable(name: BinaryName, file: string): Promise<void> {
   const answer = runnable.get(file) ?? run(file, QUESTIONS[name] ?? ['--version'], { timeout: ANSWER_TIMEOUT_MS });
   runnable.set(file, answer);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** Absolute paths of everything below the folder of a cluster. */
+/** Absolute paths of everything below the directory of a cluster. */
 export interface Layout {
   readonly dir: string;
   readonly stateFile: string;
@@ -11,7 +11,7 @@ export interface Layout {
   readonly etcdDataDir: string;
   readonly auditLog: string;
   readonly kubectlCacheDir: string;
-  /** Certificate and key of a name below the PKI folder, `<name>.crt` and `<name>.key`. */
+  /** Certificate and key of a name below the PKI directory, `<name>.crt` and `<name>.key`. */
   readonly pair: (name: string) => PairFiles;
   /** Signs and checks ServiceAccount tokens. */
   readonly serviceAccount: { readonly privateKeyFile: string; readonly publicKeyFile: string };
@@ -49,7 +49,7 @@ export function layoutOf(dir: string): Layout {
   };
 }
 
-/** Programs of a cluster in the order of their start; they are stopped in the opposite order. */
+/** Processes of a cluster in the order of their start; they are stopped in the opposite order. */
 export const COMPONENT_NAMES = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok'] as const;
 
 export type ComponentName = (typeof COMPONENT_NAMES)[number];

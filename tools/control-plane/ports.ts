@@ -17,7 +17,7 @@ const ATTEMPTS_MAX = 200;
 const kept = new Set<Socket>();
 
 /**
- * Different free ports of 127.0.0.1. No other process gets them from this function while this one runs. Other programs may still take one before it
+ * Different free ports of 127.0.0.1. No other process gets them from this function while this one runs. Other processes may still take one before it
  * is used, so a caller tries again with another port if its server cannot start.
  */
 export async function freePorts(count: number): Promise<number[]> {

@@ -3,7 +3,7 @@ import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { guard, release } from './guardian.ts';
 
-/** A process that can be recognised later. A pid alone is not enough, because another program may get it. */
+/** A process that can be recognised later. A pid alone is not enough, because another process may get it. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Boot time and start time of the process as one text, which is equal only for the same process. */
@@ -24,7 +24,7 @@ export interface SpawnOptions {
 const POLL_INTERVAL_MS = 5;
 
 /**
- * Starts a program in the background, in its own process group, so that a Ctrl-C in the terminal only reaches the caller. It never keeps the event
+ * Starts a process in the background, in its own process group, so that a Ctrl-C in the terminal only reaches the caller. It never keeps the event
  * loop of the caller running.
  * @throws the error of the operating system if it cannot be started.
  */
@@ -118,7 +118,7 @@ function startTime(pid: number): string | undefined {
   if (process.platform !== 'linux') return startTimeFromPs(pid);
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    // The second field is the name of the program in parentheses and may contain anything, so count from its end (proc(5)).
+    // The second field is the name of the process in parentheses and may contain anything, so count from its end (proc(5)).
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const state = fields[0];
     // A killed process is a zombie as soon as its first thread has ended, but it keeps its ports until the last one has.

@@ -6,7 +6,7 @@ import { isAlive, type ProcessIdentity } from './process.ts';
 const POLL_INTERVAL_MS = 25;
 const TAIL_BYTES_MAX = 4_000;
 
-/** A program of the control plane ended, or did not answer in time. The message ends with the last part of its log. */
+/** A process of the control plane ended, or did not answer in time. The message ends with the last part of its log. */
 export class ComponentStartError extends Error {
   override readonly name = 'ComponentStartError';
   readonly component: ComponentName;

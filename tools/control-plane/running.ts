@@ -48,13 +48,13 @@ export interface Cluster {
   /** Creates a certificate and a context for one more user. @throws Error if the name exists. */
   readonly addUser: (user: UserState & { readonly role?: string }) => Promise<void>;
   readonly grantRole: (grant: RoleGrant) => Promise<void>;
-  /** Starts a program that is not running, with the arguments of its first start, and waits until it answers. */
+  /** Starts a process that is not running, with the arguments of its first start, and waits until it answers. */
   readonly start: (name: ComponentName) => Promise<void>;
-  /** Starts all programs that are not running, in their order. */
+  /** Starts all processes that are not running, in their order. */
   readonly startAll: () => Promise<void>;
   /** Sends a signal, SIGKILL by default. Returns when the process has ended, except after SIGSTOP and SIGCONT. */
   readonly kill: (name: ComponentName, signal?: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT') => Promise<void>;
-  /** Ends every program. The data stays, and `start` would continue with it. Never affects another process with the same pid. */
+  /** Ends every process. The data stays, and `start` would continue with it. Never affects another process with the same pid. */
   readonly stop: () => Promise<void>;
 }
 
@@ -63,18 +63,18 @@ export interface RunningOptions {
 }
 
 const READY_TIMEOUT_MS_DEFAULT = 90_000;
-/** This uses more memory, and a quarter less processor time for the start of an API server and for a call of kubectl. */
+/** This uses more memory, and a quarter less CPU time for the start of an API server and for a call of kubectl. */
 export const GO_ENVIRONMENT = { GOGC: '400' };
 /** The API server waits for its open watches, whose last events nobody needs. etcd and the controllers end immediately. */
 const STOP_GRACE_MS = 2_000;
 
-/** Writes the kubeconfigs for people and programs. */
+/** Writes the kubeconfigs for people and processes. */
 export function writeAccessFiles(layout: Layout, state: ClusterState): void {
   writeKubeconfig(layout, state.apiServerUrl, [ADMIN, ...state.users.map(({ name }) => name)]);
   writeProgramKubeconfigs(layout, state.apiServerUrl);
 }
 
-/** The cluster with its state file in the folder. Starts nothing. */
+/** The cluster with its state file in the directory. Starts nothing. */
 export function openCluster(layout: Layout, options: RunningOptions): Cluster {
   const { apiServerUrl, etcdEndpoint, externalEtcd, kubectl, webhookClientCaFile } = readState(layout);
   const readyTimeoutMs = options.readyTimeoutMs ?? READY_TIMEOUT_MS_DEFAULT;

@@ -4,7 +4,7 @@ import type { ComponentName, Layout } from './layout.ts';
 import { withLock } from './lock.ts';
 import type { ProcessIdentity } from './process.ts';
 
-/** One program of the control plane: how to start it, and its process if it was started. */
+/** One process of the control plane: how to start it, and its process if it was started. */
 export interface ComponentState {
   readonly name: ComponentName;
   readonly command: string;
@@ -45,7 +45,7 @@ export function hasState(layout: Layout): boolean {
   return existsSync(layout.stateFile);
 }
 
-/** @throws Error if there is no cluster in the folder. */
+/** @throws Error if there is no cluster in the directory. */
 export function readState(layout: Layout): ClusterState {
   if (!hasState(layout)) throw new Error(`no cluster in ${layout.dir}: ${layout.stateFile} does not exist`);
   return JSON.parse(readFileSync(layout.stateFile, 'utf8')) as ClusterState;

@@ -1,4 +1,4 @@
-/** The parts of a playground whose chain runs on CometBFT. It is founded on the embedded engine like every chain, and moves by a real vote. */
+/** The parts of a playground whose chain runs on CometBFT. It is created on the embedded engine like every chain, and moves by a real vote. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineJson } from '../../cmd/kubectl-chain/engine/engine-state.ts';
 import type { NodeStatus } from '../../src/ports/api-backend.ts';

@@ -7,7 +7,7 @@ import { CLUSTER_NAME } from './paths.ts';
 import { storeOf, type PlaygroundState } from './state.ts';
 import { storeAddress } from './store.ts';
 
-/** Writes `env.json`, the interface for programs that use a playground but did not start it. Fields are only added. */
+/** Writes `env.json`, the interface for processes that use a playground but did not start it. Fields are only added. */
 export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: PlaygroundState): void {
   const env = {
     version: 1,

@@ -24,7 +24,7 @@ export interface Founder {
   readonly ports: { readonly peer: number; readonly api: number };
 }
 
-/** The keys of a member and of the node of an organisation, below its own folder, without a passphrase. */
+/** The keys of a member and of the node of an organisation, below its own directory, without a passphrase. */
 export async function makeKeys(layout: PlaygroundLayout, { org, person, ports }: Founder): Promise<void> {
   const files = layout.org(org);
   writeMemberKey(files.memberKey(person), { name: person, org, roles: MEMBER_ROLES }, null);

@@ -12,7 +12,7 @@ const REPLICAS = 2;
 const AVAILABLE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 100;
 
-/** The user that acts for the kubelets. The hooks and the nodes must exclude the same one. */
+/** The user that acts for the kubelets. The webhooks and the nodes must exclude the same one. */
 export function nodeAgents(controlPlane: ControlPlane): readonly string[] {
   return controlPlane === 'full' ? ['kwok'] : [];
 }
@@ -27,7 +27,7 @@ interface Deployment {
 }
 
 /**
- * Returns when the pods of a Deployment that passed the hooks are available, so that every controller has done its work with the gate. Then it
+ * Returns when the pods of a Deployment that passed the webhooks are available, so that every controller has done its work with the gate. Then it
  * deletes the Deployment.
  * @throws Error with the last answer of the API server.
  */

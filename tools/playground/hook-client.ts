@@ -6,7 +6,7 @@ export interface HookTls {
   readonly key: string;
 }
 
-/** The answer of a hook to one review, or why there was none. */
+/** The answer of a webhook to one review, or why there was none. */
 export interface HookAnswer {
   readonly org: string;
   readonly isAllowed: boolean;
@@ -35,7 +35,7 @@ interface ReviewResponse {
   };
 }
 
-/** Timeouts of an API server for the gate and for the record hook. */
+/** Timeouts of an API server for the gate and for the record webhook. */
 export const HOOK_TIMEOUT_MS = 10_000;
 const RECORD_TIMEOUT_MS = 2_000;
 /** An API server would not wait this long; here it shows how late an answer is. */
@@ -53,12 +53,12 @@ export class HookClient {
     this.#agent = new Agent({ keepAlive: true, ...tls });
   }
 
-  /** The hook gets `timeoutMs` in the request, and answers 1.5 s earlier. */
+  /** The webhook gets `timeoutMs` in the request, and answers 1.5 s earlier. */
   ask(review: string, timeoutMs = HOOK_TIMEOUT_MS): Promise<HookAnswer> {
     return this.#answerOf(review, `/admit?timeout=${timeoutMs / 1_000}s`, timeoutMs);
   }
 
-  /** Asks the record hook. */
+  /** Asks the record webhook. */
   record(review: string): Promise<HookAnswer> {
     return this.#answerOf(review, `/record?timeout=${RECORD_TIMEOUT_MS / 1_000}s`, RECORD_PATIENCE_MS);
   }

@@ -31,7 +31,7 @@ export function writeHookFiles(
   writeFileSync(layout.webhookCaFile, `${nodes.map((node) => caOf(layout, node)).join('\n')}\n`);
 }
 
-/** The failover calls those of `nodes` that belong to the hook. */
+/** The failover calls those of `nodes` that belong to the webhook. */
 export function writeHookConfig(
   layout: PlaygroundLayout,
   hook: HookState,
@@ -56,7 +56,7 @@ function caOf(layout: PlaygroundLayout, { org }: NodeState): string {
   return readFileSync(`${layout.org(org).nodeDir}/tls/webhook-ca.crt`, 'utf8').trimEnd();
 }
 
-/** Arguments of `kubectl` (which accepts no flag before the name of a plugin) that install the hooks in the API server. */
+/** Arguments of `kubectl` (which accepts no flag before the name of a plugin) that install the webhooks in the API server. */
 export function installArguments(layout: PlaygroundLayout, { hooks, controlPlane }: PlaygroundState): string[] {
   const urls = hooks.flatMap((hook) => ['--hook', `${hook.name}=${hookUrl(hook)}`]);
   // kwok acts for every kubelet under a name that no production cluster excludes from the gate.
@@ -64,7 +64,7 @@ export function installArguments(layout: PlaygroundLayout, { hooks, controlPlane
   return ['chain', 'install', ...urls, ...agents, '--webhook-ca', layout.webhookCaFile, '--mirrors', '--yes'];
 }
 
-/** Installs the hooks in the API server. @throws Error if it refuses them. */
+/** Installs the webhooks in the API server. @throws Error if it refuses them. */
 export async function installHooks(
   layout: PlaygroundLayout,
   cluster: Cluster,
@@ -76,7 +76,7 @@ export async function installHooks(
 }
 
 /**
- * Returns when a dry run has passed every hook. The API server needs a moment to receive a new configuration, and until then it would admit
+ * Returns when a dry run has passed every webhook. The API server needs a moment to receive a new configuration, and until then it would admit
  * everything. The counters of the nodes show that they were called.
  * @throws Error with the last answer after half a minute.
  */

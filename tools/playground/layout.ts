@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 
-/** Absolute paths of everything below the folder of a playground. `dir` is absolute. */
+/** Absolute paths of everything below the directory of a playground. `dir` is absolute. */
 export function playgroundLayout(dir: string) {
   const orgDir = (org: string) => join(dir, 'orgs', org);
   return {
     dir,
-    /** For other programs: the documented interface. */
+    /** For other processes: the documented interface. */
     envFile: join(dir, 'env.json'),
     /** For the playground itself: the processes it started, and how. */
     stateFile: join(dir, 'playground.json'),
@@ -19,7 +19,7 @@ export function playgroundLayout(dir: string) {
     planFile: join(dir, 'genesis-plan.yaml'),
     binDir: join(dir, 'bin'),
     plugin: join(dir, 'bin', 'kubectl-chain'),
-    /** Link to the compiled programs. */
+    /** Link to the compiled binaries. */
     programsDir: join(dir, 'programs'),
     chainNode: join(dir, 'programs', 'chain-node', 'chain-node.mjs'),
     kubectlChain: join(dir, 'programs', 'kubectl-chain', 'kubectl-chain.mjs'),

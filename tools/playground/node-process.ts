@@ -14,7 +14,7 @@ export function nodeArguments(layout: PlaygroundLayout, org: string): string[] {
   return [layout.chainNode, 'start', '--config', layout.org(org).config];
 }
 
-/** node.yaml: everything of this node is below the folder of its organisation. */
+/** node.yaml: everything of this node is below the directory of its organisation. */
 export function writeNodeConfig(
   layout: PlaygroundLayout,
   node: NodeState,

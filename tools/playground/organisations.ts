@@ -21,7 +21,7 @@ export interface Organisation {
   readonly person: string;
 }
 
-/** A hook and the organisations whose nodes serve it. */
+/** A webhook and the organisations whose nodes serve it. */
 export interface HookGroup {
   readonly name: string;
   readonly orgs: readonly string[];
@@ -51,7 +51,7 @@ export function profileDefault(count: number): Profile {
 }
 
 /**
- * The hooks: one group of all for `single`; f + 1 disjoint groups of about the same size for `witnessed`, at least two and at most eight.
+ * The webhooks: one group of all for `single`; f + 1 disjoint groups of about the same size for `witnessed`, at least two and at most eight.
  * @throws Error if there are too few organisations.
  */
 export function hookGroups(orgs: readonly Organisation[], profile: Profile): readonly HookGroup[] {

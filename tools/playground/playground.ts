@@ -55,7 +55,7 @@ import {
 import { setUpStore, storeAddress, storePlan, storeSection, waitForStore } from './store.ts';
 
 export interface PlaygroundOptions {
-  /** The folder for everything. It is created if it does not exist. */
+  /** The directory for everything. It is created if it does not exist. */
   readonly dir: string;
   /** Their number, or who they are, sorted by name. Default: 4. */
   readonly orgs?: number | readonly Organisation[];
@@ -82,7 +82,7 @@ export interface PlaygroundOptions {
   readonly detached?: boolean;
   /** Lines about long steps. Default: none. */
   readonly onProgress?: (line: string) => void;
-  /** How often the observers test the hooks, and how long a hook may be silent. Default: as in production. */
+  /** How often the observers test the webhooks, and how long a webhook may be silent. Default: as in production. */
   readonly canary?: { readonly everyMs?: number; readonly silentAfterMs?: number };
   /** True: no node hangs, and a failover may need seconds to notice one that is back, so it looks at them rarely. Default: false. */
   readonly steady?: boolean;
@@ -98,7 +98,7 @@ export interface PlaygroundOptions {
   readonly receipts?: boolean;
   /** Those of the genesis. Default: none. */
   readonly policies?: readonly { readonly name: string; readonly spec: unknown }[];
-  /** The founding runs the real commands with this. Default: this process does the same work itself, in a tenth of the time. */
+  /** The bootstrap runs the real commands with this. Default: this process does the same work itself, in a tenth of the time. */
   readonly run?: Runner;
   /** Ends the start: everything that was started is stopped, and the promise rejects with the reason of the signal. */
   readonly signal?: AbortSignal;
@@ -107,7 +107,7 @@ export interface PlaygroundOptions {
 export interface StartOptions {
   /** False: returns as soon as the process exists. Default: true. */
   readonly isReady?: boolean;
-  /** Arguments for Node.js that take the place of the program `chain-node`, for this start only. */
+  /** Arguments for Node.js that take the place of the binary `chain-node`, for this start only. */
   readonly program?: readonly string[];
 }
 
@@ -140,9 +140,9 @@ export interface Playground {
   readonly startNode: (index: number, options?: StartOptions) => Promise<void>;
   readonly waitUntilReady: (index: number, timeoutMs?: number) => Promise<void>;
   readonly installHooks: () => Promise<void>;
-  /** Returns when a dry run passes every hook. After nodes were stopped, the failovers need a moment to notice that they are back. */
+  /** Returns when a dry run passes every webhook. After nodes were stopped, the failovers need a moment to notice that they are back. */
   readonly waitUntilHooked: () => Promise<void>;
-  /** Restarts the failover of a hook with only these nodes of its group. Returns when one of them answers through it. */
+  /** Restarts the failover of a webhook with only these nodes of its group. Returns when one of them answers through it. */
   readonly onlyAsk: (hookIndex: number, nodeIndexes: readonly number[]) => Promise<void>;
   /** Ends everything; the data stays. May be called more than once. */
   readonly stop: () => Promise<void>;
@@ -152,7 +152,7 @@ export interface Playground {
 export interface EarlyPlayground {
   /** The chain runs; the API server may still have to be built. */
   readonly chain: Playground;
-  /** The API server also runs, without hooks: the caller installs them with `installArguments`. Rejects if it cannot be built or started. */
+  /** The API server also runs, without webhooks: the caller installs them with `installArguments`. Rejects if it cannot be built or started. */
   readonly whole: Promise<Playground>;
 }
 
@@ -161,17 +161,17 @@ const STOP_GRACE_MS = 20_000;
 const ATTEMPTS_MAX = 3;
 
 /**
- * Starts everything and returns when a change passes the hooks. If the folder has a stopped playground, that one continues with its data.
+ * Starts everything and returns when a change passes the webhooks. If the directory has a stopped playground, that one continues with its data.
  * @throws Error if anything does not start; then nothing keeps running.
  */
 export function startPlayground(options: PlaygroundOptions): Promise<Playground> {
   const layout = playgroundLayout(resolve(options.dir));
-  // Two that start in the same folder would delete files of each other.
+  // Two that start in the same directory would delete files of each other.
   return withLock(layout.startLockFile, () => start(layout, options));
 }
 
 /**
- * The same for a separate folder and until this process ends. It returns as soon as the nodes run, minutes before the API server if that must be
+ * The same for a separate directory and until this process ends. It returns as soon as the nodes run, minutes before the API server if that must be
  * built.
  * @throws Error if a node does not start; then nothing keeps running.
  */
@@ -210,14 +210,14 @@ async function start(layout: PlaygroundLayout, options: PlaygroundOptions): Prom
   }
 }
 
-/** Opens a playground that another process started. @throws Error if the folder has none. */
+/** Opens a playground that another process started. @throws Error if the directory has none. */
 export async function attachPlayground(dir: string): Promise<Playground> {
   const layout = playgroundLayout(resolve(dir));
   readState(layout);
   return handle(layout, await attachCluster(layout.clusterDir));
 }
 
-/** Stops everything of a playground that was started in the folder, also an incomplete one. It is no error if there is nothing. */
+/** Stops everything of a playground that was started in the directory, also an incomplete one. It is no error if there is nothing. */
 export async function stopPlayground(dir: string): Promise<void> {
   const layout = playgroundLayout(resolve(dir));
   await stopEverything(layout, await attachCluster(layout.clusterDir).catch(() => undefined));
@@ -513,7 +513,7 @@ async function markReady({ layout, cluster }: Playground): Promise<void> {
   writeEnv(layout, cluster, await updateState(layout, (state) => ({ ...state, ready: true })));
 }
 
-/** Only files of a playground, so that other files in the folder are kept. */
+/** Only files of a playground, so that other files in the directory are kept. */
 function clear(layout: PlaygroundLayout): void {
   const { envFile, stateFile, clusterDir, staticDir, orgsDir, hooksDir, chainHome, binDir } = layout;
   for (const path of [envFile, stateFile, clusterDir, staticDir, orgsDir, hooksDir, chainHome, binDir]) {
@@ -540,7 +540,7 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
     KUBECTL_CHAIN_HOME: layout.chainHome,
     KUBECTL_CHAIN_PASSPHRASE_FILE: layout.passphraseFile,
   };
-  // kubectl and its plugin have settings in the home folder of the user.
+  // kubectl and its plugin have settings in the home directory of the user.
   const pluginEnv = { ...env, HOME: layout.dir };
   const withEnv = (options: CommandOptions): CommandOptions => ({ ...options, env: { ...env, ...options.env } });
   const nodeAt = (index: number): NodeState => {

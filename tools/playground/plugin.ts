@@ -7,14 +7,14 @@ import { shippedPrograms } from './programs.ts';
 import { mustRunPlugin } from './run-plugin.ts';
 import type { PlaygroundState } from './state.ts';
 
-/** The programs in their released form. */
+/** The binaries in their released form. */
 export async function linkPrograms(layout: PlaygroundLayout): Promise<void> {
   const programs = await shippedPrograms();
   rmSync(layout.programsDir, { force: true });
   symlinkSync(programs, layout.programsDir);
 }
 
-/** A folder for the PATH: kubectl itself, and the plugin under the name that kubectl looks for. */
+/** A directory for the PATH: kubectl itself, and the plugin under the name that kubectl looks for. */
 export function writeLaunchers(layout: PlaygroundLayout, cluster: Pick<Cluster, 'kubectl'>): void {
   mkdirSync(layout.binDir, { recursive: true });
   const compiled = join(layout.programsDir, 'compiled');

@@ -14,7 +14,7 @@ const UNUSED_MS_MAX = 7 * 24 * 3_600_000;
 let made: Promise<string> | undefined;
 
 /**
- * Folder with both programs in their released form, compiled once for these sources. Loading hundreds of source files takes most of
+ * Directory with both binaries in their released form, compiled once for these sources. Loading hundreds of source files takes most of
  * the start of a node.
  */
 export function shippedPrograms(): Promise<string> {

@@ -23,7 +23,7 @@ export const TIMEOUT_MS_DEFAULT = 60_000;
 /** Output of two pipes within this time belongs together. */
 const TOGETHER_MS = 25;
 
-/** Runs a program to its end. Any exit code is a result. @throws Error only if it cannot be started. */
+/** Runs a binary to its end. Any exit code is a result. @throws Error only if it cannot be started. */
 export function runCommand(
   command: string,
   args: readonly string[],
@@ -62,7 +62,7 @@ export function runCommand(
   });
 }
 
-/** Runs a program that must succeed. @throws Error if it does not. */
+/** Runs a binary that must succeed. @throws Error if it does not. */
 export type Runner = (command: string, args: readonly string[]) => Promise<CommandResult>;
 
 /** @throws Error with the end of its output unless it exits with 0. */

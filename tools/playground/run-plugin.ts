@@ -7,7 +7,7 @@ import { succeeded, TIMEOUT_MS_DEFAULT, type CommandOptions, type CommandResult 
 export type PluginOptions = Omit<CommandOptions, 'cwd'> & Required<Pick<CommandOptions, 'env'>>;
 
 /**
- * One run of the plugin in this process, with the result that its program gives without a terminal. To start the program takes most of the time of a
+ * One run of the plugin in this process, with the result that its binary gives without a terminal. To start the binary takes most of the time of a
  * command. After the time limit `code` is null, but the command goes on.
  */
 export async function runPlugin(

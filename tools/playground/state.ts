@@ -52,7 +52,7 @@ export function hasState(layout: PlaygroundLayout): boolean {
   return existsSync(layout.stateFile);
 }
 
-/** @throws Error if there is no playground in the folder. */
+/** @throws Error if there is no playground in the directory. */
 export function readState(layout: PlaygroundLayout): PlaygroundState {
   if (!hasState(layout)) throw new Error(`no playground in ${layout.dir}; to create one: up --dir ${layout.dir}`);
   return JSON.parse(readFileSync(layout.stateFile, 'utf8')) as PlaygroundState;

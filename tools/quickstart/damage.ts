@@ -4,8 +4,8 @@ import { openStoreForReading } from '../../src/db/index.ts';
 import { numberKey } from '../../src/db/lmdb/key.ts';
 
 /**
- * Copies the data folder of a stopped node and changes one byte of one record in the copy, where the record is stored.
- * @throws Error if the folder does not contain the record in its stored form.
+ * Copies the data directory of a stopped node and changes one byte of one record in the copy, where the record is stored.
+ * @throws Error if the directory does not contain the record in its stored form.
  */
 export async function copyWithChangedByte(dataDir: string, copyDir: string, record: number): Promise<void> {
   cpSync(dataDir, copyDir, { recursive: true });

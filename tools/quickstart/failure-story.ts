@@ -12,7 +12,7 @@ const [ALPHA, GAMMA, DELTA] = [0, 2, 3] as const;
 const REFUSED_WITHIN_MS = 10_000;
 const GO_ON_WITHIN_MS = 10_000;
 
-/** Step 8. The node of alpha serves hook a, that of gamma hook b, as long as they run. */
+/** Step 8. The node of alpha serves webhook a, that of gamma webhook b, as long as they run. */
 export async function killStep(stage: Stage, playground: Playground): Promise<void> {
   const before = await admitted(stage, 'dev');
   await playground.kill(ALPHA);

@@ -28,7 +28,7 @@ function progress(line: string): void {
 }
 
 let stopping: Promise<void> | undefined;
-/** Ends everything. Keeps the folder if somebody may want to read its logs. */
+/** Ends everything. Keeps the directory if somebody may want to read its logs. */
 function stop(keepFolder: boolean): Promise<void> {
   stopping ??= stopPlayground(dir).then(() => {
     if (!keepFolder) rmSync(dir, { recursive: true, force: true });
@@ -62,7 +62,7 @@ async function play(stage: Stage): Promise<void> {
     () => {},
   );
   await stage.step('The organisations vote for a policy', () => policyStep(stage));
-  // If there is already an API server, it calls the hooks itself.
+  // If there is already an API server, it calls the webhooks itself.
   if (stage.figures['readyToStartMs'] === undefined)
     await stage.step('A change is refused, and admitted after votes', () => reviewStep(stage, early.chain));
   const playground = await untilClusterRuns(early);

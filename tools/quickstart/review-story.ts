@@ -11,7 +11,7 @@ import { approve, proposalIn } from './voting-story.ts';
 /** The request that kube-apiserver sent when alice applied a Deployment. */
 const REVIEW_FILE = join(import.meta.dirname, 'review.json');
 
-/** Step 3, which needs no API server: the hooks receive a recorded request. */
+/** Step 3, which needs no API server: the webhooks receive a recorded request. */
 export async function reviewStep(stage: Stage, { layout, state }: Playground): Promise<void> {
   const { certFile, keyFile } = layoutOf(layout.clusterDir).pair(WEBHOOK_CLIENT);
   const read = (file: string): string => readFileSync(file, 'utf8');

@@ -27,7 +27,7 @@ interface ShownCommand extends Expectation {
 export interface Shell {
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
-  /** The program and first arguments for the first word of a command. */
+  /** The binary and first arguments for the first word of a command. */
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -44,7 +44,7 @@ export class Stage {
     this.#write = write;
   }
 
-  /** The working folder of the following commands. */
+  /** The working directory of the following commands. */
   use(shell: Shell): void {
     this.#shell = shell;
   }

@@ -10,7 +10,7 @@ import { LICENSE_FILE, type Contents } from './sources.ts';
 /** Debian keeps Go's licence apart from its sources. */
 const DEBIAN_DOCS = '/usr/share/doc';
 
-/** `architecture` is the name that Go and OCI use. @throws Error naming Go if it is missing or too old, or a program that is not current. */
+/** `architecture` is the name that Go and OCI use. @throws Error naming Go if it is missing or too old, or a binary that is not current. */
 export async function cometbftFiles(architecture: string): Promise<Contents> {
   const name = architecture === 'arm64' ? 'cometbft-arm64' : 'cometbft-amd64';
   const { [name]: program } = await ensureBinaries([name]);
@@ -38,8 +38,8 @@ export async function cometbftFiles(architecture: string): Promise<Contents> {
 }
 
 /**
- * Programs are cached by CometBFT's version alone, so one may lack a fix in Go or in a dependency. `recorded` are the lines of `go version -m`;
- * `wanted` has the version of Go, and each module as `path version`. @throws Error naming what the program lacks.
+ * Binaries are cached by CometBFT's version alone, so one may lack a fix in Go or in a dependency. `recorded` are the lines of `go version -m`;
+ * `wanted` has the version of Go, and each module as `path version`. @throws Error naming what the binary lacks.
  */
 export function checkBuiltFrom(program: string, recorded: readonly string[], wanted: readonly string[]): void {
   const [first = '', ...lines] = recorded;
@@ -50,7 +50,7 @@ export function checkBuiltFrom(program: string, recorded: readonly string[], wan
     throw new Error(`${program} was not built with ${missing.join(', ')}: delete it, so that it is built again`);
 }
 
-/** Of Go, and of each module whose code is in the program. */
+/** Of Go, and of each module whose code is in the binary. */
 function licenses(goRoot: string, modules: readonly string[]): string {
   return [
     `== Go\n\n${goLicense(goRoot)}`,

@@ -1,6 +1,6 @@
 /**
  * The container image, built without a container engine and without a base image: Node.js, its libraries, and the
- * compiled programs. There is no shell: the kernel starts a program through its first line.
+ * compiled binaries. There is no shell: the kernel starts a binary through its first line.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -31,12 +31,12 @@ const MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
 const INDEX = 'application/vnd.oci.image.index.v1+json';
 
 export interface ImageSource {
-  /** Folder of `buildPrograms`. */
+  /** Directory of `buildPrograms`. */
   readonly programs: string;
   readonly version: string;
   /** The name that Node.js uses. */
   readonly arch: string;
-  /** Folder for downloaded files, which the image for another architecture needs. */
+  /** Directory for downloaded files, which the image for another architecture needs. */
   readonly aside?: string;
 }
 

@@ -44,7 +44,7 @@ export function libraryLicenses(): Entry[] {
   return [...files].map((file) => ({ path: file.slice(1), content: readFileSync(file) }));
 }
 
-/** The libraries on this machine that the programs need. */
+/** The libraries on this machine that the binaries need. */
 export function installedLibraries(programs: readonly string[]): Contents {
   const files = programs.flatMap(
     (program) => execFileSync('ldd', [program], { encoding: 'utf8' }).match(/(?<=\s)\/\S+/g) ?? [],

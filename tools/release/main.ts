@@ -1,4 +1,4 @@
-/** `npm run release` writes the files of a release into one folder, with an SBOM and checksums. The same sources give the same bytes. */
+/** `npm run release` writes the files of a release into one directory, with an SBOM and checksums. The same sources give the same bytes. */
 import { hash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,9 +16,9 @@ import type { Artifact } from './sources.ts';
 const PREFIX = `kubectl-chain-${version}`;
 
 interface Build extends Options {
-  /** Folder of `buildPrograms`. */
+  /** Directory of `buildPrograms`. */
   readonly programs: string;
-  /** Folder for temporary files. */
+  /** Directory for temporary files. */
   readonly aside: string;
   readonly wants: (part: Part) => boolean;
   /** Adds a file to the release, and returns its checksum. */
@@ -95,7 +95,7 @@ function writeTag(images: readonly Image[], write: Build['write']): void {
 try {
   const options = readOptions();
   const aside = mkdtempSync(join(tmpdir(), 'kubectl-chain-release-'));
-  // The folder has either the complete new release, or still the previous one.
+  // The directory has either the complete new release, or still the previous one.
   const unfinished = `${options.out}.${process.pid}`;
   try {
     mkdirSync(unfinished, { recursive: true });

@@ -24,7 +24,7 @@ const NODE_PACKAGES = PLATFORMS.map(([, name]) => name);
 /** Taken from the checkout's package.json. The optional dependencies are Node.js, each in an exact version. */
 const FIELDS = ['name', 'version', 'description', 'license', 'type', 'bin', 'engines', 'optionalDependencies'];
 
-/** `programs` is the folder of `buildPrograms`, and `aside` one for downloads. */
+/** `programs` is the directory of `buildPrograms`, and `aside` one for downloads. */
 export async function npmPackage(programs: string, aside: string): Promise<Artifact> {
   const source = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Record<string, unknown>;
   const manifest = Object.fromEntries(FIELDS.map((field) => [field, source[field]]));

@@ -31,7 +31,7 @@ export const PLATFORMS: readonly (readonly [Platform, nodePackage: string])[] = 
 ];
 
 /**
- * `programs` is the folder of `buildPrograms`, and `aside` one for downloads. Without `nodePackage`, the plugin uses the Node.js of the machine.
+ * `programs` is the directory of `buildPrograms`, and `aside` one for downloads. Without `nodePackage`, the plugin uses the Node.js of the machine.
  */
 export async function pluginArchive(programs: string, aside: string, nodePackage?: string): Promise<Artifact> {
   const bundled = bundledPackages(programs, ['kubectl-chain']);

@@ -1,4 +1,4 @@
-/** The parts of a release other than the compiled programs: files of the checkout, and of the packages that it pins. */
+/** The parts of a release other than the compiled binaries: files of the checkout, and of the packages that it pins. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ function pinOf(name: string) {
   return pin;
 }
 
-/** `path` is the package's folder below node_modules. */
+/** `path` is the package's directory below node_modules. */
 export function npmComponent(path: string): Component {
   const { version, integrity, license } = pinOf(path);
   const sha512 = Buffer.from(integrity.slice('sha512-'.length), 'base64').toString('hex');
@@ -48,12 +48,12 @@ export function nodeComponent(name: string): Component {
   return { ...npmComponent(name), type: 'application', cpe };
 }
 
-/** The packages whose code is in the named programs. `folder` is that of `buildPrograms`. */
+/** The packages whose code is in the named binaries. `folder` is that of `buildPrograms`. */
 export function bundledPackages(folder: string, programs: readonly string[]): string[] {
   return programs.flatMap((name) => JSON.parse(readFileSync(join(folder, name, 'packages.json'), 'utf8')) as string[]);
 }
 
-/** The files of a folder, with their paths below `path`. */
+/** The files of a directory, with their paths below `path`. */
 export function filesOf(folder: string, path: string): { path: string; content: Buffer }[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((file) => file.isFile())
@@ -62,7 +62,7 @@ export function filesOf(folder: string, path: string): { path: string; content: 
 }
 
 /**
- * Folder of a package that package-lock.json pins. npm installed the packages for this machine; those for others are
+ * Directory of a package that package-lock.json pins. npm installed the packages for this machine; those for others are
  * fetched into `aside`.
  */
 export function lockedPackage(name: string, aside: string): string {

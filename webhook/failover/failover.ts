@@ -5,7 +5,7 @@ import { probeReadiness, type Probe } from './probe.ts';
 import { Liveness } from './liveness.ts';
 
 /**
- * The single address of a hook's group outside a cluster: plain TCP before the group's nodes. TLS ends in the nodes, so nothing here can answer for
+ * The single address of a webhook's group outside a cluster: plain TCP before the group's nodes. TLS ends in the nodes, so nothing here can answer for
  * them. The first ready node in order gets every connection as long as it is ready. A stopped process still accepts and keeps TCP connections. So
  * connections of a silent node are closed: idle ones immediately, and others as soon as their request cannot be answered in time any more.
  */

@@ -1,7 +1,7 @@
 import { listening } from '../../src/config/listen.ts';
 import { startFailover, type FailoverOptions } from './failover.ts';
 
-/** After SIGTERM, requests in progress get this long. Nearly all take milliseconds, and the hook has no address until the next process listens. */
+/** After SIGTERM, requests in progress get this long. Nearly all take milliseconds, and the webhook has no address until the next process listens. */
 const stopGraceMs = 3_000;
 
 const log = (fields: object, message: string): void =>

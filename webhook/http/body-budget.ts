@@ -7,7 +7,7 @@ interface Caller {
   readonly destroyed: boolean;
 }
 
-/** Limits the memory of all request bodies. Large bodies leave a quarter to small ones, so that a few very large reviews cannot block the others. */
+/** Limits the memory of all request bodies. Large bodies leave a quarter to small ones, so that a few very large AdmissionReviews cannot block the others. */
 export class BodyBudget {
   readonly #bytesMax: number;
   readonly #smallBytesMax: number;

@@ -34,8 +34,8 @@ interface Caller {
 const callers = new WeakMap<TLSSocket, Caller>();
 
 /**
- * Undefined without a certificate. With TLS 1.3 the certificate is the same for the whole connection, which carries thousands of reviews. Reading it
- * twice for each review took 0.13 ms.
+ * Undefined without a certificate. With TLS 1.3 the certificate is the same for the whole connection, which carries thousands of requests. Reading it
+ * twice for each request took 0.13 ms.
  */
 function callerOf(socket: TLSSocket): Caller | undefined {
   const known = callers.get(socket);

@@ -1,6 +1,6 @@
 /** Time for the API server to process the answer, and for the network. */
 const RESERVE_MS = 1_500;
-/** The same for the record hook and the open entries, whose timeouts are short. */
+/** The same for the record webhook and the open entries, whose timeouts are short. */
 export const SHORT_RESERVE_MS = 500;
 /** If the timeout of the caller is very short, the webhook uses half of it. */
 const SHARE_MIN = 0.5;
@@ -9,7 +9,7 @@ const UNITS_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s:
 const DURATION = /^(?:\d+(?:\.\d+)?(?:h|ms|m|s))+$/;
 
 /**
- * Time limit for the answer to a review in milliseconds: at most `answerTimeoutMs`, and `reserveMs` less than the `timeout` query
+ * Time limit for the answer to a request in milliseconds: at most `answerTimeoutMs`, and `reserveMs` less than the `timeout` query
  * of the call (a Go duration such as 10s or 2.5s). That query is shorter than the configured timeout if the caller's own deadline is near.
  */
 export function answerTimeoutMs(timeoutQuery: unknown, answerTimeoutMs: number, reserveMs = RESERVE_MS): number {

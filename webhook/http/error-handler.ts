@@ -44,13 +44,13 @@ export function answerErrors(app: Server, { metrics, logger }: Deps): void {
   });
 }
 
-/** The reason under which a call is counted that failed before its review was read; undefined if it is counted elsewhere. */
+/** The reason under which a call is counted that failed before its request was read; undefined if it is counted elsewhere. */
 function refusalOf(code: string): Refusal | undefined {
   if (Object.hasOwn(REFUSAL_OF, code)) return REFUSAL_OF[code as keyof typeof REFUSAL_OF];
   return code.startsWith('CODEC_') || code.startsWith('CHANGE_') ? 'no-review' : undefined;
 }
 
-/** Our own errors, and the few of Fastify that a caller can cause; undefined for errors of this program. */
+/** Our own errors, and the few of Fastify that a caller can cause; undefined for internal errors. */
 function codedError(error: unknown): ChainError | undefined {
   if (isChainError(error)) return error;
   const code = (error as { code?: unknown } | null)?.code;

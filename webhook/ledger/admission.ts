@@ -23,7 +23,7 @@ interface Deps {
   readonly warn: (message: string, details: object) => void;
 }
 
-/** Submits the change of a review as a signed transaction, and returns the decision of the quorum. */
+/** Submits the change of a request as a signed transaction, and returns the decision of the quorum. */
 export function createAdmissionLedger(deps: Deps): AdmissionLedger {
   const replays = new Replays();
   const { tickets } = deps;

@@ -144,7 +144,7 @@ export class ClusterKeys {
   }
 }
 
-/** Organisations that may see the reviews of a cluster: those of its hooks and its observers. None if the chain does not know the cluster. */
+/** Organisations that may see the requests of a cluster: those of its webhooks and its observers. None if the chain does not know the cluster. */
 export function entitled(record: ClusterRecord | undefined): ReadonlySet<OrgId> {
   return new Set(record === undefined ? [] : [...record.hooks.flatMap((hook) => hook.orgs), ...record.observers]);
 }

@@ -128,7 +128,7 @@ function decrypted(key: Uint8Array, body: Hash, sealed: Uint8Array): Json | unde
   try {
     return parseJson(Buffer.concat([open.update(sealed.subarray(nonceBytes + tagBytes)), open.final()]));
   } catch {
-    // It belongs to another key or another body, or is damaged.
+    // It belongs to another key or another body, or is corrupt.
     return undefined;
   }
 }

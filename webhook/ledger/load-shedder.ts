@@ -3,7 +3,7 @@ import { timeLeftMs, type ReviewedChange } from './mutation-submitter.ts';
 import { RefusalBudget } from './refusals.ts';
 
 /**
- * Each hook's node has its own limits. If the node of another hook has accepted a change, its attestation arrives here within this time. Then this
+ * Each webhook's node has its own limits. If the node of another webhook has accepted a change, its attestation arrives here within this time. Then this
  * node accepts the change too, because the other one would otherwise time out.
  */
 const otherHookWaitMs = 500;
@@ -11,7 +11,7 @@ const otherHookWaitMs = 500;
 const otherHookQueuedWaitMs = 1_500;
 
 interface Deps {
-  /** Resolves to true as soon as the node of another hook has submitted its attestation of this change, and to false after this time. */
+  /** Resolves to true as soon as the node of another webhook has submitted its attestation of this change, and to false after this time. */
   readonly witnessed: (attestation: ChangeAttestation, limitMs: number) => Promise<boolean>;
   /** How long a change of this user would wait for its decision behind other changes of the same user; null if few of them wait. */
   readonly queuedMs: (user: string) => number | null;
@@ -22,7 +22,7 @@ interface Deps {
 export class LoadShedder {
   readonly #deps: Deps;
   readonly #ownBudget = new RefusalBudget();
-  /** For changes that only the node of another hook had room for. */
+  /** For changes that only the node of another webhook had room for. */
   readonly #joinedBudget = new RefusalBudget();
 
   constructor(deps: Deps) {

@@ -9,7 +9,7 @@ import type { ChangeAttestation } from '../../src/types/change.ts';
 import type { Json } from '../../src/types/json.ts';
 import { admissionOutcome, type OutcomeReader } from './outcome.ts';
 
-/** The change of one review, which must be answered by `deadlineMs` (epoch). */
+/** The change of one request, which must be answered by `deadlineMs` (epoch). */
 export interface ReviewedChange {
   readonly attestation: ChangeAttestation;
   readonly body: Uint8Array;
@@ -40,7 +40,7 @@ interface Deps {
     submit: (tx: Uint8Array, onIncluded: () => void) => Promise<SubmitOutcome>,
   ) => Promise<SubmitOutcome>;
   readonly submitter: Pick<Submitter, 'submit'>;
-  /** Resolves to true when every change that any hook allowed before the call is in the log, and to false if nobody knows after this time. */
+  /** Resolves to true when every change that any webhook allowed before the call is in the log, and to false if nobody knows after this time. */
   readonly allowedAreRecorded: (limitMs: number) => Promise<boolean>;
   readonly putBody: PutBody;
   readonly now: () => number;
@@ -75,7 +75,7 @@ export class MutationSubmitter {
     const { reader, signed, submitter, allowedAreRecorded, putBody, now, warn } = this.#deps;
     const { attestation, body, command, deadlineMs } = change;
     const { isMatched } = evaluated;
-    // Votes are counted on the object as the log shows it. So every change that was allowed before this review must be there first: one honest hook is
+    // Votes are counted on the object as the log shows it. So every change that was allowed before this request must be there first: one honest webhook is
     // enough for that, because the chain needs the attestations of all.
     if (isMatched && !(await allowedAreRecorded(timeLeftMs(change, now()))))
       return { kind: 'unavailable', code: 'NO_QUORUM' };

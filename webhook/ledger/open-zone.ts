@@ -67,7 +67,7 @@ export class OpenZone implements OpenZoneLedger {
   }
 
   #undecided(attestation: ChangeAttestation, code: ErrorCode): AdmissionOutcome | Undecided {
-    // A policy may have come into force while the review waited.
+    // A policy may have come into force while the request waited.
     if (!this.contains(attestation.attributes)) return { kind: 'unavailable', code };
     const brake = this.#isGoverned(attestation) ? this.#brakeOn(attestation) : undefined;
     return brake === undefined ? { kind: 'undecided', code } : brakedOutcome(brake, null, null);
@@ -78,7 +78,7 @@ export class OpenZone implements OpenZoneLedger {
   }
 
   /**
-   * No vote can release a brake in an outage, and block time stands still. So a brake ends by this node's clock, and holds only in a namespace that
+   * No vote can release a brake in an outage, and block time does not advance. So a brake ends by this node's clock, and holds only in a namespace that
    * it names literally, other than the chain's own.
    */
   #brakeOn({ attributes }: ChangeAttestation): Brake | undefined {
@@ -91,7 +91,7 @@ export class OpenZone implements OpenZoneLedger {
   }
 }
 
-/** Why the chain gave no decision. Undefined for a decision, for back-pressure, and for a review that a healthy chain refuses too. */
+/** Why the chain gave no decision. Undefined for a decision, for back-pressure, and for a request that a healthy chain refuses too. */
 function failureOf(outcome: AdmissionOutcome | undefined): ErrorCode | undefined {
   if (outcome === undefined) return 'WEBHOOK_DEADLINE';
   if (outcome.kind !== 'unknown' && outcome.kind !== 'unavailable') return undefined;

@@ -5,33 +5,33 @@ import type { ChangeAttestation } from '../../src/types/change.ts';
 /** A node that was paused or has just lost its peers may reconnect. Only the first writes of an outage wait for that. */
 const RECONNECT_MS = 500;
 const CHECK_MS = 20;
-/** A review that had less time says nothing about the chain: its sender chooses its timeout and its size. */
+/** A request that had less time says nothing about the chain: its sender chooses its timeout and its size. */
 const FAIR_WAIT_MS = 1_000;
-/** Longer than a change of the proposer, and than a failover between the nodes of a hook. */
+/** Longer than a change of the proposer, and than a failover between the nodes of a webhook. */
 const CONFIRMED_MS = 10_000;
 
 interface Deps {
   /** Why this node knows without trying that the chain cannot decide. Load must not be able to cause it. */
   readonly knownOutage: () => ErrorCode | undefined;
-  /** Whether the log has this node's attestation of the change, while some other hook has sent none. */
+  /** Whether the log has this node's attestation of the change, while some other webhook has sent none. */
   readonly lacksWitness: (attestation: ChangeAttestation) => boolean;
   readonly height: () => number;
   readonly now: () => number;
 }
 
-/** When a review was submitted. */
+/** When a request was submitted. */
 interface Attempt {
   readonly atMs: number;
   readonly height: number;
 }
 
-/** Tells an outage from a chain that is only busy, which still makes blocks and decides some reviews. */
+/** Tells an outage from a chain that is only busy, which still makes blocks and decides some requests. */
 export class OutageDetector {
   readonly #deps: Deps;
   #knownSinceMs: number | undefined;
-  /** The first review that timed out since one was decided. */
+  /** The first request that timed out since one was decided. */
   #undecidedSinceMs: number | undefined;
-  /** The first review that timed out at its height. */
+  /** The first request that timed out at its height. */
   #stuck: Attempt | undefined;
 
   constructor(deps: Deps) {
@@ -55,7 +55,7 @@ export class OutageDetector {
     return this.#stuck?.height === this.#deps.height() && this.#isConfirmed(this.#stuck.atMs);
   }
 
-  /** The chain makes blocks, but the API server does not reach another hook. */
+  /** The chain makes blocks, but the API server does not reach another webhook. */
   isHookSilent(attestation: ChangeAttestation): boolean {
     return this.#isConfirmed(this.#undecidedSinceMs) && this.#deps.lacksWitness(attestation);
   }

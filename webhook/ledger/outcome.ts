@@ -14,7 +14,7 @@ export function brakedOutcome(brake: Brake, height: number | null, leaf: number 
   return { kind: 'refused', code: 'GOVERNANCE_BRAKE', ...nothing, brake, height, leaf };
 }
 
-/** What the result of a transaction means for its review. */
+/** What the result of a transaction means for its request. */
 export function admissionOutcome(
   reader: OutcomeReader,
   attestation: ChangeAttestation,

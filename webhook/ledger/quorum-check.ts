@@ -3,7 +3,7 @@ import type { AdmissionOutcome, Outage } from '../../src/ports/admission-ledger.
 import type { PutBody, ReviewedChange } from './mutation-submitter.ts';
 import type { TicketService } from './tickets.ts';
 
-/** If this node cannot submit now, a review waits for this share of its remaining time, but not longer than this. */
+/** If this node cannot submit now, a request waits for this share of its remaining time, but not longer than this. */
 const waitShare = 0.25;
 const waitMaxMs = 2_000;
 
@@ -29,7 +29,7 @@ export class QuorumCheck {
   /** Undefined if the chain can decide. */
   async outcomeOf({ attestation, body, deadlineMs }: ReviewedChange): Promise<AdmissionOutcome | undefined> {
     const { notReadyReason, waitUntilReady, tickets, outage, putBody, now } = this.#deps;
-    // A node that was paused or just lost its peers reconnects within a second. If it refused the change at once, the node of the other hook would
+    // A node that was paused or just lost its peers reconnects within a second. If it refused the change at once, the node of the other webhook would
     // wait for this one's attestation until its deadline. With a ticket, nobody waits for a quorum: a busy object would change meanwhile.
     if (notReadyReason() !== null && tickets?.isReady(attestation.attributes.user) !== true)
       await waitUntilReady(Math.min(waitMaxMs, (deadlineMs - now()) * waitShare));

@@ -81,7 +81,7 @@ interface Deps {
 }
 
 /**
- * Records the writes that the record hook received. The caller gets its answer when a write is in the spool on disk. From there it goes to the log, in
+ * Records the writes that the record webhook received. The caller gets its answer when a write is in the spool on disk. From there it goes to the log, in
  * order and by one writer. So nothing is recorded twice, and after a restart the service continues where the log ends.
  */
 export class RecordService implements RecordLedger {
@@ -92,7 +92,7 @@ export class RecordService implements RecordLedger {
   #running: Promise<void> | undefined;
   #isEndedGapOpen: boolean;
   #lastKeyId: Hash | undefined;
-  /** Up to this position, the entries in the log came from this folder. */
+  /** Up to this position, the entries in the log came from this directory. */
   #ownUntil: number;
   /** Transactions with entries of this spool that were sent after the last one in the log. */
   readonly #submitted = new Set<Hash>();
@@ -321,7 +321,7 @@ export class RecordService implements RecordLedger {
   }
 
   /**
-   * The log has entries of this spool that are not in its folder: somebody has restored an older copy. Newer entries were acknowledged with positions
+   * The log has entries of this spool that are not in its directory: somebody has restored an older copy. Newer entries were acknowledged with positions
    * that the log uses for others, so they get new ones.
    */
   async #catchUp(): Promise<void> {

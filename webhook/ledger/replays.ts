@@ -16,14 +16,14 @@ interface Kept {
 }
 
 /**
- * Reviews that were decided here, by admission uid. An API server repeats a POST with the same uid if it got no answer, and a proxy may do so too.
- * The same review gets the earlier outcome and makes no second record; another review with a known uid is refused.
+ * Requests that were decided here, by admission uid. An API server repeats a POST with the same uid if it got no answer, and a proxy may do so too.
+ * The same request gets the earlier outcome and makes no second record; another request with a known uid is refused.
  */
 export class Replays {
   /** Oldest first. */
   readonly #kept = new Map<string, Kept>();
 
-  /** Calls `decide` only for a new review. */
+  /** Calls `decide` only for a new request. */
   decide(
     attestation: ChangeAttestation,
     nowMs: number,
@@ -38,7 +38,7 @@ export class Replays {
     if (known !== undefined) return known.outcome;
     const outcome = decide();
     this.#kept.set(admissionUid, { digest, outcome, atMs: nowMs });
-    // A review that was never sent to any node may be tried again.
+    // A request that was never sent to any node may be tried again.
     const forget = (): boolean => this.#kept.delete(admissionUid);
     outcome.then(({ kind }) => (kind === 'unavailable' || kind === 'overloaded') && forget(), forget);
     return outcome;

@@ -26,7 +26,7 @@ type Used = Required<Pick<MutationPayload, 'attestation' | 'ticket'>>;
 interface Last extends Used {
   /** Of its local value. */
   readonly name: string;
-  /** Until then, another review of the same change belongs to it. */
+  /** Until then, another request of the same change belongs to it. */
   readonly untilMs: number;
 }
 
@@ -103,7 +103,7 @@ export class TicketService {
     return last !== undefined && this.#deps.now() <= last.untilMs ? last : undefined;
   }
 
-  /** The nodes of all hooks must record the same review, and earlier releases continue only an UPDATE, within the minute of the ticket. */
+  /** The nodes of all webhooks must record the same request, and earlier releases continue only an UPDATE, within the minute of the ticket. */
   get #hasRepeatedReviews(): boolean {
     return this.#deps.appVersion() >= SINCE_VERSION.repeatedReviews;
   }
@@ -154,7 +154,7 @@ export class TicketService {
 
   /**
    * The API server reviews the same change again on a new version of the object: after a conflict, or for the second step of a forced deletion. It is one
-   * change, so it has one record: that of the latest review.
+   * change, so it has one record: that of the latest request.
    */
   async #repeat(
     last: Last,

@@ -24,10 +24,10 @@ import type { OperatorWrites } from '../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Owner } from '../../src/modules/admission/types.ts';
 
-/** The hook that was called; it allows changes of other classes. */
+/** The webhook that was called; it allows changes of other classes. */
 export type Hook = Exclude<ChangeClass, 'none'>;
 
-/** The parts of a review that the steps need, without its objects, which may have many megabytes. */
+/** The parts of a request that the steps need, without its objects, which may have many megabytes. */
 export type ReviewSubject = Pick<
   DecodedReview,
   'admissionUid' | 'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'user' | 'dryRun'
@@ -36,7 +36,7 @@ export type ReviewSubject = Pick<
 export interface ReadReview {
   readonly subject: ReviewSubject;
   readonly class: ChangeClass;
-  /** Undefined if the change is not for this hook, and while the node does not have the cluster key. */
+  /** Undefined if the change is not for this webhook, and while the node does not have the cluster key. */
   readonly change: AttestedChange | undefined;
   /** For a recorded write. */
   readonly owners: readonly Owner[];
@@ -50,13 +50,13 @@ export interface ReadReview {
   readonly unknown?: readonly string[];
 }
 
-/** `uid` of a refused review: '' if it has none; then there is no AdmissionReview to answer with. */
+/** `uid` of a refused request: '' if it has none; then there is no AdmissionReview to answer with. */
 export type ReadOutcome =
   | { readonly ok: true; readonly review: ReadReview }
   | { readonly ok: false; readonly uid: string; readonly error: unknown };
 
 /**
- * Parses large reviews outside of the event loop, which they would block for seconds, including consensus. Throws WEBHOOK_BUSY if too many wait;
+ * Parses large requests outside of the event loop, which they would block for seconds, including consensus. Throws WEBHOOK_BUSY if too many wait;
  * every other result is an outcome, by `answerByMs` (epoch) at the latest. The caller must not use the bytes afterwards.
  */
 export interface ReviewReader {
@@ -71,8 +71,8 @@ export interface ReadContext {
 }
 
 /**
- * The exclusions that decide which hook is responsible. For writes that were exempted for operators, or built in since the first edition, this is the
- * record hook. But while the installed configuration is older, the API server sends them only to the gate. So the gate still decides on them, like
+ * The exclusions that decide which webhook is responsible. For writes that were exempted for operators, or built in since the first edition, this is the
+ * record webhook. But while the installed configuration is older, the API server sends them only to the gate. So the gate still decides on them, like
  * nodes that are not upgraded yet.
  */
 export function exclusionsOf(
@@ -83,7 +83,7 @@ export function exclusionsOf(
   return exclusionsFor(hook === 'record' ? { ...settings, operators } : { ...settings, edition: 1 });
 }
 
-/** Decodes, classifies and digests a review: all work that takes time in proportion to its size. Never throws. */
+/** Decodes, classifies and digests a request: all work that takes time in proportion to its size. Never throws. */
 export function readReview(bytes: Uint8Array, context: ReadContext): ReadOutcome {
   let uid = '';
   try {
@@ -129,7 +129,7 @@ function isFreeScrape(review: DecodedReview, context: ReadContext): boolean {
   return appVersion >= SINCE_VERSION.governedNamespaces && classOf(review, [KUBELET_METRICS]) === 'none';
 }
 
-/** Valid JSON that is not a review may still have a uid, and so may a review beyond a limit of the parser. Invalid JSON is not from an API server. */
+/** Valid JSON that is not an AdmissionReview may still have a uid, and so may an AdmissionReview beyond a limit of the parser. Invalid JSON is not from an API server. */
 function uidOfRefused(bytes: Uint8Array, error: unknown): string {
   if (!isChainError(error) || error.code === 'CODEC_JSON_SYNTAX') return '';
   return error.code.startsWith('CHANGE_') ? admissionUidOf(bytes) : peekUid(bytes);
@@ -145,7 +145,7 @@ const USER = new RegExp(
 );
 const HEAD_BYTES = 8 * 1024;
 
-/** The uid of a review without parsing it, at the position where an API server writes it; '' if it is not there. */
+/** The uid of a request without parsing it, at the position where an API server writes it; '' if it is not there. */
 export function peekUid(bytes: Uint8Array): string {
   return UID.exec(headOf(bytes))?.[1] ?? '';
 }

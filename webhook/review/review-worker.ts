@@ -1,6 +1,6 @@
 /**
- * The thread behind review-thread.ts: parses one large review at a time. It communicates only with review-thread.ts, and has a key only while it
- * processes a review.
+ * The thread behind review-thread.ts: parses one large request at a time. It communicates only with review-thread.ts, and has a key only while it
+ * processes a request.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { deriveClusterKeys, type AttestContext, type ExclusionSettings } from '../../src/change/index.ts';

@@ -7,7 +7,7 @@ type Options = Pick<
   'ledger' | 'cluster' | 'sha256' | 'hmacSha256' | 'exclusions' | 'operators' | 'policies' | 'reader'
 >;
 
-/** Parses small reviews immediately, in the event loop. Large ones would block it, so `options.reader` parses them. */
+/** Parses small requests immediately, in the event loop. Large ones would block it, so `options.reader` parses them. */
 export class SizedReader implements ReviewReader {
   readonly #options: Options;
   readonly #inlineBytesMax: number;

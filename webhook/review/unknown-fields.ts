@@ -4,7 +4,7 @@ import type { Hook, ReadOutcome, ReviewReader } from './read-review.ts';
 
 const LOG_INTERVAL_MS = 60_000;
 
-/** Reads reviews and detects fields that this version does not know: counts each review with one, and logs at most one per minute. */
+/** Reads requests and detects fields that this version does not know: counts each request with one, and logs at most one per minute. */
 export class UnknownFieldReporter implements ReviewReader {
   readonly #reader: ReviewReader;
   readonly #metrics: WebhookMetrics;

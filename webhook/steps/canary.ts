@@ -4,7 +4,7 @@ import { canaryAnswer } from '../messages.ts';
 import type { Step } from './step.ts';
 
 /**
- * An observer's dry run of a ConfigMap whose name contains this hook and route, in any namespace. Nothing else refuses it, which proves that the entry works.
+ * An observer's dry run of a ConfigMap whose name contains this webhook and route, in any namespace. Nothing else refuses it, which proves that the entry works.
  * The static guard alone receives a dry run of a webhook configuration with that name, which proves the static guard. The probe of
  * `install` alone receives such a Lease.
  */

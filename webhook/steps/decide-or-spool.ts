@@ -7,7 +7,7 @@ import { silentAnswer } from '../messages.ts';
 import { answerOf } from './decide.ts';
 import type { Step } from './step.ts';
 
-/** Of a review's time, the share that is left for the spool's disk. */
+/** Of a request's time, the share that is left for the spool's disk. */
 const SPOOL_SHARE = 0.15;
 
 /** The last step in the open zone: a write that the chain cannot decide is admitted from the spool. It answers by the deadline. */
@@ -53,5 +53,5 @@ function notRecordedAnswer(code: ErrorCode, reason: string): Answer {
   return { outcome: 'lost', warnings: [warning] };
 }
 
-/** Without the object's name, so that kubectl prints it once for all hooks and objects. */
+/** Without the object's name, so that kubectl prints it once for all webhooks and objects. */
 const admittedText = (code: ErrorCode): string => `kubectl-chain: admitted without a quorum (${code})`;

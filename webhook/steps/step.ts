@@ -13,16 +13,16 @@ export interface StepContext {
   readonly policies?: WebhookOptions['policies'];
   readonly evictionObstacle?: WebhookOptions['evictionObstacle'];
   readonly hookName: string;
-  /** The entry of the hook that the API server has called. */
+  /** The entry of the webhook that the API server has called. */
   readonly route: ZoneName;
 }
 
-/** The state of one review during the steps. */
+/** The state of one request during the steps. */
 export interface ReviewState {
   readonly review: ReadReview;
   /** Deadline of the ledger's answer, in epoch milliseconds. */
   readonly deadlineMs: number;
 }
 
-/** Answers, or leaves the review to the next step. The last step always answers. */
+/** Answers, or leaves the request to the next step. The last step always answers. */
 export type Step = (state: ReviewState, context: StepContext) => Answer | undefined | Promise<Answer>;

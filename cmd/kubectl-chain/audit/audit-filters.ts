@@ -34,7 +34,7 @@ export async function checkProposal({ reader }: Session, id: string): Promise<vo
   if (Number(id) > (await proposalIds(reader)).last) throw new ChainError('CLI_NOT_FOUND', { what: `proposal/${id}` });
 }
 
-/** A name in the log. A Kubernetes user is a member only in the cluster of its binding. */
+/** A name in the log. A Kubernetes user is a member only in the cluster of its user mapping. */
 export interface Actor {
   readonly name: string;
   readonly cluster?: string;

@@ -146,7 +146,7 @@ function chainLength(limit: number, options: AuditOptions): number {
   return isBounded || isFiltered(options) ? limitMax : recordsFor(limit);
 }
 
-/** A line usually needs a record for each of two hooks. */
+/** A line usually needs a record for each of two webhooks. */
 function recordsFor(lines: number): number {
   return 2 * lines + 16;
 }

@@ -9,7 +9,7 @@ import type { Session } from './session.ts';
 /** The invitation with which this machine has joined. */
 export const acceptedFile = (home: string, hash: string): string => join(home, 'founding', `${hash}.invitation.json`);
 
-/** Of today's validators, by organisation: from the accepted invitation, or else from the log, which lacks those of the founders. */
+/** Of today's validators, by organisation: from the accepted invitation, or else from the log, which lacks those of the initial organisations. */
 export async function nodeDescriptors({
   home,
   chain,

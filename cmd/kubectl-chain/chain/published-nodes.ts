@@ -27,7 +27,7 @@ const schema = z.object({
 
 /**
  * How the addresses of the validators have changed since the genesis. The configuration of a user is from the day of `trust add`; this keeps it
- * current. It is stored, so that the chain can still be reached when all of its founders have left.
+ * current. It is stored, so that the chain can still be reached when all of its initial organisations have left.
  */
 export class PublishedNodes {
   readonly #file: string;
@@ -68,7 +68,7 @@ export class PublishedNodes {
     try {
       writePrivately(this.#file, JSON.stringify(this.#known));
     } catch (error) {
-      // With a read-only home folder, the next command finds them again.
+      // With a read-only home directory, the next command finds them again.
       if (!isChainError(error, 'CLI_FILE')) throw error;
     }
   }
@@ -113,7 +113,7 @@ function descriptorsIn(change: ConfigChange): readonly SignedDescriptor[] {
   return opened === undefined ? [] : [{ ...opened, line: change.descriptor }];
 }
 
-/** A damaged file counts as none: the chain has everything that was in it. */
+/** A corrupt file counts as none: the chain has everything that was in it. */
 function storedIn(file: string): z.infer<typeof schema> | undefined {
   const text = readIfExists(file);
   try {

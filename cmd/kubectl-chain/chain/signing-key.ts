@@ -34,7 +34,7 @@ export interface SigningKey {
 const agentPrefix = 'ssh-agent';
 
 /**
- * The key from --key, KUBECTL_CHAIN_KEY or defaultKey: a file, the `.pub` file of a key in ssh-agent, the name of either in the keys folder, or `ssh-agent`, `ssh-agent:COMMENT`, `ssh-agent:KEY`.
+ * The key from --key, KUBECTL_CHAIN_KEY or defaultKey: a file, the `.pub` file of a key in ssh-agent, the name of either in the keys directory, or `ssh-agent`, `ssh-agent:COMMENT`, `ssh-agent:KEY`.
  * Throws CLI_NO_KEY, CLI_KEY_UNKNOWN, CLI_PASSPHRASE, CLI_AGENT and PEM errors.
  */
 export async function signingKey(
@@ -141,7 +141,7 @@ function heldBy(terminal: Terminal, key: AgentKey): SigningKey {
   };
 }
 
-/** An agent is another program, so its signatures are verified before they are sent. */
+/** An agent is another process, so its signatures are verified before they are sent. */
 async function checkedSign(
   socket: string | undefined,
   key: AgentKey,
@@ -208,7 +208,7 @@ async function signedAs<T>(
   });
 }
 
-/** Names of the keys in the keys folder, generated or imported. */
+/** Names of the keys in the keys directory, generated or imported. */
 export function keyNames(home: string): readonly string[] {
   try {
     return readdirSync(keysFolder(home))

@@ -129,7 +129,7 @@ async function readSource(
     creates: helm === undefined || applied.serverSide === true ? 'apply' : 'create',
     recreation: options,
   };
-  // Helm's own labels and annotations depend on the folder of an object.
+  // Helm's own labels and annotations depend on the directory of an object.
   const isLabelled = appliedBy !== undefined && (helm === undefined || !appliedBy.startsWith('helm/'));
   const labelled = isLabelled ? asAppliedBy(appliedBy, source, namespace, trackingLabel) : source;
   const former = helm === undefined ? previous : (previous ?? (await previousManifest(terminal, kube, helm)));

@@ -51,7 +51,7 @@ export function missingExemptions({ operators = [] }: Platform, record: ClusterR
   return operators.filter((writes) => !voted.has(canonicalText(writes)));
 }
 
-/** A description for the person who installs the hooks. */
+/** A description for the person who installs the webhooks. */
 export function describePlatform({ platform, reason }: ChosenPlatform, record: ClusterRecord): string {
   const { name = OTHER, labels = {}, gated } = platform ?? {};
   const missing = platform === undefined ? [] : missingExemptions(platform, record);

@@ -21,7 +21,7 @@ const passedOn: readonly (keyof KubectlOptions)[] = [
   'certificateAuthority', 'clientCertificate', 'clientKey', 'insecureSkipTlsVerify', 'disableCompression', 'cacheDir', 'requestTimeout',
 ]; // prettier-ignore
 
-/** Objects on one page of a list. Even with objects of 1 MiB, kubectl and this program have enough memory for a page. */
+/** Objects on one page of a list. Even with objects of 1 MiB, kubectl and this process have enough memory for a page. */
 const listedAtOnceMax = 100;
 /** Enough for a page of the largest objects that the API server stores. */
 const answerMax = { bytesMax: 256 * 1024 * 1024, nodesMax: 16_000_000 };

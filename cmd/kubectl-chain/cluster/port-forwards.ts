@@ -86,7 +86,7 @@ export class PortForwards implements Route {
   }
 }
 
-/** The hooks also review connections to the pods of the chain. Undefined if they did not refuse this one. */
+/** The webhooks also review connections to the pods of the chain. Undefined if they did not refuse this one. */
 function refusalIn(reason: string): string | undefined {
   const isDown = /failed calling webhook "[^"]*\.kubectl-chain\.dev"/.test(reason);
   if (!isDown && !reason.includes('(NO_QUORUM)')) return undefined;

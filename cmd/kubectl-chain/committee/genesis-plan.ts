@@ -6,7 +6,7 @@ import type { FailClosed } from '../../../src/types/chain.ts';
 /** A name in YAML of any version: `no` and `42` need quotes. */
 export const yamlName = (name: string): string => stringify(name, { compat: 'yaml-1.1' }).trimEnd();
 
-/** A hook, and the organisations whose nodes answer it. */
+/** A webhook, and the organisations whose nodes answer it. */
 export interface HookGroup {
   readonly name: string;
   readonly orgs: readonly string[];

@@ -7,7 +7,7 @@ import { ANY, enforcer, requestOf, type Probe, type Rules } from './requests.ts'
 export interface HoleLines {
   /** What needs no votes, and the remedy. */
   readonly warnings: readonly string[];
-  /** What exempt programs may do, and what no policy prevents. */
+  /** What exempt controllers may do, and what no policy prevents. */
   readonly notes: readonly string[];
 }
 

@@ -29,7 +29,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 const dayMs = 86_400_000;
 const countMax = 20;
 const countDefault = 3;
-/** Each ticket is at one node of the first hook, and nobody knows which of them will be left. */
+/** Each ticket is at one node of the first webhook, and nobody knows which of them will be left. */
 const countForEach = 2;
 
 export interface TicketOptions extends SigningOptions {

@@ -6,7 +6,7 @@ import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { controlPlaneWrites } from '../records/latest-change.ts';
 
-/** The API server copies the node and its topology into a pod that the scheduler binds. No hook records that. */
+/** The API server copies the node and its topology into a pod that the scheduler binds. No webhook records that. */
 const BINDING_PATHS = [
   '/spec/nodeName',
   '/metadata/labels/topology.kubernetes.io~1region',

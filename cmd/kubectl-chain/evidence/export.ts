@@ -18,7 +18,7 @@ import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { exportPeriod, type PeriodOptions } from './export-period.ts';
 
-/** With approvals, the bundle is in this folder, unchanged for verifiers that know nothing else. */
+/** With approvals, the bundle is in this directory, unchanged for verifiers that know nothing else. */
 export const RECORD_FOLDER = 'record';
 
 export interface ExportOptions extends KeyOptions, PeriodOptions {

@@ -18,7 +18,7 @@ import { isSystemFile } from '../terminal/files.ts';
 /** The changes of a proposal are mostly near each other in the log. */
 const filesKept = 16;
 
-/** The approvals in the folder of an export. */
+/** The approvals in the directory of an export. */
 export class Approvals {
   readonly #folder: string;
   readonly #genesis: LoadedGenesis;
@@ -50,7 +50,7 @@ export class Approvals {
   /** Throws CLIENT_BUNDLE for a file that no record has needed. */
   async checkAllUsed(): Promise<void> {
     const folder = join(this.#folder, APPROVALS_FOLDER);
-    // Archives may drop an empty folder.
+    // Archives may drop an empty directory.
     if (!existsSync(folder)) return;
     for await (const { name } of opendirSync(folder))
       if (!isSystemFile(name) && !this.#used.has(`${APPROVALS_FOLDER}/${name}`))

@@ -52,7 +52,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 export interface VerifyOptions extends ListOptions, KeyOptions, BundleOptions {
   readonly record?: string;
   readonly file?: string;
-  /** Folder that `export` wrote. */
+  /** Directory that `export` wrote. */
   readonly bundle?: string;
 }
 

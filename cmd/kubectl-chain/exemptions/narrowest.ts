@@ -1,4 +1,4 @@
-/** From a few writes of a program to the narrowest entries that keep it working. */
+/** From a few writes of a controller to the narrowest entries that keep it working. */
 import { hasRandomSuffix } from '../../../src/change/index.ts';
 import { effectsOf } from '../../../src/governance/effects.ts';
 import { PATTERNS_MAX } from '../../../src/governance/policy-parse.ts';
@@ -66,7 +66,7 @@ export function groupsByRole({ rbac = [], inventory }: Survey, user: string): re
     .flatMap(({ apiGroups = [] }) => apiGroups.filter(isCustom));
 }
 
-/** All that a program of this profile writes, without user and namespace. */
+/** All that a controller of this profile writes, without user and namespace. */
 export function profileEntries(
   survey: Survey,
   user: string,

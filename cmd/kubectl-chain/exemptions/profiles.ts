@@ -115,7 +115,7 @@ export const PROFILES: readonly Profile[] = [
 /** Installed beside these controllers, under similar names. */
 const COMPANION = /cainjector|webhook|metrics|cert-controller|startupapicheck|:default$/;
 
-/** The namespace of an account does not count: other programs run there too. */
+/** The namespace of an account does not count: other controllers run there too. */
 export function profileNamed(name: string): Profile | undefined {
   return COMPANION.test(name) ? undefined : PROFILES.find(({ pattern }) => pattern.test(name.replace(/^.*:/, '')));
 }

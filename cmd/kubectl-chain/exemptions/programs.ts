@@ -1,4 +1,4 @@
-/** The programs that write in a namespace, for people who are about to govern it. */
+/** The controllers that write in a namespace, for people who are about to govern it. */
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { isDeployer, shortUser } from '../../../src/governance/accounts.ts';
 import { usersIn } from '../../../src/governance/exemptions.ts';
@@ -57,7 +57,7 @@ export function programsIn(survey: Survey): readonly Program[] {
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** The writes that count besides a profile. What else was tried under the name of a known program must not become exempt. */
+/** The writes that count besides a profile. What else was tried under the name of a known controller must not become exempt. */
 function beyondProfile(profile: Profile | undefined, writes: readonly SeenWrite[]): readonly SeenWrite[] {
   if (profile === undefined) return writes;
   return writes.filter(
@@ -163,7 +163,7 @@ export function neededBy(survey: Survey, user: string, chosen?: Profile): readon
   if (chosen === undefined && (isDeployer(user) || own?.exemption.length === 0)) throw deployerError(user);
   const profile = chosen ?? own?.profile ?? profileOf(survey, user, []);
   if (own !== undefined || profile !== undefined) return entriesOf(survey, user, profile, own?.writes ?? []);
-  // Whoever names a real account for the only program without one has told its account.
+  // Whoever names a real account for the only controller without one has told its account.
   const [only, other] = programs.filter((program) => program.user === undefined && program.exemption.length > 0);
   const isBound = survey.rbac?.some(({ users }) => users.includes(user)) ?? true;
   return only === undefined || other !== undefined || !isBound

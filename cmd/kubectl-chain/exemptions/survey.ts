@@ -19,7 +19,7 @@ export interface Survey {
   readonly inventory: Inventory;
   /** Undefined if it cannot be read. */
   readonly rbac: Rbac | undefined;
-  /** Recent requests of programs, whether admitted, warned or refused. */
+  /** Recent requests of controllers, whether admitted, warned or refused. */
   readonly logged: readonly SeenWrite[];
 }
 

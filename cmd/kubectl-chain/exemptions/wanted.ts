@@ -101,7 +101,7 @@ async function derived(
     if (needed.length === 0) throw unknownProgramError([survey], user);
     return supported(needed);
   }
-  // Its other requests tell what the program is. They get no entries of their own: somebody else may have sent them under its name.
+  // Its other requests tell what the controller is. They get no entries of their own: somebody else may have sent them under its name.
   const seen = [...writes, ...survey.logged];
   const profile = request.profile ?? profileOf(survey, user, seen);
   if (profile === undefined && writes.some((write) => isRelease(write) && !write.generatedName))

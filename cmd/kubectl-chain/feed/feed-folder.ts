@@ -16,7 +16,7 @@ const nameOf = ({ chain, index, entry }: Cursor): string =>
  * again from its start. Each has the name of its first line, so the newest one is enough to continue, even if it is empty.
  */
 export class FeedFolder {
-  /** The feed continues after this; undefined in a new folder. */
+  /** The feed continues after this; undefined in a new directory. */
   readonly cursor: Cursor | undefined;
   readonly #folder: string;
   readonly #bytesMax: number;
@@ -45,7 +45,7 @@ export class FeedFolder {
   }
 
   /**
-   * Where a folder without lines begins: at the earliest time that any run was given, because `--since 1h` means a later one at each restart. The time is
+   * Where a directory without lines begins: at the earliest time that any run was given, because `--since 1h` means a later one at each restart. The time is
    * the name of an empty file, which no crash can leave half written.
    */
   beginAt(sinceMs: number): number {
@@ -93,7 +93,7 @@ function cursorIn(line: string): Cursor | undefined {
   }
 }
 
-/** Makes the folder, and keeps other writers on this machine out until the result is closed. The kernel frees a socket after kill -9 too. Throws CLI_FILE. */
+/** Makes the directory, and keeps other writers on this machine out until the result is closed. The kernel frees a socket after kill -9 too. Throws CLI_FILE. */
 export async function lockFolder(folder: string): Promise<Server> {
   const refuse = (reason: string, cause?: unknown): ChainError =>
     new ChainError('CLI_FILE', { file: folder, reason }, { cause });

@@ -1,4 +1,4 @@
-/** What `init` and `enlist` create in the guarded cluster: the address and the secret path of each hook, and the access of each observer. */
+/** What `init` and `enlist` create in the protected cluster: the address and the secret path of each webhook, and the access of each observer. */
 import { randomBytes } from 'node:crypto';
 import { textAt } from '../../../src/change/json.ts';
 import type { NodeDescriptor } from '../../../src/ledger/descriptor.ts';
@@ -43,7 +43,7 @@ const tokenName = (org: string): string => `${org}-token`;
 export const hookPath = (kube: KubeApi, namespace: string, hook: string): Promise<string> =>
   secretValue(kube, namespace, hookName(hook), 'path');
 
-/** Returns the secret path of each hook. Existing paths stay. */
+/** Returns the secret path of each webhook. Existing paths stay. */
 export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<ReadonlyMap<string, string>> {
   const { namespace, hooks } = side;
   const paths = new Map<string, string>();
@@ -167,7 +167,7 @@ function failoverManifests(side: ClusterSide, hook: HookGroup, failoverPort: num
   ];
 }
 
-/** `canaries` is the namespace of the requests with which observers test the hooks. `install` creates both roles. */
+/** `canaries` is the namespace of the requests with which observers test the webhooks. `install` creates both roles. */
 export async function bindObservers(
   kube: KubeApi,
   namespace: string,

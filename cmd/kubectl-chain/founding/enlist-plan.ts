@@ -37,7 +37,7 @@ export interface EnlistPlan {
   readonly nodes: readonly SignedDescriptor[];
   /** After the vote. */
   readonly record: ClusterRecord;
-  /** The hooks of `record` that the installed gate lacks. */
+  /** The webhooks of `record` that the installed gate lacks. */
   readonly newHooks: ClusterRecord['hooks'];
   /** PEM: the installed authorities, and those of the new nodes. */
   readonly webhookCa: string;
@@ -46,8 +46,8 @@ export interface EnlistPlan {
 }
 
 /**
- * Each newcomer joins the smallest hook. Nobody moves, because a node's certificate names its hook. A committee that tolerates a fault gets another
- * hook only with two nodes for it: every hook must answer.
+ * Each newcomer joins the smallest webhook. Nobody moves, because a node's certificate names its webhook. A committee that tolerates a fault gets another
+ * webhook only with two nodes for it: every webhook must answer.
  */
 export function withEnlisted(
   record: ClusterRecord,
@@ -90,7 +90,7 @@ export async function planEnlistment(session: Session, kube: KubeApi, orgs: read
       'Vote for `kubectl chain propose cluster --fail-closed governed` and run `kubectl chain install` first. You can go back afterwards.',
     );
   const installedCa = Buffer.from(gate.caBundle, 'base64').toString('utf8');
-  // A founder that the bundle lacks has replaced its authority, perhaps after a theft.
+  // An initial organisation that the bundle lacks has replaced its authority, perhaps after a theft.
   const added = enlisted.filter(
     ({ org, webhookCa }) =>
       !installedCa.includes(webhookCa.trimEnd()) && !invitation.genesis.orgs.some(({ name }) => name === org),

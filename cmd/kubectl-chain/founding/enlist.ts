@@ -1,6 +1,6 @@
 /**
- * Gives organisations that joined later their duties in a cluster. From the vote on, a change needs every hook of the new record, so the nodes of a new
- * hook stand by before it. Nodes enter an existing hook last, when the API server trusts their certificates.
+ * Gives organisations that joined later their duties in a cluster. From the vote on, a change needs every webhook of the new record, so the nodes of a new
+ * webhook stand by before it. Nodes enter an existing webhook last, when the API server trusts their certificates.
  */
 import { canaryNamespace } from '../../../src/change/index.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
@@ -86,7 +86,7 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
     `restart ${orgs.join(', ')}, and after the vote let them read everything in ${subject}, Secrets too`,
   );
 
-  // Before the proposal, so that no vote can add a hook that cannot be installed.
+  // Before the proposal, so that no vote can add a webhook that cannot be installed.
   await standBy(enlistment);
   if (mustPropose) await propose();
   if (plan.config.length > 0) {
@@ -145,10 +145,10 @@ function hostsOf(
   return hosts;
 }
 
-/** Gives no access to the cluster, and no secret of a hook that is in use: the vote may still fail. */
+/** Gives no access to the cluster, and no secret of a webhook that is in use: the vote may still fail. */
 async function standBy(enlistment: Enlistment): Promise<void> {
   const { terminal, kube, record, newHooks, hosts } = enlistment;
-  // The observers' Role names the canary of each hook. If a policy governs it, it can get its votes only now.
+  // The observers' Role names the canary of each webhook. If a policy governs it, it can get its votes only now.
   const roles = observerAccess(record, false).filter(({ kind }) => kind === 'Role');
   for (const { manifest } of await accessChanges(kube, record, roles)) await write(kube, applying(manifest));
   await configureHooks(enlistment, newHooks);
@@ -217,7 +217,7 @@ async function untilStarted({ terminal, kube }: Enlistment, pod: InstalledNode):
     );
 }
 
-/** With all nodes, so it also serves new members, auditors and the broker; and with the secrets of the hosts that answer these hooks. */
+/** With all nodes, so it also serves new members, auditors and the broker; and with the secrets of the hosts that answer these webhooks. */
 async function writeInvitation(enlistment: Enlistment, hooks: Hooks): Promise<void> {
   const { terminal, options, kube, namespace, hosts, nodes, record } = enlistment;
   const { content, genesis, hash, nodes: invited } = enlistment.invitation;

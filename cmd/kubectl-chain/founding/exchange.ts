@@ -1,4 +1,4 @@
-/** The two files that organisations exchange: a request to the founder, and the invitation that answers it. Neither has a readable secret. */
+/** The two files that organisations exchange: a request to the chain creator, and the invitation that answers it. Neither has a readable secret. */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -38,9 +38,9 @@ const invitationSchema = z.strictObject({
   apiVersion: z.literal(apiVersion),
   kind: z.literal('Invitation'),
   genesis: z.string(),
-  /** Of the founders, and of an organisation that is invited later. */
+  /** Of the initial organisations, and of an organisation that is invited later. */
   descriptors: z.array(z.string()),
-  /** Of the pods, and of the Services of the hooks. */
+  /** Of the pods, and of the Services of the webhooks. */
   namespace: z.string().regex(LABEL_PATTERN),
   podsRewritten: z.boolean(),
   /** By organisation. */
@@ -50,7 +50,7 @@ const invitationSchema = z.strictObject({
   ),
 });
 
-/** Values, not a kubeconfig: that could name a program for the receiver to run. */
+/** Values, not a kubeconfig: that could name a binary for the receiver to run. */
 const secretsSchema = z.strictObject({
   /** From `enlist`, for a node that the genesis does not name. The node serves only what the chain confirms. */
   enlisted: z.strictObject({ name: z.string(), hook: z.string().regex(LABEL_PATTERN) }).exactOptional(),
@@ -118,7 +118,7 @@ export function readRequest(file: string): Request {
 export const invitationText = (content: Omit<InvitationFile, 'apiVersion' | 'kind'>): string =>
   textOf({ apiVersion, kind: 'Invitation', ...content });
 
-/** Checks that each founder has signed what the genesis says about it. */
+/** Checks that each initial organisation has signed what the genesis says about it. */
 export function readInvitation(file: string): Invitation {
   const content = contentOf(file, 'Invitation', invitationSchema);
   const loaded = loadGenesis(utf8Encode(content.genesis), nativeBackend);

@@ -1,7 +1,7 @@
 const resourcesOf = (group: string, ...names: readonly string[]): readonly object[] =>
   names.map((resource) => ({ group, resource }));
 
-/** Everything that decides which programs run. Secrets and ConfigMaps are left out: Helm and operators write them all the time. */
+/** Everything that decides which code runs. Secrets and ConfigMaps are left out: Helm and operators write them all the time. */
 const workloads = [
   ...resourcesOf('apps', 'deployments', 'statefulsets', 'daemonsets', 'replicasets'),
   ...resourcesOf('apps', 'deployments/scale', 'statefulsets/scale', 'replicasets/scale'),

@@ -1,4 +1,4 @@
-/** Where the gate of a new chain fails closed, and what its founder must know about that before agreeing. */
+/** Where the gate of a new chain fails closed, and what its creator must know about that before agreeing. */
 import { utf8Encode } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';

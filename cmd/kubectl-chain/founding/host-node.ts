@@ -1,4 +1,4 @@
-/** A node on this host: one folder with its keys, its configuration and its data. */
+/** A node on this host: one directory with its keys, its configuration and its data. */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseDocument, stringify } from 'yaml';

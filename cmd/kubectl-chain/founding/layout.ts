@@ -1,4 +1,4 @@
-/** Names and addresses of a founded chain, and what this machine remembers between the steps. */
+/** Names and addresses of a chain from `init`, and what this machine remembers between the steps. */
 import { globSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ChainError } from '../../../src/errors/chain-error.ts';
@@ -85,7 +85,7 @@ export function writePublicly(file: string, text: string): void {
 export interface Duties {
   readonly genesis: string;
   readonly isJoining: boolean;
-  /** Of the Services of the hooks. */
+  /** Of the Services of the webhooks. */
   readonly namespace: string;
   /** Undefined for an organisation that joins later: no cluster names it yet. */
   readonly cluster: { readonly name: string; readonly hook: string; readonly podsRewritten: boolean } | undefined;

@@ -1,4 +1,4 @@
-/** What `join` can check of the founder's statements about the person who runs it. The fingerprint cannot: it is the same for all, whatever they are. */
+/** What `join` can check of the chain creator's statements about the person who runs it. The fingerprint cannot: it is the same for all, whatever they are. */
 import { join } from 'node:path';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';

@@ -1,5 +1,5 @@
 /**
- * The founder states each member's Kubernetes user, and who may act alone. Both go into the genesis, so every member sees them in `join`, which
+ * The chain creator states each member's Kubernetes user, and who may act alone. Both go into the genesis, so every member sees them in `join`, which
  * compares the member's own user with the answer of the API server.
  */
 import { ChainError } from '../../../src/errors/chain-error.ts';
@@ -58,7 +58,7 @@ export function grantedRoles(members: Founder['members'], options: RoleOptions):
   return granted;
 }
 
-/** Completes the flags for one company, by questions if there is a terminal. The founder's user is that of the kube context; nobody gets a role by default. */
+/** Completes the flags for one company, by questions if there is a terminal. The chain creator's user is that of the kube context; nobody gets a role by default. */
 export async function choosePeople(
   terminal: Terminal,
   company: Founder,
@@ -93,7 +93,7 @@ function bindingOf(orgs: readonly Founder[], text: string): UserBinding {
   return { cluster: clusterName as ClusterId, user, ...found };
 }
 
-/** The user bindings of the genesis. Throws CLI_USAGE, CLI_FOUNDING. */
+/** The user mappings of the genesis. Throws CLI_USAGE, CLI_FOUNDING. */
 export function planBindings(
   terminal: Terminal,
   orgs: readonly Founder[],

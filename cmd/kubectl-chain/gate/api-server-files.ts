@@ -1,4 +1,4 @@
-/** What only the API server's own files can configure: the static guard, and its client certificate for the hooks. */
+/** What only the API server's own files can configure: the static guard, and its client certificate for the webhooks. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';

@@ -17,7 +17,7 @@ export interface CredentialRoute {
 const template = '/spec/template/spec/serviceAccountName';
 
 /**
- * In kube-system: tokens, Pods, and all objects from which built-in controllers make Pods (the hooks are not called again for these Pods). For names
+ * In kube-system: tokens, Pods, and all objects from which built-in controllers make Pods (the webhooks are not called again for these Pods). For names
  * that are not ServiceAccounts: a client certificate.
  */
 export const CREDENTIAL_ROUTES: readonly CredentialRoute[] = [

@@ -17,12 +17,12 @@ import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export interface FoundedGate {
-  /** Of the Services of the hooks. */
+  /** Of the Services of the webhooks. */
   readonly namespace: string;
   /** As the flags of `install`. */
   readonly hook: readonly string[];
   readonly webhookCa: string;
-  /** The organisations that `webhookCa` covers. Default: the founders. */
+  /** The organisations that `webhookCa` covers. Default: the initial organisations. */
   readonly orgs?: readonly string[];
 }
 
@@ -41,7 +41,7 @@ export function foundedGate(home: string, genesisHash: string): FoundedGate | un
 export const authoritiesOf = (nodes: readonly NodeDescriptor[]): string =>
   nodes.map(({ webhookCa }) => `${webhookCa.trimEnd()}\n`).join('');
 
-/** The flags `--hook` for the hooks that have a Secret with their path in this namespace. */
+/** The flags `--hook` for the webhooks that have a Secret with their path in this namespace. */
 export async function hookFlags(kube: KubeApi, namespace: string, hooks: ClusterRecord['hooks']): Promise<string[]> {
   const flags = [];
   for (const { name } of hooks) {
@@ -53,7 +53,7 @@ export async function hookFlags(kube: KubeApi, namespace: string, hooks: Cluster
 }
 
 /**
- * What this machine remembers, if that covers today's hooks. Otherwise the paths come from the cluster, and the authorities from the nodes' signed
+ * What this machine remembers, if that covers today's webhooks. Otherwise the paths come from the cluster, and the authorities from the nodes' signed
  * descriptors, in the order in which `init` and `enlist` have added them. Undefined without an invitation.
  */
 export async function currentGate(

@@ -48,7 +48,7 @@ export function addressOf(url: string): HookAddress {
   return address;
 }
 
-/** Address of each hook in the record. Throws CLI_USAGE if one is missing or there are too many. */
+/** Address of each webhook in the record. Throws CLI_USAGE if one is missing or there are too many. */
 export function hookUrls(
   { hooks, name: cluster }: ClusterRecord,
   given: readonly string[],
@@ -77,7 +77,7 @@ export function hookUrls(
   return urls;
 }
 
-/** The nodes of the first hook answer it too, under a separate path. */
+/** The nodes of the first webhook answer it too, under a separate path. */
 export function recordUrl(urls: ReadonlyMap<string, string>, given: string | undefined): string {
   if (given !== undefined) {
     if (!URL.canParse(given) || new URL(given).protocol !== 'https:')
@@ -100,7 +100,7 @@ function derivedRecordUrl(hookUrl: string): string | undefined {
   return pathname === url.pathname ? undefined : Object.assign(url, { pathname }).href;
 }
 
-/** The record hook moves with the hook whose nodes answer it. Undefined if a vote has removed that hook. */
+/** The record webhook moves with the webhook whose nodes answer it. Undefined if a vote has removed that webhook. */
 function keptRecordUrl(installed: GateSettings, urls: ReadonlyMap<string, string>): string | undefined {
   if (installed.recordUrl === undefined) return undefined;
   const { href } = new URL(installed.recordUrl);

@@ -6,7 +6,7 @@ import type { KubeApi } from '../cluster/kube-api.ts';
 import { installedGuard } from '../installed-gate/gate-update.ts';
 import type { Layer } from './layer.ts';
 
-/** The protection of the hooks against removal. */
+/** The protection of the webhooks against removal. */
 export async function guardLayers(kube: KubeApi, record: ClusterRecord): Promise<readonly Layer[]> {
   return Promise.all([guardPolicy(kube), staticGuard(kube, record)]);
 }
@@ -27,7 +27,7 @@ async function guardPolicy(kube: KubeApi): Promise<Layer> {
 
 /**
  * The API does not list static webhooks, so each is asked: a dry run of a webhook configuration with the canary's name,
- * which only its hook refuses.
+ * which only its webhook refuses.
  */
 async function staticGuard(kube: KubeApi, { hooks }: ClusterRecord): Promise<Layer> {
   const answers = await Promise.all(hooks.map(({ name }) => askStatic(kube, name)));

@@ -30,7 +30,7 @@ interface Expectation {
   readonly scopes: GateScopes;
 }
 
-/** The hooks that call the chain before a change, and their exceptions. */
+/** The webhooks that call the chain before a change, and their exceptions. */
 export async function hookLayers(
   list: List,
   record: ClusterRecord,
@@ -141,7 +141,7 @@ function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
   };
 }
 
-/** Writes that do not wait for the chain, by vote, and whether the installed hooks have these exemptions. */
+/** Writes that do not wait for the chain, by vote, and whether the installed webhooks have these exemptions. */
 export function operatorsLayer(operators: ClusterOperators, entries: readonly JsonObject[]): Layer {
   const isInstalled = entries.every((entry) => isAsVoted(entry, operators));
   const { voted } = operators;

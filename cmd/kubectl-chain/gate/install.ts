@@ -28,7 +28,7 @@ The cluster is guarded. Next, see which changes need votes; \`kubectl chain prop
   kubectl chain policies
 `;
 
-/** Installs or updates the gate: the entries of each hook of the cluster record, the record hook for the control plane, and the permissions of observers. */
+/** Installs or updates the gate: the entries of each webhook of the cluster record, the record webhook for the control plane, and the permissions of observers. */
 export async function install(terminal: Terminal, options: InstallOptions): Promise<void> {
   const kube = new KubeApi(terminal, options);
   const isDryRun = options.dryRun === true;

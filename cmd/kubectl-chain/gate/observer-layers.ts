@@ -5,7 +5,7 @@ import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { Layer } from './layer.ts';
 import { isProvenBy, isReadingAudit, isWatching, stateOf, stateText, type ClusterReport } from './observer-reports.ts';
 
-/** The detection of changes that went around the hooks, as reported by the nodes. */
+/** The detection of changes that went around the webhooks, as reported by the nodes. */
 export function observerLayers(
   { observers }: ClusterRecord,
   guard: ExpectedHooks | undefined,

@@ -30,7 +30,7 @@ const OUTSIDE = [
 
 /**
  * Allows listing and watching everything, because a policy can govern anything. Without `get`: with `*` it would also allow subresources
- * (`pods/exec`, `pods/log`, `nodes/proxy`). This includes Secrets: their contents are compared by HMAC, and a node that answers a hook sees them in
+ * (`pods/exec`, `pods/log`, `nodes/proxy`). This includes Secrets: their contents are compared by HMAC, and a node that answers a webhook sees them in
  * every review anyway. The only allowed writes are Events about findings, and the mirrors.
  */
 export function observerAccess(record: ClusterRecord, hasMirrors: boolean): readonly AccessManifest[] {

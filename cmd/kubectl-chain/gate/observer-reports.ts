@@ -12,9 +12,9 @@ import type {
   ObserverStatus,
 } from '../../../src/types/observing.ts';
 
-/** After the installation of a hook, its observers need a moment to see and test it. */
+/** After the installation of a webhook, its observers need a moment to see and test it. */
 const settledAfterMs = 30_000;
-/** Used for a node that reports all hooks together. */
+/** Used for a node that reports all webhooks together. */
 const EVERY_HOOK = '*';
 /** Maximum age of the last successful test that such a node reports. */
 const provenSecondsMax = 150;
@@ -23,7 +23,7 @@ const provenSecondsMax = 150;
 export interface ClusterReport {
   readonly org: string;
   readonly cluster: string;
-  /** When the API server first asked the node's hook since it started; null if it has not. */
+  /** When the API server first asked the node's webhook since it started; null if it has not. */
   readonly askedSinceMs: number | null;
   /** Null: it does not observe. */
   readonly observing: ObserverStatus | null;
@@ -62,7 +62,7 @@ export function ownClusterReport(status: JsonObject | null): ClusterReport | und
   };
 }
 
-/** Nodes of the first version report their observer in a sentence, which does not name the hooks. */
+/** Nodes of the first version report their observer in a sentence, which does not name the webhooks. */
 function legacyStatus(sentence: string): ObserverStatus | null {
   if (sentence === '' || sentence === 'off') return null;
   const provenSecondsAgo = Number(/canaries: all hooks proven (\d+) s ago/.exec(sentence)?.[1] ?? Infinity);
@@ -168,7 +168,7 @@ export function isReadingAudit({ observing }: ClusterReport): boolean {
 }
 
 export interface ObserverAssessment {
-  /** The hooks that the chain expects. */
+  /** The webhooks that the chain expects. */
   readonly hooks: readonly string[];
   /** Organisations whose observers report that they see everything that they must see. */
   readonly looking: readonly string[];
@@ -178,13 +178,13 @@ export interface ObserverAssessment {
   readonly reasons: readonly string[];
   /** Notes about a healthy cluster. */
   readonly notes: readonly string[];
-  /** The hooks are so new that missing proof is no reason yet. */
+  /** The webhooks are so new that missing proof is no reason yet. */
   readonly isSettling: boolean;
 }
 
 /**
- * Judges a cluster by its observers. Once it has hooks, silence is not enough: as many observers as confirm a finding
- * must watch, and see the hooks refuse. Only nodes that were asked count.
+ * Judges a cluster by its observers. Once it has webhooks, silence is not enough: as many observers as confirm a finding
+ * must watch, and see the webhooks refuse. Only nodes that were asked count.
  */
 export function assessObservers(
   record: ClusterRecord,
@@ -244,7 +244,7 @@ export function assessObservers(
   return isSound || nowMs - sinceMs >= settledAfterMs ? judged : { ...result, isSettling: true };
 }
 
-/** When the cluster got its hooks: from the chain, or else from the first request to a node. Undefined if it has none. */
+/** When the cluster got its webhooks: from the chain, or else from the first request to a node. Undefined if it has none. */
 function hookedSinceMs(guard: ExpectedHooks | undefined, reports: readonly ClusterReport[]): number | undefined {
   if (guard !== undefined) return guard.hooks.length + guard.seen.length > 0 ? guard.sinceMs : undefined;
   const asked = reports.flatMap(({ askedSinceMs }) => askedSinceMs ?? []);

@@ -42,7 +42,7 @@ export function leftProbes(configurations: readonly JsonObject[], createdBeforeM
     .map((item) => `validatingwebhookconfiguration/${nameOf(item)}`);
 }
 
-/** The hooks with a new address or CA, and those that begin to fail closed. */
+/** The webhooks with a new address or CA, and those that begin to fail closed. */
 export function unprovenHooks({ record, gate, installed }: InstallPlan): readonly Target[] {
   return [...record.hooks.map(({ name }) => name), RECORD_HOOK].flatMap((hook) => {
     const [entry = {}, before] = [entryOf(gate, hook), entryOf(installed, hook)];
@@ -52,7 +52,7 @@ export function unprovenHooks({ record, gate, installed }: InstallPlan): readonl
 }
 
 /**
- * Runs `change` once each unproven hook has answered the API server, and returns when the API server uses what `change` wrote: it loads webhook
+ * Runs `change` once each unproven webhook has answered the API server, and returns when the API server uses what `change` wrote: it loads webhook
  * configurations in the order of their writes, and the probe is deleted last. Throws CLI_HOOK_UNREACHABLE, CLI_INSTALL.
  */
 export async function withProbe(
@@ -120,7 +120,7 @@ class Probe {
 
   async proveHooks(): Promise<void> {
     for (const { hook, entry, label } of this.#targets) {
-      // A hook refuses its own canary, and the record hook refuses nothing.
+      // A webhook refuses its own canary, and the record webhook refuses nothing.
       const isProof = (answer: string): boolean =>
         hook === RECORD_HOOK
           ? !answer.includes(probeEntryName(label))

@@ -1,4 +1,4 @@
-/** Says why the API server got no canary from a hook, and which port a firewall must open. */
+/** Says why the API server got no canary from a webhook, and which port a firewall must open. */
 import { at, textAt } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
@@ -16,7 +16,7 @@ export async function unreachableHook(
   const { hostname, port } = new URL(urlOf(entry));
   const service = at(entry, 'clientConfig', 'service');
   const target = service === undefined ? `port ${port || 443} of ${hostname}` : await podsOf(kube, service);
-  // The path of a hook is a secret.
+  // The path of a webhook is a secret.
   const cause = answer.replace(/^.*failed calling webhook "[^"]*": /, '').replace(/Post "[^"]*": /, '');
   return new ChainError('CLI_HOOK_UNREACHABLE', {
     hook,

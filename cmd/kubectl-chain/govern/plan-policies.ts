@@ -126,7 +126,7 @@ async function inventoriesOf(
   }
 }
 
-/** Whoever wrote an object has stated the hints in it, so only a flag or an answer exempts a program. */
+/** Whoever wrote an object has stated the hints in it, so only a flag or an answer exempts a controller. */
 async function withExemptions(
   terminal: Terminal,
   policies: readonly Named[],

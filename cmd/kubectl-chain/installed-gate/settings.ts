@@ -28,7 +28,7 @@ const { sha256 } = nativeBackend;
 export const NODE_AGENTS_ANNOTATION = 'kubectl-chain.dev/node-agents';
 
 export interface GateSettings {
-  /** By hook, without the record hook. */
+  /** By webhook, without the record webhook. */
   readonly urls: ReadonlyMap<string, string>;
   readonly recordUrl: string | undefined;
   /** PEM in base64. */
@@ -93,7 +93,7 @@ export function confirmedSettings(
 
 export const urlOf = (entry: JsonObject): string => textAt(withUrl(entry['clientConfig'] ?? null), 'url');
 
-/** Also of hooks that a vote has removed. */
+/** Also of webhooks that a vote has removed. */
 function installedUrls(gate: JsonObject): ReadonlyMap<string, string> {
   const named = entriesOf(gate).map((entry) => [textAt(entry, 'name').split('.')[0] ?? '', entry] as const);
   const closed = named.filter(([hook, entry]) => hook !== RECORD_HOOK && entryOf(gate, hook) === entry);

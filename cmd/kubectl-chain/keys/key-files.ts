@@ -78,7 +78,7 @@ function unusedKeyFile(terminal: Terminal, fileName: string, { out }: GenerateOp
   return keyFile;
 }
 
-/** The first key in the keys folder becomes the default. */
+/** The first key in the keys directory becomes the default. */
 async function reportNewKey(
   terminal: Terminal,
   options: GenerateOptions,
@@ -161,7 +161,7 @@ const keyView: View<KeyJson> = {
   ],
 };
 
-/** Lists the keys in the keys folder, without their passphrases, and those of the agent. */
+/** Lists the keys in the keys directory, without their passphrases, and those of the agent. */
 export async function listKeys(terminal: Terminal, options: ListOptions): Promise<void> {
   const home = homeFolder(terminal.env);
   const { defaultKey } = readHomeConfig(home);

@@ -117,7 +117,7 @@ async function inFile(
   };
 }
 
-/** A key in ssh-agent. It takes the name that the old key has in the keys folder; files elsewhere, such as in ~/.ssh, stay as they are. */
+/** A key in ssh-agent. It takes the name that the old key has in the keys directory; files elsewhere, such as in ~/.ssh, stay as they are. */
 async function inAgent(session: Session, old: SigningKey, publicFile: string): Promise<Successor> {
   const { terminal, home, reader } = session;
   const existing = await keyOfPublicFile(terminal, publicFile);

@@ -92,7 +92,7 @@ async function getAll(kube: KubeApi, items: readonly KubeObject[]): Promise<read
   return found.map((object) => omit(object, ['status']) as KubeObject);
 }
 
-/** An organisation may have rights only in the chain's namespace. The founder has created its role bindings then. */
+/** An organisation may have rights only in the chain's namespace. The chain creator has created its role bindings then. */
 async function readLive(
   kube: KubeApi,
   objects: readonly KubeObject[],
@@ -124,7 +124,7 @@ function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
   return mergePatch(wanted, { spec: { volumeClaimTemplates } });
 }
 
-/** A hook keeps its Service, which may lead to a failover, and its path. A budget that the user made is left alone. */
+/** A webhook keeps its Service, which may lead to a failover, and its path. A budget that the user made is left alone. */
 async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Write[]> {
   const { name, namespace, values } = node;
   const sets = await getObjects(kube, ['statefulsets', `--namespace=${namespace}`, NODE_SELECTOR]);
@@ -133,7 +133,7 @@ async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Wri
   const ofHook = when(hook, ...hookObjects(namespace, hook, randomBytes(20).toString('hex')));
   const live = await getAll(kube, [budget, ...ofHook]).catch(async (error: unknown) => {
     if (!isForbidden(error)) throw error;
-    // For a user who may not read Secrets, the founder has created those of the hooks.
+    // For a user who may not read Secrets, the chain creator has created those of the webhooks.
     return [...(await getAll(kube, [budget])), ...ofHook];
   });
   const before = sameIn(live, budget);

@@ -14,7 +14,7 @@ export async function printPaged(
   text: string,
 ): Promise<void> {
   const isRead = terminal.isInteractive && (to === 'stderr' || terminal.isStdoutTerminal);
-  // A diff that goes to a file or to another program has no colours.
+  // A diff that goes to a file or to another process has no colours.
   const plain = to === 'stdout' && !terminal.isStdoutTerminal ? stripVTControlCharacters(text) : text;
   const isLong = text.split('\n').length > terminal.rows;
   if (!pager || !isRead || !isLong || !(await terminal.page(text, to))) terminal[to](plain);

@@ -16,7 +16,7 @@ interface UpgradeOptions extends SigningOptions {
 }
 
 /**
- * Proposes a later version of the rules, for the block after the vote. A node whose program does not know this version stops signing. So each node
+ * Proposes a later version of the rules, for the block after the vote. A node whose binary does not know this version stops signing. So each node
  * must confirm that it does, or the user must exclude it by name.
  */
 export function proposeUpgrade(terminal: Terminal, options: UpgradeOptions): Promise<void> {

@@ -40,7 +40,7 @@ export function deletionRequest(
 }
 
 /**
- * The options as kubectl sends them and the API server completes them: it sets the grace period of a Pod before it calls the hooks. That is 0 if no
+ * The options as kubectl sends them and the API server completes them: it sets the grace period of a Pod before it calls the webhooks. That is 0 if no
  * container can run (`CheckGracefulDelete` of pkg/registry/core/pod).
  */
 function deleteOptions({ cascade = 'background', gracePeriod }: DeletionOptions, old: JsonObject): JsonObject {

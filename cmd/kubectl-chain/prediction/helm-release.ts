@@ -74,7 +74,7 @@ export async function predictHelmUpgrade(
     kube,
     labelled.filter(({ object }) => hookEvents(object).length === 0),
   );
-  // Only the first release creates the definitions in the folder `crds`; later ones never change them.
+  // Only the first release creates the definitions in the directory `crds`; later ones never change them.
   const objects = await underNewSchemas(
     kube,
     live.filter(({ object, old }) => !isDefinition(object) || (old === null && !former)),
@@ -121,7 +121,7 @@ export async function predictHelmUninstall(
 }
 
 /**
- * Definitions in the `crds` folder of a chart, found by the comments that `helm template --include-crds` writes. Helm
+ * Definitions in the `crds` directory of a chart, found by the comments that `helm template --include-crds` writes. Helm
  * installs them unchanged.
  */
 export function definitionsIn(rendered: string): ReadonlySet<string> {

@@ -61,7 +61,7 @@ export async function checkedBases(
   const all = details === undefined || !isWaiting ? [] : changesOf(details, sha256);
   const waiting = all.flatMap((change, index) => {
     const body = bodies[index];
-    // The other bindings cover all that their diff shows, except the content of a deleted object.
+    // The other approval scopes cover all that their diff shows, except the content of a deleted object.
     const isStated = change.binding === 'result' || (change.binding === 'diff' && body?.whole.new === null);
     if (body === undefined || uses[index] !== undefined || !isStated) return [];
     // Observers attest such a deletion afterwards, whatever the object contained.
@@ -113,7 +113,7 @@ function asRecreated(shown: ReviewedChange, deleted: JsonObject): CheckedBase {
   return {
     ...CONFIRMED,
     lines: section('how it differs from the deleted object', update, deleted, changes),
-    // That is usual for a hook.
+    // That is usual for a hook of Helm or Argo CD.
     warning: commitment.passing ? '' : 'follows the deletion of this object, which is missing in between',
   };
 }

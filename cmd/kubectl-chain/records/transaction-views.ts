@@ -11,7 +11,7 @@ import { undecidedText } from './undecided-writes.ts';
 /** What a transaction is about, as fields of its record. Strings are empty if there is no value. */
 export interface Subject {
   readonly cluster: string;
-  /** Organisation that is currently responsible for the actor, by its binding; for transactions other than changes, that of the signer. */
+  /** Organisation that is currently responsible for the actor, by its user mapping; for transactions other than changes, that of the signer. */
   readonly org: string;
   readonly operation: string;
   readonly group: string;

@@ -6,7 +6,7 @@ import type { AttestedChange } from '../../../src/types/change.ts';
 
 /** Covers the life of an attestation, and the difference between the clocks of two nodes. */
 const SAME_WRITE_MS = 30_000;
-/** A full spool may reach the log before that of the other hook. */
+/** A full spool may reach the log before that of the other webhook. */
 const SPOOLED_MAX = 50_000;
 /** An attestation that timed out is only a few blocks away from the spooled entry of its write. */
 const ADMITTED_MAX = 2_000;
@@ -32,7 +32,7 @@ interface Witness {
 }
 
 /**
- * The node of each hook spools a write, and its attestation may still get into a block. The API server gives each hook another uid, so the records
+ * The node of each webhook spools a write, and its attestation may still get into a block. The API server gives each webhook another uid, so the records
  * of one write are recognised by content and time.
  */
 export class UndecidedWrites {

@@ -153,7 +153,7 @@ async function describe(
     if (newest > proposal.id && released.includes(newest)) return [];
     const { attributes, binding, commitment } = change;
     const use = uses[i];
-    // A tool deletes its hooks itself, and the chain remembers only the objects of policies that approve results.
+    // Helm and Argo CD delete their hooks themselves, and the chain remembers only the objects of policies that approve results.
     const isNow =
       binding === 'result' && commitment.passing !== true
         ? isAsReleased(object, proposal.id, change)

@@ -29,7 +29,7 @@ export class Changes {
   readonly #decisions: Decisions;
   readonly #emit: (change: Change) => void;
   readonly #admissions: Admissions;
-  /** Each hook's node records the use of a ticket, possibly days apart. */
+  /** Each webhook's node records the use of a ticket, possibly days apart. */
   readonly #ticketUses = new Set<string>();
   readonly #undecided = new UndecidedWrites();
   /** Rows that may still get retries, oldest first. */

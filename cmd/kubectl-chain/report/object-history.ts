@@ -80,7 +80,7 @@ export class ObjectHistory {
 
   /** For the record that was added last, which this proposal admitted. */
   async useOf(record: LoggedRecord, attestation: ChangeAttestation, { id, openedLeaf }: Proposal): Promise<Use> {
-    // Other bindings admit a change once.
+    // Other approval scopes admit a change once.
     if (record.leaf.result.binding !== 'result') return { basis: 'approval' };
     const object = auditKey.object(attestation.attributes);
     const own = stepOf(record, object) as Step;

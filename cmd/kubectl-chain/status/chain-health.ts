@@ -13,7 +13,7 @@ import { provenPart } from './proven-status.ts';
 import type { StatusJson } from './status-json.ts';
 import { storeHealth } from './store-health.ts';
 
-/** What the nodes prove, and what they say. `isSettling`: the hooks of a cluster are new, and not all observers have seen them refuse. */
+/** What the nodes prove, and what they say. `isSettling`: the webhooks of a cluster are new, and not all observers have seen them refuse. */
 export async function checkHealth(
   session: Session,
   nowMs: number,

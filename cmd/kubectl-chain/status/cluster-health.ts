@@ -86,7 +86,7 @@ function alarmOf(cluster: string, findings: readonly FindingJson[]): readonly st
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** With no more than f hooks or observers, f lying nodes can admit a change or hide a bypass. */
+/** With no more than f webhooks or observers, f lying nodes can admit a change or hide a bypass. */
 export function clusterWarnings(
   { name, hooks, observers, namespaces }: ClusterRecord,
   validators: number,

@@ -106,7 +106,7 @@ export function notReadyReasons({ endpoint, org, reachable, ready, notReady, err
 export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
   const outdated = nodes.filter(({ observing }) => observing?.operatorsInstalled === false).map(({ org }) => org);
   return [
-    // Observers see hooks that were installed before the last vote on operators.
+    // Observers see webhooks that were installed before the last vote on operators.
     ...(outdated.length === 0
       ? []
       : [`${OPERATORS_NOT_INSTALLED}, according to ${outdated.join(', ')}: run kubectl chain install again`]),

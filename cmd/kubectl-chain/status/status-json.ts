@@ -64,15 +64,15 @@ export interface StatusJson extends EmergenciesJson {
     readonly namespaces: readonly string[] | null;
     /** As voted. `reasons` says what the installed gate still lacks. */
     readonly failClosed: FailClosed;
-    /** False while a finding about its hooks or their guard is open: see `alarms`. */
+    /** False while a finding about its webhooks or their guard is open: see `alarms`. */
     readonly protected: boolean;
-    /** Hooks that the chain expects in the cluster; none before `kubectl chain install`. */
+    /** Webhooks that the chain expects in the cluster; none before `kubectl chain install`. */
     readonly expectedHooks: readonly string[];
     /** Organisations whose observers report that they see everything that they must see. */
     readonly looking: readonly string[];
   }[];
   /**
-   * `healthy`: all nodes are ready, and the hooks of each cluster work; `degraded`: a quorum still decides; `unprotected`: a quorum decides, but
+   * `healthy`: all nodes are ready, and the webhooks of each cluster work; `degraded`: a quorum still decides; `unprotected`: a quorum decides, but
    * changes of a cluster may bypass it; `unavailable`: no quorum decides, in the main chain or in the store.
    */
   readonly health: 'healthy' | 'degraded' | 'unprotected' | 'unavailable';

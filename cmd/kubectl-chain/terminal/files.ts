@@ -58,7 +58,7 @@ export async function digestOf(file: string): Promise<NotarisedFile> {
 export const isSystemFile = (name: string): boolean =>
   /^\.|^(?:thumbs\.db|ehthumbs\.db|desktop\.ini|__macosx)$|:zone\.identifier$/i.test(name);
 
-/** All files of a folder, by name, without those of the system. Throws CLI_FILE. */
+/** All files of a directory, by name, without those of the system. Throws CLI_FILE. */
 export function filesIn(folder: string, except: readonly string[] = []): ReadonlyMap<string, Uint8Array> {
   return attempt(folder, () => {
     const names = readdirSync(folder).filter((name) => !isSystemFile(name) && !except.includes(name));
@@ -66,7 +66,7 @@ export function filesIn(folder: string, except: readonly string[] = []): Readonl
   });
 }
 
-/** Throws CLI_FILE if the folder has files: they would look as if they belonged to the new ones. */
+/** Throws CLI_FILE if the directory has files: they would look as if they belonged to the new ones. */
 export function checkEmptyFolder(folder: string): void {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (found === undefined) return;
@@ -93,7 +93,7 @@ function attempt<T>(file: string, body: () => T): T {
 }
 
 /**
- * All documents that -f names: files, folders (as kubectl reads them), or - for standard input. `what`: the expected content of each file. Throws
+ * All documents that -f names: files, directories (as kubectl reads them), or - for standard input. `what`: the expected content of each file. Throws
  * CLI_FILE, and CLI_CONFIG with line and column.
  */
 export async function documentsOf(

@@ -9,7 +9,7 @@ import { withoutUserDefaults } from './kuberc.ts';
 import type { KubectlResult, Terminal } from './terminal.ts';
 
 /**
- * KUBECTL_CHAIN_KUBECTL, the PATH, the kubectl that started this plugin (a shell stores its path in `_`), or one in the folder of the plugin. Throws
+ * KUBECTL_CHAIN_KUBECTL, the PATH, the kubectl that started this plugin (a shell stores its path in `_`), or one in the directory of the plugin. Throws
  * CLI_KUBECTL_MISSING.
  */
 export function findKubectl(env: Terminal['env']): string {

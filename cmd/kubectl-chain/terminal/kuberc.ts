@@ -5,7 +5,7 @@ import { homeFolder, readIfExists, writePrivately } from './home.ts';
 import type { Terminal } from './terminal.ts';
 
 /**
- * Environment in which kubectl ignores the defaults in the user's `kuberc`: a default `get --output=wide` would break the output that this program
+ * Environment in which kubectl ignores the defaults in the user's `kuberc`: a default `get --output=wide` would break the output that this binary
  * parses, and `delete --interactive` would delete nothing. The list of allowed credential plugins is a security rule of the user, not a default, so
  * it still applies.
  */

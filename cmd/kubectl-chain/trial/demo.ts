@@ -45,7 +45,7 @@ export async function runDemo(
 const proposalIn = (refusal: string): string | undefined => /proposal\/(\d+)/.exec(refusal)?.[1];
 
 /**
- * The output of kubectl, or the `expected` refusal. Some seconds after its founding, a committee may be unable to decide for a moment: after any
+ * The output of kubectl, or the `expected` refusal. Some seconds after its creation, a committee may be unable to decide for a moment: after any
  * other refusal, this tries again for a minute.
  */
 async function kubectlOutput(

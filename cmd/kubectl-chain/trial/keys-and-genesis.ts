@@ -28,7 +28,7 @@ export interface KeysAndGenesis {
   /** Certificate authorities of their webhooks, PEM. */
   readonly webhookCa: string;
   /**
-   * Secret part of the hooks' path, which only the API server gets, because it presents no certificate in most clusters. Kubernetes allows no capital
+   * Secret part of the webhooks' path, which only the API server gets, because it presents no certificate in most clusters. Kubernetes allows no capital
    * letters there.
    */
   readonly pathSecret: string;

@@ -29,7 +29,7 @@ export interface Trial {
   readonly namespace: string;
   /** Name of the trusted chain, also used in the names of its keys. */
   readonly name: string;
-  /** Folder on this machine with all files of the trial, except its members' keys and the files of every trusted chain. */
+  /** Directory on this machine with all files of the trial, except its members' keys and the files of every trusted chain. */
   readonly folder: string;
   readonly home: string;
 }

@@ -22,7 +22,7 @@ import { itemsOf } from './readiness.ts';
 const admission = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 
 /**
- * Removes everything of a trial from the cluster, also after an incomplete start, and does not depend on its pods. Deletes the hooks first: without
+ * Removes everything of a trial from the cluster, also after an incomplete start, and does not depend on its pods. Deletes the webhooks first: without
  * their nodes they would block the next steps. Returns one line per object; a dry run only lists them. Throws CLI_TRIAL if the namespace belongs to
  * something else.
  */
@@ -77,8 +77,8 @@ async function retained(kube: KubeApi, namespace: string): Promise<readonly stri
 }
 
 /**
- * Deletes keys, genesis and trust, and folders that are then empty. Without the trial's own folder it deletes nothing, because the files may belong
- * to something else; so this folder is deleted last.
+ * Deletes keys, genesis and trust, and directories that are then empty. Without the trial's own directory it deletes nothing, because the files may belong
+ * to something else; so this directory is deleted last.
  */
 export function removeFromHome(trial: Trial): void {
   const { home, folder } = trial;

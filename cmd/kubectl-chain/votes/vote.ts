@@ -249,7 +249,7 @@ async function reviewFor(
 }
 
 /**
- * Recomputes everything that the proposer stated: digests, binding, title and policies from the body of the proposal, and each change from its own
+ * Recomputes everything that the proposer stated: digests, approval scope, title and policies from the body of the proposal, and each change from its own
  * body.
  */
 async function verifiedBodies(

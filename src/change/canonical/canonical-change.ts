@@ -8,7 +8,7 @@ import { jsonEqual, member, without } from '../json.ts';
 import { ALL_PATHS, pathsOfChanges, type ChangedPaths } from '../diff/paths.ts';
 
 /**
- * The whole change, normalised and redacted. It is the canonical change under strict binding, and the content of a body. `old` is null for CREATE and
+ * The whole change, normalised and redacted. It is the canonical change under strict approval scope, and the content of a body. `old` is null for CREATE and
  * CONNECT, `new` for DELETE.
  */
 export interface WholeChange {
@@ -18,11 +18,11 @@ export interface WholeChange {
   readonly options: string;
   readonly old: JsonObject | null;
   readonly new: JsonObject | null;
-  /** Fields of the review that this version does not know, by path; absent if there are none. */
+  /** Fields of the admission request that this version does not know, by path; absent if there are none. */
   readonly unknown?: JsonObject;
 }
 
-/** Canonical changes of both bindings, as bytes, with the diff and its paths. All of it is derived from the whole change. */
+/** Canonical changes of both approval scopes, as bytes, with the diff and its paths. All of it is derived from the whole change. */
 export interface CanonicalChanges {
   readonly bytes: { readonly [mode in 'diff' | 'strict' | 'whole']: Uint8Array };
   /** Entries of an UPDATE; empty for every other operation. */
@@ -31,9 +31,9 @@ export interface CanonicalChanges {
 }
 
 /**
- * Under diff binding, an UPDATE consists of its changed paths with old and new values, and a DELETE of its options (the uid is in the digest). CREATE
- * and CONNECT have no base, so both bindings cover the same bytes. Only an UPDATE lists paths: the other operations affect the whole object.
- * `bindsStatus`: strict binding also covers an unchanged status, as in bodies of version 1.
+ * Under diff approval scope, an UPDATE consists of its changed paths with old and new values, and a DELETE of its options (the uid is in the digest). CREATE
+ * and CONNECT have no base, so both approval scopes cover the same bytes. Only an UPDATE lists paths: the other operations affect the whole object.
+ * `bindsStatus`: strict approval scope also covers an unchanged status, as in bodies of version 1.
  */
 export function canonicalChanges(whole: WholeChange, bindsStatus = false): CanonicalChanges {
   const all = canonicalJson(whole);
@@ -52,7 +52,7 @@ export function canonicalChanges(whole: WholeChange, bindsStatus = false): Canon
 }
 
 /**
- * For a custom resource, no review shows whether `status` is a report that its controller writes again and again. An approval bound to such a status
+ * For a custom resource, no admission request shows whether `status` is a report that its controller writes again and again. An approval bound to such a status
  * would never match. So only a change that modifies or creates the status is bound to it.
  */
 function withoutUntouchedStatus(whole: WholeChange): WholeChange {

@@ -1,4 +1,4 @@
-/** The review of a Namespace has the object's name as its namespace, except that of a creation with `generateName`, which has none. */
+/** The admission request of a Namespace has the object's name as its namespace, except that of a creation with `generateName`, which has none. */
 import { digestName } from '../../codec/change-digest.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
 import { mapAt } from '../json.ts';

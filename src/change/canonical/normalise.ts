@@ -8,12 +8,12 @@ const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 export const LAST_APPLIED_PATH = `/metadata/annotations/${LAST_APPLIED.replace('/', '~1')}`;
 /** Bookkeeping fields that the server sets at each attempt. Never add finalizers, ownerReferences, labels or annotations here. */
 const BOOKKEEPING = ['resourceVersion', 'generation', 'managedFields', 'creationTimestamp'];
-/** Fields that the server adds when it begins to delete: of the two reviews of a forced deletion, only the second has them. */
+/** Fields that the server adds when it begins to delete: of the two admission requests of a forced deletion, only the second has them. */
 const DELETION_MARKS = ['deletionTimestamp', 'deletionGracePeriodSeconds'];
 /** Subresources whose writes cannot change the status. Others (status, approval, resize ...) may change only the status. */
 const STATUS_UNTOUCHED_BY = ['', 'ephemeralcontainers'];
 
-/** An object of the review without the parts that differ between two attempts at the same change (docs/internals/changes.md). */
+/** An object of the admission request without the parts that differ between two attempts at the same change (docs/internals/changes.md). */
 export function normalise(object: JsonObject, review: Review): JsonObject {
   if (review.operation === 'CONNECT') return object;
   let result: JsonObject = stripsStatus(review) ? without(object, ['status']) : object;
@@ -76,7 +76,7 @@ function withoutEmptyLists(value: Json): Json {
   return result;
 }
 
-/** A key without a value in a map of bytes is null in its review, and empty when it is read back from protobuf. */
+/** A key without a value in a map of bytes is null in its admission request, and empty when it is read back from protobuf. */
 export function withEmptyBytes(object: JsonObject, field: string): JsonObject {
   return mapAt(object, [field], (map) =>
     isObject(map) ? Object.fromEntries(Object.entries(map).map(([key, bytes]) => [key, bytes ?? ''])) : map,

@@ -27,7 +27,7 @@ const ACCOUNT_NAME = /^[a-z0-9.-]{1,253}$/;
 const LEAK_CHARS_MIN = 4;
 
 /**
- * Both objects of a review with HMACs instead of secrets: values of Secrets, annotations that repeat them, issued tokens, and command lines of exec.
+ * Both objects of an admission request with HMACs instead of secrets: values of Secrets, annotations that repeat them, issued tokens, and command lines of exec.
  * Each HMAC depends on object and path, so that equal values in other places do not look equal. The environment of a container is not redacted
  * (docs/internals/changes.md).
  */

@@ -91,7 +91,7 @@ export function withoutJobUid(
   for (const place of JOB_UID_PLACES) {
     result = mapAt(result, place, (value) => (uid !== '' && value === uid ? SERVER_MADE : value));
   }
-  // A Job without labels gets those of its template when it is read back. A dry run shows them, but a review does not.
+  // A Job without labels gets those of its template when it is read back. A dry run shows them, but an admission request does not.
   const labels = at(result, 'metadata', 'labels');
   const isRead = textAt(labels, 'controller-uid') === SERVER_MADE;
   if (isRead && jsonEqual(labels, at(result, 'spec', 'template', 'metadata', 'labels')))

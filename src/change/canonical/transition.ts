@@ -11,7 +11,7 @@ import { TOOL_HOOK_ANNOTATIONS } from './recreated-objects.ts';
 import { pathsOfChanges, pointerOf } from '../diff/paths.ts';
 import { normalForm, resultOf, withoutEmptyMetadata, type Kind } from './result.ts';
 
-/** The bytes behind the commitments of the binding `result`, and the marks beside them. */
+/** The bytes behind the commitments of the approval scope `result`, and the marks beside them. */
 export interface ResultContents {
   readonly bytes: { readonly [part in ResultPart]?: Uint8Array };
   readonly marks: ResultMarks & { readonly base?: null };

@@ -17,7 +17,7 @@ import {
 
 /** From version 7 of the rules on: as cel-go 0.26 in Kubernetes. */
 export const KUBERNETES: Semantics = {
-  // The API server writes the double 1.0 as 1, for hooks and for etcd, and reads that as an int. Only a double is written as -0.
+  // The API server writes the double 1.0 as 1, for webhooks and for etcd, and reads that as an int. Only a double is written as -0.
   number: (json) => (Object.is(json, -0) ? -0 : numberIn(json)),
   order(a, b) {
     if (typeof a === 'bigint' && typeof b === 'bigint') return orderOf(a, b);

@@ -7,7 +7,7 @@ import { withUniformDefaults } from './read-defaults.ts';
 
 type Sides = readonly [later: JsonObject, earlier: JsonObject];
 
-/** The same form for an object in its review, in storage, and in every later read. */
+/** The same form for an object in its admission request, in storage, and in every later read. */
 export function comparable(object: JsonObject): JsonObject {
   return withUniformDefaults(withoutNullTimestamps(object));
 }

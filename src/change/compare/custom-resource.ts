@@ -79,7 +79,7 @@ export class CustomResource {
 
   /**
    * What decoding and storing can have made of an object without anybody changing it. A write in any served version drops the fields that this version
-   * lacks, even if its review shows no change.
+   * lacks, even if its admission request shows no change.
    */
   decodings(object: JsonObject, readIn: string): readonly Json[] {
     const own = versionOf(object);

@@ -35,7 +35,7 @@ export type ControllerPrecondition =
   /** The namespace is being deleted. */
   | { readonly kind: 'namespace-deletion'; readonly namespace: string };
 
-/** Undefined if the review contains nothing that needs this precondition. */
+/** Undefined if the admission request contains nothing that needs this precondition. */
 export function preconditionFor(
   kind: ControllerPrecondition['kind'],
   review: Review,
@@ -45,7 +45,7 @@ export function preconditionFor(
   const [after, before] = [referencesOf(object), referencesOf(oldObject)];
   const owners = (kind === 'cascade' ? without(before, after) : without(after, before)).slice(0, OWNERS_MAX);
   if (owners.length === 0) return undefined;
-  // The review of a Namespace has the Namespace's own name as its namespace.
+  // The admission request of a Namespace has the Namespace's own name as its namespace.
   const within = group === '' && resource === 'namespaces' ? '' : namespace;
   if (kind === 'cascade') return { kind, namespace: within, isDeletion: operation === 'DELETE', owners };
   return { kind, namespace, owners, name, labels: resource === 'persistentvolumeclaims' ? null : labelsOf(oldObject) };

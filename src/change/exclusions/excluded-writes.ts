@@ -16,7 +16,7 @@ export function isExcludedWrite(...write: Parameters<typeof excludedWrites>): bo
   return excludedWrites(...write).next().done !== true;
 }
 
-/** Each entry that covers the change, with the review that its actor would have caused. */
+/** Each entry that covers the change, with the admission request that its actor would have caused. */
 export function* excludedWrites(
   exclusions: readonly Exclusion[],
   operation: 'CREATE' | 'UPDATE' | 'DELETE',

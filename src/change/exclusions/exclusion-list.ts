@@ -92,7 +92,7 @@ const entryOf =
 
 /** Recorded without a decision. */
 const record = entryOf('record');
-/** Too frequent, too early, or without effect: no hook is called. */
+/** Too frequent, too early, or without effect: no webhook is called. */
 const none = entryOf('none');
 
 /**

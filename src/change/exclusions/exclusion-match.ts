@@ -2,14 +2,14 @@ import { usersOf, type Actor, type ChangeClass, type Exclusion } from './exclusi
 import { preconditionFor, type ControllerPrecondition } from './controller-precondition.ts';
 import type { DecodedReview } from '../review.ts';
 
-/** How the hooks treat a review. If `none` and `record` entries both cover it, no hook is called, because the record hook's conditions exclude it. */
+/** How the webhooks treat an admission request. If `none` and `record` entries both cover it, no webhook is called, because the record webhook's conditions exclude it. */
 export function classOf(review: DecodedReview, exclusions: readonly Exclusion[]): ChangeClass {
   const covering = exclusions.filter((exclusion) => covers(exclusion, review));
   if (covering.length === 0) return 'gate';
   return covering.every((exclusion) => exclusion.class === 'record') ? 'record' : 'none';
 }
 
-/** What must be true in the cluster if the review really comes from the actor that it names; undefined if there is no such condition. */
+/** What must be true in the cluster if the admission request really comes from the actor that it names; undefined if there is no such condition. */
 export function preconditionOf(
   review: DecodedReview,
   exclusions: readonly Exclusion[],
@@ -21,7 +21,7 @@ export function preconditionOf(
     : preconditionFor(precondition, review);
 }
 
-/** The first entry that covers the review; undefined means that it is for the gate. */
+/** The first entry that covers the admission request; undefined means that it is for the gate. */
 export function excludedBy(review: DecodedReview, exclusions: readonly Exclusion[]): Exclusion | undefined {
   return exclusions.find((exclusion) => covers(exclusion, review));
 }

@@ -3,7 +3,7 @@ import type { Condition } from './exclusion-conditions.ts';
 import type { ControllerPrecondition } from './controller-precondition.ts';
 
 /**
- * The class of a change: `gate` waits for the chain's decision; `record` is recorded without a decision (the record hook); `none` calls no hook. The
+ * The class of a change: `gate` waits for the chain's decision; `record` is recorded without a decision (the record webhook); `none` calls no webhook. The
  * list contains the last two; everything else is `gate`.
  */
 export type ChangeClass = 'gate' | 'record' | 'none';

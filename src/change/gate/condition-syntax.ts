@@ -1,7 +1,7 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import type { Exclusion } from '../exclusions/exclusion.ts';
 
-/** The API server calls a hook if all conditions of its entry are true. */
+/** The API server calls a webhook if all conditions of its entry are true. */
 export interface MatchCondition {
   readonly name: string;
   readonly expression: string;

@@ -40,7 +40,7 @@ export const FORMER_GUARD_VALIDATIONS = [
  * A ValidatingAdmissionPolicy and its binding. They prevent the deletion of a webhook configuration with an entry of the gate, and
  * unannounced changes of these entries. This stops accidents, not attacks: nothing protects the policy itself, so an attacker deletes the binding first, and the
  * observers find that. The caBundle may change, because an authority must be replaceable. With a wrong one, all changes are blocked, or somebody who
- * controls the hook's address can admit them; so observers compare it with the authority that a vote announced.
+ * controls the webhook's address can admit them; so observers compare it with the authority that a vote announced.
  */
 export function guardManifests(): readonly [ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding] {
   return [

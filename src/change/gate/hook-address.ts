@@ -7,7 +7,7 @@ export type HookAddress = Pick<HookEndpoint, 'url' | 'service'>;
 const SERVICE_PORT = 443;
 
 /**
- * How an API server finds a hook. It does not resolve names of Services, so it must get the Service of `https://NAME.NAMESPACE.svc/PATH` explicitly.
+ * How an API server finds a webhook. It does not resolve names of Services, so it must get the Service of `https://NAME.NAMESPACE.svc/PATH` explicitly.
  * All fields are set, with the API server's own defaults. Undefined if the name has the ending of a Service but is invalid.
  */
 export function hookAddress(url: string): HookAddress | undefined {

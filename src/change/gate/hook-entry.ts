@@ -14,7 +14,7 @@ const PATH_DOMAIN = utf8Encode('kubectl-chain/hook-path/v1\0');
 /** Bounds the work for a forged entry. Editions 1 to 4 need one of an entry's 64 conditions for each agent. */
 const NODE_AGENTS_MAX = 64;
 
-/** Name of a hook's entry in the ValidatingWebhookConfiguration. */
+/** Name of a webhook's entry in the ValidatingWebhookConfiguration. */
 export function hookEntryName(hook: string): string {
   if (hook === RECORD_HOOK) return RECORD_ENTRY;
   return `${hook}.${GATE_DOMAIN}`;
@@ -53,13 +53,13 @@ export const concealedUrl = (url: string, sha256: Sha256): string =>
 export function announcedClient(client: Json, announced: readonly Hash[], sha256: Sha256): Hash | undefined {
   const open = withUrl(client);
   const forms = isObject(open) ? [open, { ...open, url: concealedUrl(textAt(open, 'url'), sha256) }] : [];
-  // The concealed address itself leads nowhere: a record hook there would fail open.
+  // The concealed address itself leads nowhere: a record webhook there would fail open.
   if (/\/sha256-[0-9a-f]{64}$/.test(textAt(open, 'url'))) return undefined;
   return forms.map((form) => hookClientHash(form, sha256)).find((hash) => announced.includes(hash));
 }
 
 /**
- * Fields in which an entry differs from the one that this program creates for the hook, sorted by name. Ignores address and authority, which depend
+ * Fields in which an entry differs from the one that this binary creates for the webhook, sorted by name. Ignores address and authority, which depend
  * on the installation. An empty selector, which the API server fills in, selects everything. The exclusions may be of any edition.
  */
 export function hookEntryProblems(
@@ -107,7 +107,7 @@ function inOtherEditions(entry: JsonObject, hook: string): readonly JsonObject[]
   return [];
 }
 
-/** In the profile `strict`, writes also stop if the record hook does not answer. */
+/** In the profile `strict`, writes also stop if the record webhook does not answer. */
 function isStricter(hook: string, field: string, found: Json | undefined): boolean {
   return hook === RECORD_HOOK && field === 'failurePolicy' && found === 'Fail';
 }

@@ -7,7 +7,7 @@ import { plainName, type ConditionSyntax, type MatchCondition } from './conditio
 const USER = 'request.userInfo.username';
 /**
  * The API server checks the types of each condition when it starts and when the configuration changes, in a time that grows with the square of the
- * condition's length. So the record hook has several short conditions since this edition.
+ * condition's length. So the record webhook has several short conditions since this edition.
  */
 const SPLIT_SINCE = 3;
 const ACTORS_IN_PART = 5;
@@ -20,12 +20,12 @@ export const inlineSyntax: ConditionSyntax = {
   userPattern: /username == '([^']+)'/g,
 };
 
-/** Conditions of the gate: one CEL condition for each actor; the hook is called if all are true. */
+/** Conditions of the gate: one CEL condition for each actor; the webhook is called if all are true. */
 function matchConditions(exclusions: readonly Exclusion[]): readonly MatchCondition[] {
   return [...groupedByActor(exclusions)].map(([name, entries]) => ({ name, expression: `!${anyEntry(entries)}` }));
 }
 
-/** Conditions of the record hook: writes that an entry of class `record` covers, without those of class `none`. */
+/** Conditions of the record webhook: writes that an entry of class `record` covers, without those of class `none`. */
 function recordConditions(exclusions: readonly Exclusion[], edition: number): readonly MatchCondition[] {
   const recorded = [...groupedByActor(exclusions.filter((exclusion) => exclusion.class === 'record')).values()];
   const parted = edition < SPLIT_SINCE ? [] : recorded.filter(hasOwnName);
@@ -71,7 +71,7 @@ function groupedByActor(exclusions: readonly Exclusion[]): ReadonlyMap<string, r
   return byActor;
 }
 
-/** True if some entry covers the review. All entries have the same actor, which is checked first. */
+/** True if some entry covers the admission request. All entries have the same actor, which is checked first. */
 function anyEntry(entries: readonly Exclusion[]): string {
   const actor = entries[0] === undefined ? undefined : actorExpression(entries[0].actor);
   const triples = entries.map((entry) => `  ${tripleExpression(entry)}`).join(' ||\n');

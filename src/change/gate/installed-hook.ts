@@ -1,4 +1,4 @@
-/** Separates what votes change in a hook's entries (zone, namespaces, operators) from the rest, whose hash the chain expects. */
+/** Separates what votes change in a webhook's entries (zone, namespaces, operators) from the rest, whose hash the chain expects. */
 import { coversScope } from '../../governance/scope-order.ts';
 import type { OperatorWrites } from '../../types/chain.ts';
 import type { JsonObject } from '../../types/json.ts';
@@ -19,7 +19,7 @@ export interface InstalledHook {
   readonly flaw?: string;
 }
 
-/** The hook in the entries of one webhook configuration; undefined if they lack it. */
+/** The webhook in the entries of one webhook configuration; undefined if they lack it. */
 export function installedHook(
   entries: readonly JsonObject[],
   hook: string,

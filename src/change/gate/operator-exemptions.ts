@@ -11,7 +11,7 @@ import { operatorCondition, orOperators, recordConditions, SYNTAXES } from './ma
 /** github.com/google/cel-go, parser/parser.go: the API server refuses a longer expression. */
 const EXPRESSION_MAX = 100_000;
 
-/** An observer's status if a hook's entry is older than the last vote on operators. */
+/** An observer's status if a webhook's entry is older than the last vote on operators. */
 export const OPERATORS_NOT_INSTALLED = 'operators not installed as voted';
 
 export interface ClusterOperators {
@@ -48,7 +48,7 @@ export function isInstallable(operators: readonly OperatorWrites[]): boolean {
 }
 
 /**
- * A hook's entry without operators, and the list of these exemptions that it had. So the expected entry does not depend on votes about operators, and
+ * A webhook's entry without operators, and the list of these exemptions that it had. So the expected entry does not depend on votes about operators, and
  * an entry that lacks some exemptions is still correct. An entry that excludes anything else is returned unchanged.
  */
 export function withoutOperators(

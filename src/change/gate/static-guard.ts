@@ -13,8 +13,8 @@ export function staticGuardEntryName(hook: string): string {
 }
 
 /**
- * A ValidatingWebhookConfiguration for the API server's `staticManifestsDir`. It calls the same hooks for webhook configurations and
- * admission policies, which the API server shows to no ordinary webhook. It covers nothing else, because a static Fail hook for everything would
+ * A ValidatingWebhookConfiguration for the API server's `staticManifestsDir`. It calls the same webhooks for webhook configurations and
+ * admission policies, which the API server shows to no ordinary webhook. It covers nothing else, because a static Fail webhook for everything would
  * prevent a new API server from starting. Works with a url only.
  */
 export function staticGuardManifest(hooks: readonly HookEndpoint[]): ValidatingWebhookConfiguration {

@@ -48,7 +48,7 @@ export const tableSyntax: ConditionSyntax = {
   userPattern: new RegExp(`^${HEADING}(.+)`, 'gm'),
 };
 
-/** The record hook classifies each write again, so its entry tests names and fields only where they tell `none` from `record`. */
+/** The record webhook classifies each write again, so its entry tests names and fields only where they tell `none` from `record`. */
 function recordConditions(exclusions: readonly Exclusion[]): readonly MatchCondition[] {
   const recorded = exclusions
     .filter((entry) => entry.class === 'record')

@@ -7,7 +7,7 @@ import { gateConditions, recordConditions } from './match-conditions.ts';
 import { zoneEntries } from './zone-entries.ts';
 
 export interface HookEndpoint {
-  /** Name of the hook group in the cluster record. */
+  /** Name of the webhook group in the cluster record. */
   readonly name: string;
   /** https URL with host and port; exactly one of `url` and `service`. */
   readonly url?: string;
@@ -21,7 +21,7 @@ export interface HookEndpoint {
   readonly caBundle: string;
 }
 
-/** `standard`: if a hook does not answer, changes by people stop, but the control plane continues. `strict`: then all writes stop. */
+/** `standard`: if a webhook does not answer, changes by people stop, but the control plane continues. `strict`: then all writes stop. */
 export type HookProfile = 'standard' | 'strict';
 
 export interface WebhookConfigurationOptions {
@@ -44,16 +44,16 @@ export interface WebhookConfigurationOptions {
 export const GATE_DOMAIN = 'gate.kubectl-chain.dev';
 /** The webhook answers within 8 s. */
 const TIMEOUT_SECONDS = 10;
-/** Name of the record hook among a cluster's hooks; no hook group may have it. */
+/** Name of the record webhook among a cluster's webhooks; no webhook group may have it. */
 export const RECORD_HOOK = 'record';
-/** Name of its entry: at least three labels, and different from that of every hook group. */
+/** Name of its entry: at least three labels, and different from that of every webhook group. */
 export const RECORD_ENTRY = 'record.kubectl-chain.dev';
 /** The webhook answers within 1.5 s. */
 const RECORD_TIMEOUT_SECONDS = 2;
 
 /**
- * The ValidatingWebhookConfiguration, generated from the list of exclusions: one entry for each hook group, and one record entry. Only
- * one group answers the record hook. It decides nothing, so a dishonest node cannot let a change pass; and with two groups, each write of the control
+ * The ValidatingWebhookConfiguration, generated from the list of exclusions: one entry for each webhook group, and one record entry. Only
+ * one group answers the record webhook. It decides nothing, so a dishonest node cannot let a change pass; and with two groups, each write of the control
  * plane would wait for the slower one. If the group leaves out a record, observers of other organisations see the change in the cluster.
  */
 export function webhookConfiguration(options: WebhookConfigurationOptions): ValidatingWebhookConfiguration {

@@ -1,14 +1,14 @@
-/** With `failClosed: governed`, each hook has two entries, which differ from the single one of `all` only by what this file adds. */
+/** With `failClosed: governed`, each webhook has two entries, which differ from the single one of `all` only by what this file adds. */
 import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
 import { EVICT, RULE_FIELDS, ruleOf } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
 import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
 
-/** Which of a hook's entries the API server calls. With `failClosed: all` there is only the closed one. */
+/** Which of a webhook's entries the API server calls. With `failClosed: all` there is only the closed one. */
 export type ZoneName = 'closed' | 'open';
 
-/** Appended to the path of a hook. A node must know that a refusal would not hold before it admits anything without a quorum. */
+/** Appended to the path of a webhook. A node must know that a refusal would not hold before it admits anything without a quorum. */
 export const OPEN_PATH_SUFFIX = '/open';
 /** Every write of the open zone waits this long for a node whose packets vanish. */
 const OPEN_TIMEOUT_SECONDS = 3;
@@ -18,7 +18,7 @@ export function canaryName(hook: string, zone: ZoneName = 'closed'): string {
   return zone === 'closed' ? `kubectl-chain-canary-${hook}` : `kubectl-chain-open-canary-${hook}`;
 }
 
-/** From the name of the hook's closed entry. */
+/** From the name of the webhook's closed entry. */
 export const openEntryName = (closed: string): string => closed.replace('.', '.open.');
 
 /** The fields of a rule, in their order. The steps of a deletecollection have their name only in the object. */
@@ -29,7 +29,7 @@ const REQUEST_KEY = [
 ].join(' ');
 /**
  * A canary reaches its own entry, whatever the policies say about its namespace. The request for a ticket reaches the closed one, because
- * every hook must answer it. Only dry runs, which change nothing.
+ * every webhook must answer it. Only dry runs, which change nothing.
  */
 const isDryRunOf = (...prefixes: readonly string[]): string =>
   `request.dryRun && k.matches('^CREATE /configmaps/ [^ ]+ (${prefixes.join('|')})')`;
@@ -71,7 +71,7 @@ function globsIn(regex: string): readonly string[] {
   return regex.split('|').map((one) => one.replace(/(?:\\S|\.)\*/g, '*').replace(/[^\w.:/*-]/g, ''));
 }
 
-/** The closed and the open entry that replace a hook's single one. Their first conditions are complementary. */
+/** The closed and the open entry that replace a webhook's single one. Their first conditions are complementary. */
 export function zoneEntries<Entry extends JsonObject>(entry: Entry, zone: Zone): readonly [closed: Entry, open: Entry] {
   const expression = zoneExpression(zone);
   return [

@@ -204,7 +204,7 @@ function decided(terms: Terms): ProvenApproval {
     : { ...found, status: 'NOT_APPROVED', approvers: [] };
 }
 
-/** `validators`: only their result says so, for example if a request takes back an approved difference, or deletes an approved hook. */
+/** `validators`: only their result says so, for example if a request takes back an approved difference, or deletes an approved Helm or Argo CD hook. */
 function coverOf({ leaf, transaction: { payload } }: Subject, { digests, details }: Terms): ProvenApproval['covers'] {
   if (payload.kind !== 'mutation') return null;
   const { attributes, commitment, digest } = payload.attestation;

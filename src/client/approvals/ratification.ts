@@ -13,7 +13,7 @@ import { ratifiedBy, usesOf, waitingIn } from './approval.ts';
 
 const proposalsPerRequest = 50;
 
-/** The part of `ChainReader` that this folder needs. */
+/** The part of `ChainReader` that this directory needs. */
 export interface ProposalReader extends Pick<LogReader, 'records'> {
   state(keys: readonly string[]): Promise<StateValues>;
   archived(

@@ -18,7 +18,7 @@ export function onStart(turn: Turn, event: EventOf<'start'>): void {
   checkConfig(state, event.config);
   const h = newHeight(event.config, event.txsAvailable, turn.nowMs);
   state.current = h;
-  // Of a finished height only the decision still matters, because the store may not have it yet.
+  // Of a finished height only the decision still matters, because the database may not have it yet.
   state.unwritten = state.unwritten.filter(({ kind }) => kind === 'decision');
   state.down.clear();
   for (const validator of event.down) state.down.add(validator);

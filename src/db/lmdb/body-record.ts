@@ -10,7 +10,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
  */
 const packed = 1;
 const packedFromBytes = 4096;
-/** To pack more would take too much time from consensus. Also the limit for what a damaged value may become. */
+/** To pack more would take too much time from consensus. Also the limit for what a corrupt value may become. */
 const packedBytesMax = 4 * 1024 * 1024;
 /** The lowest that finds the second object behind a large first one, which deflate cannot: 100 kB become 8 kB in half a millisecond. */
 const quality = 3;
@@ -22,7 +22,7 @@ export function encodeBody(bytes: Uint8Array): Uint8Array {
   return small.length + 1 < bytes.length ? Buffer.concat([Buffer.from([packed]), small]) : bytes;
 }
 
-/** Undefined if the value is damaged: other nodes have the body, too. */
+/** Undefined if the value is corrupt: other nodes have the body, too. */
 export function decodeBody(record: Uint8Array): Uint8Array | undefined {
   if (record[0] !== packed) return record;
   try {

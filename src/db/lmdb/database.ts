@@ -25,7 +25,7 @@ export interface DatabaseRange {
   readonly reverse?: boolean;
 }
 
-/** Copies the synced data, compacted, to the empty folder `to`. Other users of `path` are not affected. */
+/** Copies the synced data, compacted, to the empty directory `to`. Other users of `path` are not affected. */
 export async function copyLmdb(path: string, to: string): Promise<void> {
   const db = open({ path, readOnly: true, keyEncoding: 'binary', encoding: 'binary', noSubdir: false });
   try {
@@ -35,7 +35,7 @@ export async function copyLmdb(path: string, to: string): Promise<void> {
   }
 }
 
-/** LMDB in the folder `path`. "Committed" means synced. */
+/** LMDB in the directory `path`. "Committed" means synced. */
 export function openLmdb(path: string, options: { readonly readOnly: boolean }): Database {
   return open<Buffer, Buffer>({
     path,

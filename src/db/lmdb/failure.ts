@@ -6,7 +6,7 @@ import { saysFull } from '../wal/failure.ts';
 /** LMDB reports an incomplete write as EIO. If less than this is free on the disk, the cause was a full disk. */
 const freeBytesMin = 16 * 1024 * 1024;
 const causeTimeoutMs = 1_000;
-/** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID, MDB_BAD_TXN (which follows the others): LMDB's errors for a damaged page. */
+/** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID, MDB_BAD_TXN (which follows the others): LMDB's errors for a corrupt page. */
 const damageCodes: readonly unknown[] = [-30797, -30796, -30793, -30782];
 
 /**

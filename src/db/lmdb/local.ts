@@ -32,7 +32,7 @@ export class LocalValues {
     return text === undefined ? undefined : (JSON.parse(text) as T);
   }
 
-  /** Stores a value without waiting. If the store is closed, the earlier value stays. Every other error ends the process, because nothing can be stored any more. */
+  /** Stores a value without waiting. If the database is closed, the earlier value stays. Every other error ends the process, because nothing can be stored any more. */
   save(name: string, value: string | Uint8Array): void {
     this.put(name, typeof value === 'string' ? utf8Encode(value) : value).catch((error: unknown) => {
       if (!isChainError(error, 'STORE_CLOSED')) throw error;

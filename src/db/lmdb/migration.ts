@@ -27,7 +27,7 @@ export function schemaWrite(version: number): Write {
   return [schemaKey, bytes];
 }
 
-/** Upgrades a table to `target`. Throws STORE_SCHEMA_NEWER for a table of a newer program, STORE_SCHEMA_OLDER if it may not write or a step is missing. */
+/** Upgrades a table to `target`. Throws STORE_SCHEMA_NEWER for a table of a newer binary, STORE_SCHEMA_OLDER if it may not write or a step is missing. */
 export async function migrate(
   table: Table,
   options: { readOnly: boolean; steps?: readonly Migration[]; target?: number },

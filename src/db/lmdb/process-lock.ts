@@ -16,7 +16,7 @@ const ENDING_POLL_MS = 20;
 const SQLITE_BUSY = 5;
 
 /**
- * Two nodes on one data folder would sign twice. So the kernel holds a lock on a file in it, which every process that sees the file respects, in
+ * Two nodes on one data directory would sign twice. So the kernel holds a lock on a file in it, which every process that sees the file respects, in
  * whatever namespaces, and which ends with its process.
  *
  * A second file names the holder. It is for the message, and for holders that the kernel cannot answer for: those of earlier releases, of another

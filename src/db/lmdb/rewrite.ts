@@ -22,7 +22,7 @@ type Entry = { readonly key: Buffer; readonly value: Buffer | undefined };
  * parts. So the live entries are put into a new database, one by one.
  *
  * Durability: every write goes to the old file, until the new one has the same entries, synced. Then writers wait, one rename replaces the file, and
- * the folder is synced before the next write. So after a crash, either file has everything that was acknowledged.
+ * the directory is synced before the next write. So after a crash, either file has everything that was acknowledged.
  */
 export class RewritableLmdb implements Database {
   readonly #path: string;

@@ -3,7 +3,7 @@ import { nameKey, type StateSpace } from './key.ts';
 import type { Table, Write } from './table.ts';
 
 /**
- * Heights that a store lacks: those above `through` and below `from`. It has both of these blocks (`through` is 0 if it has none before the gap).
+ * Heights that a database lacks: those above `through` and below `from`. It has both of these blocks (`through` is 0 if it has none before the gap).
  * Block `from` still lacks its audit indexes, so it must be executed too.
  */
 export interface HistoryGap {
@@ -14,7 +14,7 @@ export interface HistoryGap {
 }
 
 /**
- * A store has room for three states, so that no state is ever half replaced. `live` is the state after the last block. A snapshot is written to an
+ * A database has room for three states, so that no state is ever half replaced. `live` is the state after the last block. A snapshot is written to an
  * unused place, chunk by chunk, and becomes the live state in the transaction that also records this. If that skipped heights, `history` is the state
  * after the last height before the gap. The missing heights are executed on it.
  */

@@ -48,7 +48,7 @@ export class Table {
   #failure: ChainError | undefined;
   #closed = false;
 
-  /** `path` is for messages. To open a folder on a disk, use `Table.open`. */
+  /** `path` is for messages. To open a directory on a disk, use `Table.open`. */
   constructor(path: string, db: Database) {
     this.#path = path;
     this.#db = db;

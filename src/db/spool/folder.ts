@@ -19,7 +19,7 @@ interface Found {
   readonly segments: readonly Segment[];
 }
 
-/** Reads the spool of a folder. Throws STORE_DAMAGED if entries are missing in the middle. */
+/** Reads the spool of a directory. Throws STORE_DAMAGED if entries are missing in the middle. */
 export async function readFolder(dir: string, disk: Disk): Promise<Found> {
   await disk.makeDirectory(dir);
   const names = ((await disk.list(dir)) ?? []).filter((name) => firstOf(name) !== undefined).sort();

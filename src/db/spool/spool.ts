@@ -12,7 +12,7 @@ const segmentBytes = 1024 * 1024;
 const unfinishedName = 'unfinished';
 
 export interface SpoolOptions {
-  /** Called when the folder has no spool. Returns 32 hexadecimal digits that no spool has used before. */
+  /** Called when the directory has no spool. Returns 32 hexadecimal digits that no spool has used before. */
   readonly newId: () => string;
   readonly disk?: Disk;
 }
@@ -127,7 +127,7 @@ export class Spool {
   }
 
   /**
-   * The log has more entries than this folder, which has lost some. The entries from `from` on are not in the log: the first of them gets position
+   * The log has more entries than this directory, which has lost some. The entries from `from` on are not in the log: the first of them gets position
    * `place`, and new ones follow. By default these are the entries that are being appended now.
    */
   skipTo(place: number, from = this.next): Promise<void> {
@@ -211,7 +211,7 @@ export class Spool {
     return segment;
   }
 
-  /** Creates a file under its final name, and replaces an existing one. Does not sync the folder. */
+  /** Creates a file under its final name, and replaces an existing one. Does not sync the directory. */
   async #begin(place: number, isFirst: boolean, entries: readonly Uint8Array[] = []): Promise<Segment> {
     const unfinished = join(this.#dir, unfinishedName);
     if ((await this.#disk.list(this.#dir))?.includes(unfinishedName) === true) await this.#disk.remove(unfinished);

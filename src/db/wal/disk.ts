@@ -3,14 +3,14 @@
  * writes, bit flips, failing sync). Failures reject with an error that has the `code` of the operating system (EIO, ENOSPC, ...).
  */
 export interface Disk {
-  /** Names in a folder, in any order; undefined if the folder does not exist. */
+  /** Names in a directory, in any order; undefined if the directory does not exist. */
   list(dir: string): Promise<readonly string[] | undefined>;
-  /** Creates a folder with its parents, and makes this durable. */
+  /** Creates a directory with its parents, and makes this durable. */
   makeDirectory(dir: string): Promise<void>;
   open(path: string, options: { readonly create: boolean }): Promise<DiskFile>;
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
-  /** After it resolved, creations, renames and removals in the folder survive a power failure. */
+  /** After it resolved, creations, renames and removals in the directory survive a power failure. */
   syncDirectory(dir: string): Promise<void>;
 }
 

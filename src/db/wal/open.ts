@@ -13,7 +13,7 @@ const segmentBytesDefault = 8 * 1024 * 1024;
 
 export interface OpenWalOptions {
   /**
-   * `create`: the data folder says that there was no log yet, so a missing log is created. `resume`: the data folder says that there was a log, so a
+   * `create`: the data directory says that there was no log yet, so a missing log is created. `resume`: the data directory says that there was a log, so a
    * missing one is reported as `missing`. An existing log is read in both modes.
    */
   readonly mode: 'create' | 'resume';
@@ -22,7 +22,7 @@ export interface OpenWalOptions {
 }
 
 /**
- * Opens the log in `dir`, and creates the folder if necessary. `replay` reports a damaged or missing log; its node must not sign, and `wal` then
+ * Opens the log in `dir`, and creates the directory if necessary. `replay` reports a corrupt or missing log; its node must not sign, and `wal` then
  * writes nothing, so that the files stay as they are. Rejects with WAL_IO or WAL_FULL if the disk fails.
  */
 export async function openWal(
@@ -105,7 +105,7 @@ async function logFiles(disk: Disk, dir: string): Promise<string[]> {
   return names.filter(isOwn);
 }
 
-/** A node that signs nothing has nothing to remember here. Decided blocks are in the store, and on the q nodes that signed them. */
+/** A node that signs nothing has nothing to remember here. Decided blocks are in the database, and on the q nodes that signed them. */
 const silent: WriteAheadLog = {
   append: async () => undefined,
   truncateBefore: async () => undefined,

@@ -32,7 +32,7 @@ export interface DamagedLog {
 }
 
 /**
- * Reads a log without changing it. The slot decides: all frames that it covers must be there, complete and in order, or the log is damaged. Frames
+ * Reads a log without changing it. The slot decides: all frames that it covers must be there, complete and in order, or the log is corrupt. Frames
  * after them were never acknowledged, so the first incomplete one ends the log.
  */
 export async function readLog(disk: Disk, dir: string): Promise<IntactLog | DamagedLog> {

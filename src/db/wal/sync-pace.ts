@@ -2,7 +2,7 @@
 const quickMs = 1;
 /**
  * If this many syncs in a row are slow, the disk is slow. With fewer, the machine may be busy, and a fast sync ends late because the thread gets no
- * processor.
+ * CPU.
  */
 const slowInARow = 16;
 /** A single sync that takes this long means that the disk hangs. */
@@ -15,7 +15,7 @@ const [restMinMs, restMaxMs] = [1_000, 30_000];
 
 /**
  * Decides whether to sync in the thread of the event loop. A fast disk syncs in 0.1 ms. That is less than the two switches to and from the thread
- * pool, each of which waits for a processor on a busy machine. Consensus has no other work for this height before the sync is complete. A slow disk
+ * pool, each of which waits for a CPU on a busy machine. Consensus has no other work for this height before the sync is complete. A slow disk
  * must not block the event loop: then the thread pool does the syncs.
  */
 export class SyncPace {

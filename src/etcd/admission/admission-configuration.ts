@@ -92,7 +92,7 @@ function isGateAlone({ resource, before, after }: ObjectWrite, governance: Gover
   );
 }
 
-/** The expected entry, one with an announced address or authority, or a correct one of a hook that observers have not seen yet. */
+/** The expected entry, one with an announced address or authority, or a correct one of a webhook that observers have not seen yet. */
 function isEntryOf(hook: string, installed: JsonObject, governance: Governance): boolean {
   const entry = installedHook([installed], hook, governance.scopes, governance.operatorWrites)?.entry;
   if (entry === undefined) return false;

@@ -29,7 +29,7 @@ export interface Governance {
   /** The height at which this node first saw it. */
   readonly sinceHeight: number;
   readonly policies: readonly Policy[];
-  /** Of the cluster's present hooks. Empty until observers have seen the installed gate: before that, nobody makes records. */
+  /** Of the cluster's present webhooks. Empty until observers have seen the installed gate: before that, nobody makes records. */
   readonly expectedHooks: readonly ExpectedHook[];
   readonly hookNames: readonly string[];
   readonly scopes: GateScopes;
@@ -75,7 +75,7 @@ export function governanceOf(main: MainState, cluster: ClusterId, nodeAgents: re
     const { hooks = [] } = JSON.parse(record) as Partial<ClusterRecord>;
     const { hooks: expected = [], throughVersion = '0' } = JSON.parse(gate) as Partial<ExpectedHooks>;
     const hookNames = [...hooks.map(({ name }) => name), RECORD_HOOK];
-    // A vote that accepts a missing hook must not end the rules.
+    // A vote that accepts a missing webhook must not end the rules.
     const wasInstalled = expected.length > 0 || throughVersion !== '0';
     const specs = !wasInstalled ? [] : policies.filter(({ spec }) => spec.mode !== 'warn').map(widened);
     current = {

@@ -40,7 +40,7 @@ const KINDS: Readonly<Record<string, readonly [namespaced: string, clusterScoped
   'storagemigration.k8s.io': ['', 'StorageVersionMigration'],
 }; // prettier-ignore
 
-/** All other built-in resources are in the folder with their name (kubernetes, pkg/kubeapiserver/default_storage_factory_builder.go). */
+/** All other built-in resources are in the directory with their name (kubernetes, pkg/kubeapiserver/default_storage_factory_builder.go). */
 const OTHER_FOLDERS: Readonly<Record<string, string>> = {
   apiservices: 'apiregistration.k8s.io/apiservices',
   customresourcedefinitions: 'apiextensions.k8s.io/customresourcedefinitions',
@@ -51,7 +51,7 @@ const OTHER_FOLDERS: Readonly<Record<string, string>> = {
   services: 'services/specs',
 };
 
-/** By folder. */
+/** By directory. */
 export const BUILT_IN: ReadonlyMap<string, StoredResource> = new Map(
   Object.entries(KINDS).flatMap(([group, scopes]) =>
     scopes.flatMap((kinds, scope) =>

@@ -33,7 +33,7 @@ export interface ObjectWrite {
 
 const SCALABLE = ['apps/deployments', 'apps/replicasets', 'apps/statefulsets', '/replicationcontrollers'];
 
-/** The name under which policies and records know it. The review of a Namespace has its name as the namespace. */
+/** The name under which policies and records know it. The admission request of a Namespace has its name as the namespace. */
 export function placeOf(
   { group, resource }: Pick<ApiResource, 'group' | 'resource'>,
   { namespace, name }: ObjectKey,
@@ -41,7 +41,7 @@ export function placeOf(
   return { group, resource, namespace: group === '' && resource === 'namespaces' ? name : namespace, name };
 }
 
-/** The review that the API server would have sent for this write, if it was asked for in this version. */
+/** The admission request that the API server would have sent for this write, if it was asked for in this version. */
 export function reviewOf({ key, resource, operation, before, after }: ObjectWrite, version: string): Review {
   const shown = (object: JsonObject | null): JsonObject | null => object && inVersion(object, resource.group, version);
   return {

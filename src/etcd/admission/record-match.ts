@@ -41,8 +41,8 @@ const WRITABLE: ReadonlyMap<string, Paths> = new Map<string, Paths>([
 ]);
 
 /**
- * Whether the record admitted exactly this write: its uid, its revision and its result. Any organisation's API server may have made up the review, and
- * policies go by what a review says has changed. So its old object must be the stored one too, and a subresource counts only for its own fields.
+ * Whether the record admitted exactly this write: its uid, its revision and its result. Any organisation's API server may have made up the admission request, and
+ * policies go by what an admission request says has changed. So its old object must be the stored one too, and a subresource counts only for its own fields.
  */
 export function admits(
   record: RecentRecord,
@@ -68,13 +68,13 @@ export function admits(
     context,
     ...(write.resource.kind === 'Secret' ? [{ ...context, appVersion: SINCE_VERSION.governedNamespaces }] : []),
   ];
-  // A review without a default could make the condition of a policy false.
+  // An admission request without a default could make the condition of a policy false.
   const isComplete = (object: JsonObject | null): boolean =>
     attributes.unmet === undefined ||
     object === null ||
     jsonEqual(write.custom?.withDefaults(object) ?? object, object);
   const oldObject = (write.before && write.custom?.asRead(write.before, version)) ?? review.oldObject;
-  // Nearly every review shows exactly these two values. Its commitment proves that without the body.
+  // Nearly every admission request shows exactly these two values. Its commitment proves that without the body.
   if (rules.some((one) => attest({ ...review, oldObject }, one).attestation.commitment.strict === commitment.strict))
     return subresource !== '' || isComplete(review.object);
   const body = bodies.get(record);
@@ -90,7 +90,7 @@ export function escapesByGeneratedName(attributes: ChangeAttributes, policies: r
   return matchedPolicies(policies, { ...attributes, namespace: name }).some((policy) => !judgedBy.includes(policy));
 }
 
-/** The review may have defaults that the stored value lacks, another version of a custom resource, or fields of a newer Kubernetes. */
+/** The admission request may have defaults that the stored value lacks, another version of a custom resource, or fields of a newer Kubernetes. */
 function showsSame(body: WholeChange, [before, after]: ReturnType<typeof redactedPair>, write: ObjectWrite): boolean {
   const { resource, custom } = write;
   const asStored = (normal: JsonObject | null, stored: JsonObject | null): JsonObject =>
@@ -119,14 +119,14 @@ function keepsToFields(subresource: string, write: ObjectWrite): boolean {
   return isServed && paths !== undefined && differOnlyIn(after, before, ['metadata'], ['status'], ...paths);
 }
 
-/** Whether the review had the object in a form that only the API server can turn into the stored one. */
+/** Whether the admission request had the object in a form that only the API server can turn into the stored one. */
 function isConverted(version: string, { resource, custom }: ObjectWrite): boolean {
   if (custom !== undefined) return custom.converts(version, resource.version);
   if (version === resource.version) return false;
   return resource.group === 'apiextensions.k8s.io' || (resource.group === 'autoscaling' && resource.version === 'v2');
 }
 
-/** Bound by key, base and count, and by the parts that the review says it changes: policies go by these. */
+/** Bound by key, base and count, and by the parts that the admission request says it changes: policies go by these. */
 function fitsConverted({ operation, resourceVersion, paths }: ChangeAttributes, write: ObjectWrite): boolean {
   if (operation === 'DELETE') return resourceVersion === String(write.revision);
   if (operation === 'CREATE') return true;

@@ -14,7 +14,7 @@ import type { RecentRecord } from './recent-records.ts';
  * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access or exemption counts only at
  * the API servers of the organisation to which the user is bound.
  *
- * The exemption of a ServiceAccount counts everywhere. Its Pods reach any API server through the `kubernetes` Service, and a binding would protect
+ * The exemption of a ServiceAccount counts everywhere. Its Pods reach any API server through the `kubernetes` Service, and a user mapping would protect
  * nothing: every organisation has the key that signs tokens, and could present one to the bound organisation's API server.
  */
 export function foreignUserReason(
@@ -41,7 +41,7 @@ export function foreignUserReason(
   return `it was admitted by the ${privilege ?? 'exemption'} of ${user}, who is not bound to ${sender}; ${remedy}`;
 }
 
-/** The change with the groups that a token of its ServiceAccount gives, whichever the review claims. Undefined for any other user. */
+/** The change with the groups that a token of its ServiceAccount gives, whichever the admission request claims. Undefined for any other user. */
 function withTokenGroups(attributes: ChangeAttributes): ChangeAttributes | undefined {
   const account = accountOf(attributes.user);
   if (account === undefined) return undefined;

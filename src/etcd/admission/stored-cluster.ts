@@ -25,7 +25,7 @@ export class StoredCluster {
     this.#store = store;
   }
 
-  /** Undefined unless a CRD defines the objects of this folder. */
+  /** Undefined unless a CRD defines the objects of this directory. */
   customResource(folder: string): CustomResource | undefined {
     const [group, plural] = folder.split('/');
     if (plural === undefined) return undefined;

@@ -38,7 +38,7 @@ export interface CheckDeps {
   readonly leaves: MainLeaves;
   readonly bodies: RecordBodies;
   readonly governance: () => Governance;
-  /** Without policies: a commitment of the strict binding depends on none. */
+  /** Without policies: a commitment of the strict approval scope depends on none. */
   readonly context: AttestContext;
   /** Asks for a block with the changes that were allowed by receipts. */
   readonly hurry: () => void;

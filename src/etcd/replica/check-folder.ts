@@ -19,7 +19,7 @@ export interface FolderSummary {
 }
 
 /**
- * Verifies the folder of a store, without the key of its values: each value against its hash, the state against the app hash of the last block, and the
+ * Verifies the directory of a store, without the key of its values: each value against its hash, the state against the app hash of the last block, and the
  * blocks that lead to it. Changes nothing. Undefined if it has no state yet. Throws STORE_DAMAGED at the first problem, and STORE_IO.
  */
 export async function checkFolder(dir: string): Promise<FolderSummary | undefined> {

@@ -10,7 +10,7 @@ const entriesPerWrite = 1_000;
 
 /**
  * Gives a new database the state before the first block: empty, or that of the import. It gets revision 0, and waits for a snapshot, if this node does
- * not have the import, or if the main log has a head of the store: nodes that have all lost their folders must not begin again with an empty cluster.
+ * not have the import, or if the main log has a head of the store: nodes that have all lost their directories must not begin again with an empty cluster.
  * Throws STORE_OTHER_CHAIN, and the errors of reading.
  */
 export async function prepareDatabase(

@@ -64,7 +64,7 @@ export function totalOf({ given, needed, groups }: Progress): Total {
   };
 }
 
-/** Fields that programs read keep counting organisations, also where there is only one (P9). */
+/** Fields that scripts read keep counting organisations, also where there is only one (P9). */
 export function totalForPrograms(count: {
   readonly approvals: number;
   readonly approvedBy: number;

@@ -13,7 +13,7 @@ type BucketSource = Pick<TreeSource, 'readBucket' | 'filledBuckets'>;
  * The authenticated state: 2^16 buckets under a fixed binary tree of depth 16.
  *   bucket hash = SHA-256("kubectl-chain/state-bucket/v1" 0x00 bucket bytes), 32 zero bytes for an empty one
  *   node        = SHA-256("kubectl-chain/state-node/v1" 0x00 left right)
- * All node hashes are in memory, 2^17 x 32 bytes = 4 MiB; buckets are read from the store. A write costs one bucket and 16
+ * All node hashes are in memory, 2^17 x 32 bytes = 4 MiB; buckets are read from the database. A write costs one bucket and 16
  * hashes, and these are shared by all writes of a block.
  *
  * Nodes are numbered as in a heap: 1 is the root, the children of i are 2i and 2i + 1, bucket b is 65536 + b.
@@ -59,7 +59,7 @@ export class StateTree implements StateReader {
   }
 
   /**
-   * Makes the overlay the state. The store must already have its `bucketWrites`, since buckets are read from there. Throws LEDGER_STATE_OVERLAY if
+   * Makes the overlay the state. The database must already have its `bucketWrites`, since buckets are read from there. Throws LEDGER_STATE_OVERLAY if
    * the state has changed since the overlay was created.
    */
   apply(overlay: StateOverlay): void {
@@ -71,7 +71,7 @@ export class StateTree implements StateReader {
   }
 
   /**
-   * Proves the value of `key`, or its absence, under the current root. Throws LEDGER_STATE_MOVED in the moment between the store's commit of a block
+   * Proves the value of `key`, or its absence, under the current root. Throws LEDGER_STATE_MOVED in the moment between the database's commit of a block
    * and the update of this tree.
    */
   prove(key: string): StateProof {

@@ -39,7 +39,7 @@ export interface Access {
   /** `teams`: those of its teams that a requirement names. */
   readonly approvers: readonly (Pick<Vote, 'org' | 'member'> & { readonly teams: readonly string[] })[];
   readonly untilMs: number;
-  /** Absent while it is open. `revoked`: a key, a role, a team, the user binding or a policy that it rested on has changed. */
+  /** Absent while it is open. `revoked`: a key, a role, a team, the user mapping or a policy that it rested on has changed. */
   readonly end?: 'expired' | 'closed' | 'revoked';
   readonly useCount: number;
   /** For notifications, which read only the state. The log has all uses. */

@@ -6,7 +6,7 @@ import { clusterKeyIdKey } from './state-keys.ts';
 
 /**
  * Registers the id of the key of a cluster, once: with another key, no approved digest would match any more. Only the
- * first organisation of the first hook may do this. Anybody else could register a key that nobody has, and the hooks
+ * first organisation of the first webhook may do this. Anybody else could register a key that nobody has, and the webhooks
  * could never work. Throws LEDGER_CLUSTER_UNKNOWN, LEDGER_NOT_THE_KEY_MAKER, LEDGER_CLUSTER_KEY_SET.
  */
 export function executeClusterKey(x: Execution, { node, cluster: name, keyId }: ClusterKeyPayload): Outcome {

@@ -44,8 +44,8 @@ interface LeafDocument {
 }
 
 /**
- * The attestation of one node about an admission review. A cluster with w hooks needs w equal attestations of different
- * hooks: the last one brings the decision, the earlier ones wait. Throws LEDGER_CLUSTER_UNKNOWN, _NOT_A_HOOK,
+ * The attestation of one node about an admission review. A cluster with w webhooks needs w equal attestations of different
+ * webhooks: the last one brings the decision, the earlier ones wait. Throws LEDGER_CLUSTER_UNKNOWN, _NOT_A_HOOK,
  * _CLUSTER_KEY, _DIGEST.
  */
 export function executeMutation(

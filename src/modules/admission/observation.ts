@@ -67,7 +67,7 @@ function sawPersisted(change: ChangeUse, org: OrgId, result: ObservedResult): Pa
 }
 
 /**
- * Counts only for the latest review of the request: the API server may have stored a repeated request and not the
+ * Counts only for the latest AdmissionReview of the request: the API server may have stored a repeated request and not the
  * earlier one.
  */
 function sawNotPersisted(change: ChangeUse, org: OrgId, result: ObservedResult): Partial<ChangeUse> | undefined {

@@ -10,7 +10,7 @@ import type { PairHint } from '../../ports/application.ts';
 import { clusterRecord } from '../../execution/active-config.ts';
 
 /**
- * Unpaired witnesses that are kept of one hook for one change. Retries of a client create several; a flood must not
+ * Unpaired witnesses that are kept of one webhook for one change. Retries of a client create several; a flood must not
  * create more.
  */
 const WAITING_PER_HOOK_MAX = 16;
@@ -30,7 +30,7 @@ interface PairDocument extends Expiring {
 }
 
 /**
- * Adds a witness of a change. If every other hook has one waiting, returns these, the newest of each hook. Otherwise
+ * Adds a witness of a change. If every other webhook has one waiting, returns these, the newest of each webhook. Otherwise
  * returns undefined, and the witness waits until its own notAfterMs. `hasLimit`: whether time counts for this change.
  */
 export function pairWitness(
@@ -43,7 +43,7 @@ export function pairWitness(
   const others = cluster.hooks.filter((hook) => hook.name !== witness.hook);
   if (others.length === 0) return [];
   const key = pairKey(x.chain.changeHashes.pairHash(attestation));
-  // Hooks may have moved to other organisations since: a witness counts for the hook that its node serves now.
+  // Webhooks may have moved to other organisations since: a witness counts for the webhook that its node serves now.
   const waiting = (x.docs.get<PairDocument>(key)?.waiting ?? []).filter(
     (other) => !isGone(x, other, hasLimit) && servesHook(cluster, other),
   );
@@ -62,7 +62,7 @@ export function pairWitness(
   return undefined;
 }
 
-/** Witnesses of this change that wait in the log for those of other hooks. */
+/** Witnesses of this change that wait in the log for those of other webhooks. */
 export function waitingWitnesses(docs: DocumentReader, key: Hash, timeMs: number): readonly PendingAttestation[] {
   return (docs.get<PairDocument>(pairKey(key))?.waiting ?? []).filter(
     ({ notAfterMs, untilHeight }) => untilHeight !== undefined || notAfterMs >= timeMs,

@@ -71,7 +71,7 @@ export interface SpooledRecordPayload extends PayloadHead {
   readonly cluster: ClusterId;
   /** Id of the K_cluster of all commitments. */
   readonly keyId: Hash;
-  /** 32 hexadecimal digits, created with the folder of the spool. A node that lost the folder starts another spool. */
+  /** 32 hexadecimal digits, created with the directory of the spool. A node that lost the directory starts another spool. */
   readonly spool: string;
   /** Number of the first entry in the spool, from 0. */
   readonly first: number;

@@ -13,7 +13,7 @@ import type { ConfigChanges } from '../../types/config-change.ts';
 /** A proposal outlives this many votes on the exemptions of its policy. */
 const FORMER_DIGESTS_MAX = 32;
 
-/** It names no version of the policy, so that the exemptions of several programs can be open at once, and pass in any order. */
+/** It names no version of the policy, so that the exemptions of several controllers can be open at once, and pass in any order. */
 export function putExemptions(x: Execution, change: ConfigChanges['exemption-put']): void {
   const { type, policy: name } = change;
   const before = x.docs.get<PolicyDocument>(policyKey(name));

@@ -15,7 +15,7 @@ export interface FormerOperators extends Expiring {
 
 /**
  * A vote changes the record of the cluster at once, but the webhook configuration only changes when somebody installs
- * it again. Until then the API server sends writes that are no longer left to operators only to the record hook. For
+ * it again. Until then the API server sends writes that are no longer left to operators only to the record webhook. For
  * this time they are recorded as before, and cause no finding.
  */
 export function keepFormerOperators(x: Execution, cluster: ClusterRecord, before: readonly OperatorWrites[]): void {

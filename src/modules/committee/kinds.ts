@@ -25,7 +25,7 @@ import { turnsReceiptsOn, putParams, putConfigPolicy } from './params.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { deleteTeam, putTeam } from './teams.ts';
 
-/** Programs that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
+/** Binaries that know only 23 validators read no longer note of a handover, and no longer list of organisations. */
 const OLDER_NOTE_MAX = 8_192;
 const hasLongList = ({ hooks, observers }: ClusterRecord): boolean =>
   [observers, ...hooks.map(({ orgs }) => orgs)].some(({ length }) => length > EMBEDDED_VALIDATORS_MAX);

@@ -155,7 +155,7 @@ function supersedeOpen(x: Execution): void {
 
 function open(x: Execution, descriptor: string): NodeDescriptor {
   const opened = openDescriptor(utf8Encode(descriptor), x.chain);
-  // With the code of earlier programs, whose schema does not have this role, or these keys.
+  // With the code of earlier binaries, whose schema does not have this role, or these keys.
   if (x.appVersion < SINCE_VERSION.proposers && opened.members.some(isProposer))
     throw refusedDescriptor(`has the role proposer, which needs version ${SINCE_VERSION.proposers} of the rules`);
   if (x.appVersion < SINCE_VERSION.sshSignatures && opened.members.some(({ key }) => needsSshsig(key)))

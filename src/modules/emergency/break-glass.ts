@@ -122,7 +122,7 @@ export function useBreakGlass(
   return glass.open;
 }
 
-/** One more review of a use. If that was the last use, the vote has begun: its terms get the record too. */
+/** One more admission request of a use. If that was the last use, the vote has begun: its terms get the record too. */
 function addRecord(x: Execution, use: RecentUse, leaf: LeafIndex): void {
   const { org, id } = use;
   noteRepeat(x, use, leaf);

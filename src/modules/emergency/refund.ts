@@ -44,7 +44,7 @@ export function executeRefund(x: Execution, { owner: org, record }: BreakGlassRe
   const { open, unratified } = breakGlassOf(x.docs, org);
   if (open?.id === refundable.id) putOpen(x, org, { ...open, usesLeft: open.usesLeft + 1 }, unratified);
   else reopen(x, org, refundable.exhausted);
-  // Otherwise the next attempt would be free, as one more review of this use.
+  // Otherwise the next attempt would be free, as one more admission request of this use.
   endUses(x, ({ records }) => records.includes(first));
   x.docs.put(refundableKey(org), {
     ...refundable,

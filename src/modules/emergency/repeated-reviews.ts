@@ -10,7 +10,7 @@ import { objectKey } from '../admission/state-keys.ts';
 import { RECENT_USES_KEY } from './state-keys.ts';
 
 /**
- * One command can cause several reviews: a forced deletion first marks the object and then removes it, the API server reviews an UPDATE again after a
+ * One command can cause several admission requests: a forced deletion first marks the object and then removes it, the API server reviews an UPDATE again after a
  * conflict, and `kubectl drain` repeats an eviction that a budget has refused. Together they are one use of break-glass or of a ticket.
  */
 
@@ -18,7 +18,7 @@ import { RECENT_USES_KEY } from './state-keys.ts';
 export const REPEAT_MS = 60_000;
 
 /**
- * Equal for the reviews of one change of one object by one user. Undefined if a second review could have a second effect: a CREATE makes another object,
+ * Equal for the admission requests of one change of one object by one user. Undefined if a second admission request could have a second effect: a CREATE makes another object,
  * a CONNECT runs its command again, and an eviction without a uid could remove the next pod of a StatefulSet.
  */
 export function repeatKeyOf({ attributes, digest }: AttestedChange): string | undefined {
@@ -33,7 +33,7 @@ function recentUses(docs: ReadDocuments): readonly RecentUse[] {
   return docs.get<readonly RecentUse[]>(RECENT_USES_KEY) ?? [];
 }
 
-/** The use of break-glass of which this is one more review. */
+/** The use of break-glass of which this is one more admission request. */
 export function repeatedUse(docs: ReadDocuments, change: AttestedChange, timeMs: number): RecentUse | undefined {
   const uses = recentUses(docs);
   const key = uses.length === 0 ? undefined : repeatKeyOf(change);
@@ -45,7 +45,7 @@ export function firstRecordOf(docs: ReadDocuments, leaf: number): number {
   return recentUses(docs).find(({ records }) => records.includes(leaf))?.records[0] ?? leaf;
 }
 
-/** Call this with the first review of a use. `glass.untilMs`: when the break-glass ends. */
+/** Call this with the first admission request of a use. `glass.untilMs`: when the break-glass ends. */
 export function noteUse(
   x: Execution,
   glass: Pick<RecentUse, 'org' | 'member' | 'id' | 'untilMs'>,

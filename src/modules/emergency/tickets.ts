@@ -153,7 +153,7 @@ function isSignedBy(chain: Chain, publicKey: PublicKeyHex, bytes: Uint8Array, si
   return key !== undefined && chain.verifySshsig(publicKey, bytes, encodeSshsig(key, signature));
 }
 
-/** What else is wrong with it now: votes may change the owner of a user, and the nodes of a hook. */
+/** What else is wrong with it now: votes may change the owner of a user, and the nodes of a webhook. */
 function unusableNowReason(
   docs: ReadDocuments,
   chain: Chain,
@@ -173,14 +173,14 @@ function unusableNowReason(
   return use.orgs.includes(keeper) ? undefined : `only the node of ${keeper} has it`;
 }
 
-/** Each ticket is at one node of the first hook. Otherwise it could be used again at other nodes, when these are down. */
+/** Each ticket is at one node of the first webhook. Otherwise it could be used again at other nodes, when these are down. */
 function ticketHolderOf([first]: ClusterRecord['hooks'], number: number): OrgId {
   const orgs = first?.orgs ?? [];
   return orgs[(number - 1) % orgs.length] as OrgId;
 }
 
 /**
- * A node records what it admitted with a ticket. The change counts as admitted when the nodes of all hooks have recorded it. The committee votes on it
+ * A node records what it admitted with a ticket. The change counts as admitted when the nodes of all webhooks have recorded it. The committee votes on it
  * from the first record on. A second change with the same ticket is recorded too, because it proves that the node broke the rules. Throws
  * GOVERNANCE_TICKET, LEDGER_DUPLICATE.
  */

@@ -6,7 +6,7 @@ export interface TicketUse {
   /** The proposal that issued it, and its number. */
   readonly id: number;
   readonly number: number;
-  /** One organisation of each hook: only their nodes may admit the change. */
+  /** One organisation of each webhook: only their nodes may admit the change. */
   readonly orgs: readonly OrgId[];
   readonly timeMs: number;
   /** Of the member over `ticketBytes`, hexadecimal. Of a FIDO or P-256 key it is the bare SSHSIG: a whole one does not fit into the name of a ConfigMap. */
@@ -85,7 +85,7 @@ export interface OpenBreakGlass {
 export interface RecentUse extends Pick<OpenBreakGlass, 'id' | 'member'> {
   readonly org: OrgId;
   readonly untilMs: number;
-  /** Equal for all its reviews. */
+  /** Equal for all its admission requests. */
   readonly key: string;
   /** Key of the object in the state. */
   readonly object: string;
@@ -137,9 +137,9 @@ export interface Tickets {
 export interface SpentTicket {
   readonly ticket: number;
   readonly org: OrgId;
-  /** Of the review that the node answered. */
+  /** Of the admission request that the node answered. */
   readonly uid: string;
-  /** Equal if the node of another hook admitted the same change. */
+  /** Equal if the node of another webhook admitted the same change. */
   readonly pair: Hash;
   /** The record. */
   readonly leaf: number;

@@ -4,7 +4,7 @@ import { STORE_KEY } from '../store/state-keys.ts';
 import { engineReportKey, ENGINES_KEY } from './state-keys.ts';
 import type { CometNode, EnginePeriod, EngineReport } from './types.ts';
 
-/** Every chain is founded on the embedded engine. */
+/** Every chain is created on the embedded engine. */
 const FIRST: EnginePeriod = { engine: 'embedded', fromHeight: 1, timeMs: 0 };
 
 /** Oldest first. The last one decides the next height. */

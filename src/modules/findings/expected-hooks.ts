@@ -12,7 +12,7 @@ import { newestVersionFirst } from '../../execution/resource-version.ts';
 import { expectedHooksKey } from './state-keys.ts';
 
 /**
- * An observer has found entries of hooks for which the chain expects nothing yet, or for which a vote announced another
+ * An observer has found entries of webhooks for which the chain expects nothing yet, or for which a vote announced another
  * address or authority. The chain then expects what min(f+1, observers) organisations found identically, until a vote
  * changes it. Address and authority depend on the installation, so nobody could derive them from the chain. The rest of
  * an entry can be derived; observers do that, and report no entry that lets more through. Throws
@@ -33,7 +33,7 @@ export function executeGuardSeen(x: Execution, payload: GuardSeenPayload): Outco
   return done();
 }
 
-/** Names of the entries that may be expected: those of the hook groups, and of the record hook, which has no group. */
+/** Names of the entries that may be expected: those of the webhook groups, and of the record webhook, which has no group. */
 function expectable({ hooks }: ClusterRecord): readonly string[] {
   return [...hooks.map(({ name }) => name), RECORD_HOOK];
 }
@@ -55,12 +55,12 @@ function adopted(x: Execution, cluster: ClusterRecord, expectation: ExpectedHook
   if (result === expectation) return expectation;
   const versions = expectation.seen.map(({ throughVersion }) => throughVersion).sort(newestVersionFirst);
   const seen = expectation.seen.filter(({ hooks }) => hooks.some((hook) => isNew(result, hook)));
-  // Only the first hook sets the version: a hook that is added later does not make older objects accepted.
+  // Only the first webhook sets the version: a webhook that is added later does not make older objects accepted.
   const throughVersion = expectation.hooks.length === 0 ? (versions[needed - 1] ?? '0') : expectation.throughVersion;
   return { ...result, seen, throughVersion, sinceMs: expectation.hooks.length === 0 ? x.timeMs : expectation.sinceMs };
 }
 
-/** The entry of a hook on which `needed` organisations agree. */
+/** The entry of a webhook on which `needed` organisations agree. */
 function agreedHook(expectation: ExpectedHooks, name: string, needed: number): SeenHook | undefined {
   const sightings = expectation.seen.flatMap(({ hooks }) =>
     hooks.filter((hook) => hook.name === name && isNew(expectation, hook)),
@@ -74,7 +74,7 @@ function isNew(expectation: ExpectedHooks, { name, hash, client }: SeenHook): bo
 }
 
 /**
- * The committee announces another address or authority of a hook, so that its appearance causes no finding. The
+ * The committee announces another address or authority of a webhook, so that its appearance causes no finding. The
  * expected entry stays valid until the observers have found the new one. Throws GOVERNANCE_CONFIG_INVALID,
  * GOVERNANCE_CONFIG_CONFLICT.
  */
@@ -91,7 +91,7 @@ export function announceHook(x: Execution, change: Extract<ConfigChange, { type:
 }
 
 /**
- * After a vote that accepts the current entry. An empty hash: nothing is expected of the hook until observers find it
+ * After a vote that accepts the current entry. An empty hash: nothing is expected of the webhook until observers find it
  * again.
  */
 export function expectHook(x: Execution, cluster: ClusterId, name: string, hash: Hash | ''): void {

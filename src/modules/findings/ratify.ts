@@ -14,7 +14,7 @@ import { acceptThrough, expectHook } from './expected-hooks.ts';
 import { findingKey } from './state-keys.ts';
 
 /**
- * The committee accepts a finding as it is: objects stay, and a changed hook entry becomes the expected one. The vote
+ * The committee accepts a finding as it is: objects stay, and a changed webhook entry becomes the expected one. The vote
  * names the facts, so it fails if observers have agreed on more since. Throws GOVERNANCE_CONFIG_INVALID,
  * GOVERNANCE_CONFIG_CONFLICT.
  */

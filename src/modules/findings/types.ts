@@ -18,7 +18,7 @@ export interface FindingPayload extends NodePayload, Omit<FindingReport, 'org' |
 }
 
 /**
- * The entries of the hooks that an observer found in the cluster, if the chain expects none yet or has announced another one. Natural key (cluster,
+ * The entries of the webhooks that an observer found in the cluster, if the chain expects none yet or has announced another one. Natural key (cluster,
  * node, sequence).
  */
 export interface GuardSeenPayload extends NodePayload {
@@ -30,9 +30,9 @@ export interface GuardSeenPayload extends NodePayload {
 }
 
 /**
- * How a change avoided the log. `webhook`: the entry of a hook is missing or has unexpected content; `canary`: a hook admitted its canary, or does
+ * How a change avoided the log. `webhook`: the entry of a webhook is missing or has unexpected content; `canary`: a webhook admitted its canary, or does
  * not answer; `unattributed`: an object without an admitted record, or with other content than its record; `failed-open`: the API server admitted a
- * change although a hook did not answer; `unasked`: it admitted a change without calling any hook; `impersonation`: somebody wrote under the name of
+ * change although a webhook did not answer; `unasked`: it admitted a change without calling any webhook; `impersonation`: somebody wrote under the name of
  * a control-plane actor, or of a user whom a policy excludes; `guard`: the admission policy that protects the webhook configuration is missing or
  * changed; `refused-write`: the signers of the store refused a batch of the organisation that is its subject.
  */
@@ -109,7 +109,7 @@ export interface Finding {
   readonly id: number;
   readonly cluster: ClusterId;
   readonly kind: FindingKind;
-  /** Name of the hook, `objects`, the user whose name was used, or the organisation that sent a batch. */
+  /** Name of the webhook, `objects`, the user whose name was used, or the organisation that sent a batch. */
   readonly subject: string;
   /** Number of this finding among those of the same kind and subject, from 1. */
   readonly episode: number;
@@ -142,7 +142,7 @@ export interface FindingFacts {
   readonly objects: readonly FoundObject[];
 }
 
-/** The address where the API server calls a hook, and the authority of its certificates there. Only the installation knows this part of an entry. */
+/** The address where the API server calls a webhook, and the authority of its certificates there. Only the installation knows this part of an entry. */
 export interface HookClient {
   readonly url: string;
   /** PEM in standard base64, as in the webhook configuration. */
@@ -167,12 +167,12 @@ export interface ExpectedHook {
 export interface ExpectedHooks {
   readonly v: 1;
   readonly cluster: ClusterId;
-  /** The expected entry of each hook, sorted by name. */
+  /** The expected entry of each webhook, sorted by name. */
   readonly hooks: readonly ExpectedHook[];
   /** Objects that have not changed since this resourceVersion are accepted as they are. */
   readonly throughVersion: string;
   readonly sinceMs: number;
-  /** Reports of hooks without an expected entry, one for each organisation. */
+  /** Reports of webhooks without an expected entry, one for each organisation. */
   readonly seen: readonly {
     readonly org: OrgId;
     readonly hooks: readonly SeenHook[];
@@ -194,7 +194,7 @@ export interface ScopeSeenPayload extends NodePayload, Pick<ScopePeriod, 'scope'
 /** As stored under `scope/<cluster>/<number>`, from 0. */
 export interface ScopePeriod {
   readonly scope: GateScope;
-  /** Whether the entries of every hook covered it. */
+  /** Whether the entries of every webhook covered it. */
   readonly isInstalled: boolean;
   /** The last resourceVersion before the period. */
   readonly sinceVersion: string;
@@ -222,7 +222,7 @@ declare module '../../types/transaction.ts' {
 declare module '../../types/config-change.ts' {
   interface ConfigChanges {
     /**
-     * Announces other addresses or authorities of a hook, in this order. Each is valid next to the expected one until observers have seen it, and then
+     * Announces other addresses or authorities of a webhook, in this order. Each is valid next to the expected one until observers have seen it, and then
      * replaces it. `replaces` is the hash of the currently expected one.
      */
     'guard-put': {

@@ -8,7 +8,7 @@ const OVERDUE_AFTER_MS = HEARTBEAT_MS + 300_000;
 export const lastState = (timeline: Pick<CanaryTimeline, 'transitions'> | undefined): CanaryState =>
   timeline?.transitions.at(-1)?.state ?? 'closed';
 
-/** A closed gate admits nothing while its hooks are down, so it never becomes `unproven`. */
+/** A closed gate admits nothing while its webhooks are down, so it never becomes `unproven`. */
 export const isTransition = (from: CanaryState, to: CanaryState): boolean =>
   from === 'closed' ? to === 'proven' : to !== from;
 

@@ -2,7 +2,7 @@ import type { ClusterId, LeafIndex, ValidatorId } from '../../types/brand.ts';
 import type { NodePayload } from '../../types/payload-base.ts';
 
 /**
- * What an observer knows about the open zone. `proven`: every hook refuses its canary. `unproven`: one does not, or the observer did not run.
+ * What an observer knows about the open zone. `proven`: every webhook refuses its canary. `unproven`: one does not, or the observer did not run.
  * `closed`: the installed gate has no open zone.
  */
 export const CANARY_STATES = ['proven', 'unproven', 'closed'] as const;

@@ -39,7 +39,7 @@ export interface Tariff {
   readonly currency: string;
   /** Of the smallest unit of the currency. */
   readonly decimals: number;
-  /** `usage`: processor and memory count with what a Pod used, if that is more than it requested. */
+  /** `usage`: CPU and memory count with what a Pod used, if that is more than it requested. */
   readonly basis: 'requests' | 'usage';
   readonly accounts: readonly Account[];
   readonly pools: readonly Pool[];
@@ -109,7 +109,7 @@ export interface ObserverWindows {
 export interface Measured {
   /** Sums of the medians, as integers, for each of the `itemsOf` the tariff. */
   readonly quantities: readonly string[];
-  /** Times with too few readings, which are not billed. The first begins before the period if the chain stood still for whole periods. */
+  /** Times with too few readings, which are not billed. The first begins before the period if the chain was halted for whole periods. */
   readonly gaps: readonly Interval[];
   /** By name. */
   readonly observers: readonly ObserverWindows[];
@@ -144,7 +144,7 @@ export interface Meter {
   readonly latest: string | null;
   /** The end of the newest window that has a reading. */
   readonly reportedUntilMs: number;
-  /** No window closes for lack of time before this. Set when the chain has stood still. */
+  /** No window closes for lack of time before this. Set when the chain has been halted. */
   readonly waitsUntilMs: number;
 }
 

@@ -22,9 +22,9 @@ import { meterKey, readingsKey, statementKey, tariffsKey } from './state-keys.ts
 import { itemsOf, scheduleOf, tariffAt, tariffFrom, type TariffInForce } from './tariff.ts';
 
 export const METER_DUE = 'meter';
-/** After the chain has stood still, so many windows can still be reported: a week of hours. It bounds the readings in the state. */
+/** After the chain has been halted, so many windows can still be reported: a week of hours. It bounds the readings in the state. */
 export const OPEN_WINDOWS_MAX = 168;
-/** Nodes ask for a block as soon as a deadline has passed. If none came for this long, the chain stood still, and readings could not arrive either. */
+/** Nodes ask for a block as soon as a deadline has passed. If none came for this long, the chain was halted, and readings could not arrive either. */
 const STANDSTILL_MS = 10_000;
 
 /**

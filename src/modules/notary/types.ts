@@ -3,7 +3,7 @@ import type { MemberPayload } from '../../types/payload-base.ts';
 
 /** A file that a member has: its content is not on the chain. */
 export interface NotarisedFile {
-  /** Without folders. */
+  /** Without directories. */
   readonly name: string;
   /** Of the content, without any prefix, as `sha256sum` prints it. */
   readonly sha256: Hash;

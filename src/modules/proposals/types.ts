@@ -52,7 +52,7 @@ export interface ProposalPayload extends MemberPayload {
   readonly details: Hash | '';
   /** The first change in words, so that a list of proposals needs no bodies. Every node with the body checks it, and so does every voter. */
   readonly title: string;
-  /** The approved digest of each change, for its binding mode. */
+  /** The approved digest of each change, for its approval scope. */
   readonly digests: readonly Hash[];
   /**
    * Digests of the policies that match any of the changes, as the proposer states them. An approval is only valid for requests that match no other

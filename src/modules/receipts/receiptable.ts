@@ -39,7 +39,7 @@ export function receiptable(docs: DocumentReader, chain: Chain, tx: DecodedTrans
   };
 }
 
-/** Since the mempool accepted it, the committee may have taken the hook from its node, and the node may have replaced its key before the named block. */
+/** Since the mempool accepted it, the committee may have taken the webhook from its node, and the node may have replaced its key before the named block. */
 function servedBy(
   docs: DocumentReader,
   chain: Chain,

@@ -13,7 +13,7 @@ import { validatorsAt } from '../committee/validator-sets.ts';
 
 /**
  * Whether `notAfterMs` counts. It does not for a change that no policy matches: it was allowed when a quorum had receipted it, and must then get into the
- * log however long the chain stood still.
+ * log however long the chain was halted.
  */
 export function hasTimeLimit(x: Execution, payload: Payload): boolean {
   return !isHeightBound(payload) || !isOfEpoch(x.docs, payload) || isMatched(x, payload);

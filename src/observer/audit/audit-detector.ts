@@ -46,7 +46,7 @@ interface Deps {
   /** Name of a policy that may match this write if `writer` makes it. */
   readonly policyFor: (event: AuditEvent, writer: AuditedUser) => string | undefined;
   /**
-   * The API server continued without an answer of the record hook. This is allowed, because the control plane never waits, and may happen on a busy
+   * The API server continued without an answer of the record webhook. This is allowed, because the control plane never waits, and may happen on a busy
    * machine. So it is counted, and is not a finding.
    */
   readonly recordPassed: () => void;
@@ -55,7 +55,7 @@ interface Deps {
 }
 
 /**
- * Finds what only the API server's audit events show: that a change went on without a hook's answer, and who wrote
+ * Finds what only the API server's audit events show: that a change went on without a webhook's answer, and who wrote
  * under another name.
  */
 export class AuditDetector implements Detector {
@@ -155,7 +155,7 @@ export class AuditDetector implements Detector {
     for (const hook of hooks) this.#note('failed-open', hook, event, detail);
   }
 
-  /** The hooks whose open entry did not answer, or answered without the chain. */
+  /** The webhooks whose open entry did not answer, or answered without the chain. */
   #undecidedBy({ annotations = {} }: AuditEvent): readonly string[] {
     const failed = Object.entries(annotations).flatMap(([key, name]) => (key.startsWith(FAILED_OPEN) ? [name] : []));
     return this.#hooks().filter((hook) => {
@@ -193,7 +193,7 @@ export class AuditDetector implements Detector {
     return this.#isOperator(user) || isControlPlaneActor(this.#exclusions, user);
   }
 
-  /** Each hook names the record of its own answer; one of them may lie. */
+  /** Each webhook names the record of its own answer; one of them may lie. */
   #escapedBy(event: AuditEvent, taken: string): string | null | undefined {
     const { user = {}, annotations = {}, requestReceivedTimestamp = '' } = event;
     // A write without a decision has no attested record.
@@ -211,7 +211,7 @@ export class AuditDetector implements Detector {
     return answers.find((answer) => typeof answer === 'string') ?? (answers.includes(undefined) ? undefined : null);
   }
 
-  /** The proposal by which one of our hooks admitted it. */
+  /** The proposal by which one of our webhooks admitted it. */
   #approvalOf({ annotations = {} }: AuditEvent): string | undefined {
     return this.#entries()
       .map((entry) => annotations[`${entry}/proposal`])

@@ -47,7 +47,7 @@ interface DryRunOptions {
   readonly dryRun?: readonly string[] | null;
 }
 
-/** The names under which the API server notes the answers of a hook. It calls at most one of them for an object. */
+/** The names under which the API server notes the answers of a webhook. It calls at most one of them for an object. */
 export function entriesOf(hook: string): readonly [closed: string, open: string] {
   return [hookEntryName(hook), openEntryName(hookEntryName(hook))];
 }
@@ -101,7 +101,7 @@ export function admittedWrite(line: string): AuditEvent | undefined {
   return stage === 'ResponseComplete' && WRITES.includes(verb) ? event : undefined;
 }
 
-/** The request that this line of the audit log reports as refused after a hook named a proposal for it; undefined for anything else. */
+/** The request that this line of the audit log reports as refused after a webhook named a proposal for it; undefined for anything else. */
 export function refusedWithProposal(line: string): AuditEvent | undefined {
   // Most lines are parsed only once.
   const event = line.includes('.kubectl-chain.dev/proposal"') ? eventOf(line) : undefined;
@@ -145,7 +145,7 @@ function isAll(options: DryRunOptions | undefined): boolean {
   return options?.dryRun?.includes('All') === true;
 }
 
-/** At level Metadata the log has no options, but the API server told the hooks, and each of ours notes what it did. */
+/** At level Metadata the log has no options, but the API server told the webhooks, and each of ours notes what it did. */
 function isDryRunToHooks({ annotations = {} }: AuditEvent): boolean {
   const outcomes = Object.entries(annotations)
     .filter(([key, value]) => HOOK_OUTCOME.test(key) && value !== 'excluded')

@@ -31,9 +31,9 @@ interface Deps {
   readonly caughtUp: () => Promise<boolean>;
   /** What it finds in the objects themselves is not reported again. */
   readonly attribution: Pick<Attribution, 'hasJudged' | 'isNamed'>;
-  /** Whether the entry of a hook is currently missing or changed. */
+  /** Whether the entry of a webhook is currently missing or changed. */
   readonly isGateOpen: () => boolean;
-  /** The API server admitted a write of the control plane although the record hook did not answer. */
+  /** The API server admitted a write of the control plane although the record webhook did not answer. */
   readonly recordPassed: () => void;
   /** There may be something to report. */
   readonly onChange: () => void;

@@ -18,7 +18,7 @@ interface Deps {
 }
 
 /**
- * Remembers who else took tokens of the control plane's controllers: to every hook, a write with such a token looks
+ * Remembers who else took tokens of the control plane's controllers: to every webhook, a write with such a token looks
  * like a controller's own.
  */
 export class ControllerTokens {

@@ -8,7 +8,7 @@ import type { WatchProgress } from '../health.ts';
 /** If an observer cannot read some resource for this long, it reports what it knows. */
 const waitMaxMs = 60_000;
 /**
- * How much the clocks of the API server and the chain may differ. It matters only just after hooks are first expected.
+ * How much the clocks of the API server and the chain may differ. It matters only just after webhooks are first expected.
  */
 const clockSlackMs = 5_000;
 /** Events kept until they are reported; more events are still counted. */
@@ -27,7 +27,7 @@ export function isAggregatedApi(apiServices: readonly JsonObject[], group: strin
 
 interface Deps {
   readonly hooks: () => readonly string[];
-  /** Since when the chain expects hooks, in its own time (milliseconds); undefined while it expects none. */
+  /** Since when the chain expects webhooks, in its own time (milliseconds); undefined while it expects none. */
   readonly hookedSinceMs: () => number | undefined;
   /** Writes that need no record, or are exempted for the control plane and for operators. */
   readonly exclusions: () => readonly Exclusion[];
@@ -35,7 +35,7 @@ interface Deps {
   readonly namespaces: () => readonly string[] | undefined;
   /** Whether another server, with admission of its own, answers for this group; undefined while that is not known. */
   readonly isServedElsewhere: (group: string) => boolean | undefined;
-  /** Whether the entry of a hook is currently missing or changed. */
+  /** Whether the entry of a webhook is currently missing or changed. */
   readonly isGateOpen: () => boolean;
   /**
    * A version of the resource that holds everything which was stored before the call; null if nobody follows it here,
@@ -76,7 +76,7 @@ interface Write {
 }
 
 /**
- * Finds writes for which the API server called none of our hooks. Every answer of a hook leaves an annotation in the audit event. So a write without
+ * Finds writes for which the API server called none of our webhooks. Every answer of a webhook leaves an annotation in the audit event. So a write without
  * one, by a user outside of the control plane, avoided the log, whatever happened to the object. Problems that other detectors find in the
  * objects themselves are not reported again.
  */
@@ -153,7 +153,7 @@ export class UnaskedDetector implements Detector {
       const { object, isCollection, seenMs } = write;
       const isChecked = this.#isJudged(write) || now() - seenMs >= waitMaxMs;
       if (!isChecked || isServedElsewhere(object.group) === undefined) this.#waiting.push(write);
-      // Deleting an empty list does not call a hook either.
+      // Deleting an empty list does not call a webhook either.
       else if (isNamed(object) || isServedElsewhere(object.group) === true || (isCollection && !isGateOpen())) continue;
       else if (!this.#found.has(object.uid)) {
         this.#count += 1;
@@ -184,7 +184,7 @@ export class UnaskedDetector implements Detector {
     return sinceMs !== undefined && Date.parse(requestReceivedTimestamp) > sinceMs + clockSlackMs;
   }
 
-  /** Whether a hook answered, or the API server noted that it continued without an answer, which is a separate finding. */
+  /** Whether a webhook answered, or the API server noted that it continued without an answer, which is a separate finding. */
   #isAnswered({ annotations = {} }: AuditEvent): boolean {
     const entries = this.#deps.hooks().flatMap(entriesOf);
     return Object.entries(annotations).some(([key, value]) =>
@@ -193,7 +193,7 @@ export class UnaskedDetector implements Detector {
   }
 }
 
-/** The record hook leaves the writes of people to the gate, so an answer of the record hook alone does not count. */
+/** The record webhook leaves the writes of people to the gate, so an answer of the record webhook alone does not count. */
 function isLeftToGate(key: string, value: string): boolean {
   return key.endsWith('/outcome') && value === 'excluded';
 }

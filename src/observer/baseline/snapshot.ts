@@ -109,7 +109,7 @@ function listedObject(
     const { data } = baselineObject.safeParse({ ...name, ...content });
     return data && { ...data, uid: uidOf(object), resourceVersion: attributes.resourceVersion };
   } catch (error) {
-    // No hook could attest a change of it either.
+    // No webhook could attest a change of it either.
     if (isChainError(error)) return undefined;
     throw error;
   }

@@ -19,12 +19,12 @@ const retryMs = 1_500;
 /** A canary must be let through this often in a row: the API server is the last to see a new configuration. */
 const passedMin = 3;
 /**
- * A silent hook is a finding only after this long. It refuses everything, so nothing gets through meanwhile, and the
+ * A silent webhook is a finding only after this long. It refuses everything, so nothing gets through meanwhile, and the
  * reason may be a restart or a busy machine. With an open zone it is never a finding, but a gap.
  */
 const silentAfterMsDefault = 60_000;
 
-/** What the canaries say about the entries that receive ungoverned writes: the open ones, if hooks have two. */
+/** What the canaries say about the entries that receive ungoverned writes: the open ones, if webhooks have two. */
 export interface CanaryRound {
   readonly hasOpenZone: boolean;
   /** An entry let its last canary pass, or was silent. */
@@ -34,7 +34,7 @@ export interface CanaryRound {
 }
 
 interface Deps extends SenderDeps {
-  /** Hooks that must be installed. */
+  /** Webhooks that must be installed. */
   readonly hooks: () => readonly string[];
   /** Those that are installed with two zones; undefined while that is unknown. */
   readonly zonedHooks: () => readonly string[] | undefined;
@@ -49,8 +49,8 @@ interface Deps extends SenderDeps {
 const nameOf = ({ hook, zone }: Canary): string => canaryName(hook, zone);
 
 /**
- * Sends canaries: for each entry of a hook, a dry run of a ConfigMap that only this entry refuses. It does so at the start, each half minute, and
- * after each change of a webhook configuration. Only closed entries cause findings: an open one is meant to admit while its hook is down.
+ * Sends canaries: for each entry of a webhook, a dry run of a ConfigMap that only this entry refuses. It does so at the start, each half minute, and
+ * after each change of a webhook configuration. Only closed entries cause findings: an open one is meant to admit while its webhook is down.
  */
 export class CanaryDetector implements Detector {
   readonly name = 'canaries';
@@ -78,7 +78,7 @@ export class CanaryDetector implements Detector {
   readonly reported = (): void => undefined;
   readonly progress = (): WatchProgress => this.#progress;
   /**
-   * A hook that failed its last canary is not settled, even if it is too early to report it. The same is true for a hook whose last success is older
+   * A webhook that failed its last canary is not settled, even if it is too early to report it. The same is true for a webhook whose last success is older
    * than a finding of others.
    */
   readonly isSettled = ({ subject }: Pick<Finding, 'subject'>, sinceMs: number): boolean =>
@@ -95,7 +95,7 @@ export class CanaryDetector implements Detector {
       return [{ ...problemDefaults, kind: 'canary' as const, subject: hook, detail }];
     });
 
-  /** Hooks that refused their last canary recently, and have not failed one since. */
+  /** Webhooks that refused their last canary recently, and have not failed one since. */
   proven(): readonly { readonly name: string; readonly proven: boolean }[] {
     const sinceMs = this.#deps.now() - canaryLateAfterMs(this.#deps.everyMs);
     const isProven = (hook: string): boolean =>

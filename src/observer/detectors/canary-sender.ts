@@ -3,7 +3,7 @@ import type { KubeHttp } from '../../kube/kube-http.ts';
 import type { ConfigMap } from '../../kube/objects.ts';
 import type { Store } from '../../db/index.ts';
 
-/** The API server waits at most 10 s for a hook. */
+/** The API server waits at most 10 s for a webhook. */
 const TIMEOUT_MS = 15_000;
 /** Node-local value: where a canary was last refused. */
 const NAMESPACE_NAME = 'canary/namespace';
@@ -20,7 +20,7 @@ export interface Canary {
   readonly zone: ZoneName;
 }
 
-/** `obstacle`: why the answer proves nothing about the hook. */
+/** `obstacle`: why the answer proves nothing about the webhook. */
 export type Outcome = 'refused' | 'passed' | 'silent' | { readonly obstacle: string };
 
 /** A vote moves the canaries before `install` moves their Role, so the previous namespace serves until the voted one works. */
@@ -47,8 +47,8 @@ async function sendTo(http: SenderDeps['http'], namespace: string, { hook, zone 
     const own = zone === 'closed' ? hookEntryName(hook) : openEntryName(hookEntryName(hook));
     if (status === 403 && message.startsWith(`admission webhook "${own}" denied the request`)) return 'refused';
     if (message.includes(`failed calling webhook "${own}"`)) return 'silent';
-    // Another hook refused first, the API server is not ready, or this identity has no permission: this proves nothing
-    // about the hook.
+    // Another webhook refused first, the API server is not ready, or this identity has no permission: this proves nothing
+    // about the webhook.
     return { obstacle: `the canary of ${own} proves nothing: HTTP ${status} ${message.slice(0, 300)}` };
   } catch (error) {
     return { obstacle: (error as Error).message };

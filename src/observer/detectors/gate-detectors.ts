@@ -26,7 +26,7 @@ interface Deps extends DetectorContext {
   readonly onRound: (round: CanaryRound) => void;
 }
 
-/** Watches the gate itself: its hooks, the objects that protect them, and certificates that allow bypassing it. */
+/** Watches the gate itself: its webhooks, the objects that protect them, and certificates that allow bypassing it. */
 export class GateDetectors {
   readonly detectors: readonly Detector[];
   readonly #deps: Deps;
@@ -73,7 +73,7 @@ export class GateDetectors {
     for (const watch of this.#watches) watch.stop();
   }
 
-  /** Reports hooks that the chain does not expect yet, and a scope that it does not know yet. */
+  /** Reports webhooks that the chain does not expect yet, and a scope that it does not know yet. */
   async reportNewHooks(): Promise<void> {
     const { org, http, findings, publishScope } = this.#deps;
     await this.#webhooks.verifyNarrowing();
@@ -88,7 +88,7 @@ export class GateDetectors {
     });
   }
 
-  /** True while a hook differs from the chain's record: then changes may bypass it. */
+  /** True while a webhook differs from the chain's record: then changes may bypass it. */
   get isOpen(): boolean {
     return this.#webhooks.problems().length > 0;
   }

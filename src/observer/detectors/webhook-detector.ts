@@ -45,21 +45,21 @@ interface Deps {
   readonly sha256: Sha256;
 }
 
-/** Compares the hooks' entries with the expected ones. An entry may be in any webhook configuration, and one correct entry is enough. */
+/** Compares the webhooks' entries with the expected ones. An entry may be in any webhook configuration, and one correct entry is enough. */
 export class WebhookDetector implements Detector {
   readonly name = 'webhooks';
   readonly kinds = ['webhook'] as const;
   readonly #deps: Deps;
   readonly #hashes = new WeakMap<JsonObject, Hash>();
-  /** The last result for an entry that is not identical to the expected one, by hook. */
+  /** The last result for an entry that is not identical to the expected one, by webhook. */
   readonly #lastResults = new Map<
     string,
     { readonly found: Hash; readonly hash: Hash; readonly isExpected: boolean }
   >();
-  /** The hooks of each configuration, while the votes that they were read under stay the same. */
+  /** The webhooks of each configuration, while the votes that they were read under stay the same. */
   #read = new WeakMap<JsonObject, Map<string, InstalledHook | undefined>>();
   #readUnder: readonly unknown[] = [];
-  /** The hooks that `verifyNarrowing` has seen narrowed. */
+  /** The webhooks that `verifyNarrowing` has seen narrowed. */
   #verified: readonly string[] = [];
 
   constructor(deps: Deps) {
@@ -89,7 +89,7 @@ export class WebhookDetector implements Detector {
       this.#verified = this.#narrowedHooks(live).filter((name) => stillNarrowed.includes(name));
   }
 
-  /** Whether every hook of the gate has a correct entry that covers this scope. */
+  /** Whether every webhook of the gate has a correct entry that covers this scope. */
   isInstalled(scope: GateScope): boolean {
     const gates = this.#deps.hooks().filter((name) => name !== RECORD_HOOK);
     return gates.every((name) =>
@@ -104,7 +104,7 @@ export class WebhookDetector implements Detector {
     return entries.some((entry) => !isAsVoted(entry, operators));
   }
 
-  /** When the first CA certificate in the installed entries ends; Infinity if they have none. */
+  /** When the first CA certificate in the installed entries expires; Infinity if they have none. */
   authoritiesEndMs(): number {
     const entries = this.#deps.hooks().flatMap((hook) => this.#installed(hook));
     const bundles = new Set(entries.map((entry) => textAt(entry, 'clientConfig', 'caBundle')));
@@ -114,8 +114,8 @@ export class WebhookDetector implements Detector {
   }
 
   /**
-   * Entries that the chain may expect in future: those of new hooks, and announced ones. None of them lets more changes through than an entry that
-   * this program creates.
+   * Entries that the chain may expect in future: those of new webhooks, and announced ones. None of them lets more changes through than an entry that
+   * this binary creates.
    */
   unknown(): readonly SeenHook[] {
     const known = this.#deps.expectedGate()?.hooks ?? [];
@@ -130,7 +130,7 @@ export class WebhookDetector implements Detector {
     });
   }
 
-  /** Whether this detector is responsible for the whole configuration: each entry belongs to a hook, and is either correct or not found anywhere else. */
+  /** Whether this detector is responsible for the whole configuration: each entry belongs to a webhook, and is either correct or not found anywhere else. */
   isPartOfGate(configuration: JsonObject): boolean {
     const entries = entriesOf(configuration);
     const isOfKind = textAt(configuration, 'kind') === 'ValidatingWebhookConfiguration';

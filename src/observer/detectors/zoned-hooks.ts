@@ -1,7 +1,7 @@
 import { hookEntryName, openEntryName, textAt, withoutZone } from '../../change/index.ts';
 import type { JsonObject } from '../../types/json.ts';
 
-/** The hooks that these webhook configurations split into two zones. Either entry shows it: without its open entry, a hook records nothing there. */
+/** The webhooks that these webhook configurations split into two zones. Either entry shows it: without its open entry, a webhook records nothing there. */
 export function zonedHooks(hooks: readonly string[], configurations: readonly JsonObject[]): readonly string[] {
   const entries = configurations.flatMap((object) => (object['webhooks'] ?? []) as readonly JsonObject[]);
   const named = (name: string): readonly JsonObject[] => entries.filter((entry) => textAt(entry, 'name') === name);

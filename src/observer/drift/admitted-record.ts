@@ -14,7 +14,7 @@ export interface AdmittedRecord {
   readonly nodes: readonly ValidatorId[];
 }
 
-/** Each record follows its review by at most this many blocks. */
+/** Each record follows its admission request by at most this many blocks. */
 const laterMax = 1_000;
 
 /** No record this far below the one of its creation can admit a change of an object. */

@@ -28,7 +28,7 @@ interface Deps extends Omit<VersionDeps, 'known' | 'lastJudged'> {
   /** The only ones that the gate covers; undefined: the whole cluster. */
   readonly namespaces: () => readonly string[] | undefined;
   /**
-   * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no hook.
+   * Objects that have not changed since this resourceVersion are accepted. Undefined while the chain expects no webhook.
    */
   readonly acceptedThrough: (uid?: string) => bigint | undefined;
   /** Whether the start of an API server explains a write of its built-in objects; never, unless given. */
@@ -82,7 +82,7 @@ export class Attribution implements ObjectSink {
     return { compared: this.#compared, uncompared: this.#uncompared, followed: this.#objects.size };
   }
 
-  /** Why an object could not be judged in the last round, if the reason is an error in this program; otherwise empty. The object still waits. */
+  /** Why an object could not be judged in the last round, if the reason is an error in this binary; otherwise empty. The object still waits. */
   get defect(): string {
     return this.#defect;
   }
@@ -155,7 +155,7 @@ export class Attribution implements ObjectSink {
     const there = new Set<string>();
     for (const object of objects) {
       there.add(keyOf(resource, uidOf(object)));
-      // Before the resource was governed, nobody had to approve it, and no hook was called for it.
+      // Before the resource was governed, nobody had to approve it, and no webhook was called for it.
       const isOld = isNew && !this.#deps.observed.isFound(uidOf(object));
       this.#saw(resource, object, { content: null, isDeleted: false, isComplete: false, isOld });
     }

@@ -40,7 +40,7 @@ export interface Search {
   missing: 'uncompared' | 'content-withheld' | 'unreachable' | undefined;
 }
 
-/** The review of these subresources has the object as it will be stored. Others, such as a token or an eviction, say nothing about its content. */
+/** The admission request of these subresources has the object as it will be stored. Others, such as a token or an eviction, say nothing about its content. */
 const WHOLE = ['', 'status', 'approval', 'ephemeralcontainers', 'resize', 'finalize'];
 const PARTIAL = ['scale', 'binding'];
 
@@ -79,7 +79,7 @@ export async function searchRecords(
   return search;
 }
 
-/** A later record shows what its review found in the cluster, not that this was admitted. */
+/** A later record shows what its admission request found in the cluster, not that this was admitted. */
 function isLater({ resourceVersion }: ChangeAttributes, version: ObjectVersion): boolean {
   return (revisionOf(resourceVersion) ?? -1n) >= version.resourceVersion;
 }
@@ -95,7 +95,7 @@ async function compare(
   const { operation, subresource, resourceVersion, version: served } = record.attestation.attributes;
   const isPartial = PARTIAL.includes(subresource);
   if (!isPartial) search.whole.push(record);
-  // By optimistic concurrency, a write makes the version right after the one of its review. The review of a Binding has none.
+  // By optimistic concurrency, a write makes the version right after the one of its admission request. The admission request of a Binding has none.
   const isBase = version.previous === null || resourceVersion === version.previous || subresource === 'binding';
   if (!isBase || (operation === 'DELETE' && version.previous !== null)) return undefined;
   const seen = version.objects.get(served);

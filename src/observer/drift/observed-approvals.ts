@@ -15,11 +15,11 @@ import type { Mempool } from '../../replica/pool/mempool.ts';
 import { witnessesOf } from '../../replica/pool/witnesses.ts';
 
 const { sha256 } = nativeBackend;
-/** The same time limit as for a decision of a hook's node. */
+/** The same time limit as for a decision of a webhook's node. */
 const decisionMs = 8_000;
-/** The nodes of one hook attest one after the other, because a second attestation of the same hook would create a second record. */
+/** The nodes of one webhook attest one after the other, because a second attestation of the same webhook would create a second record. */
 const turnMs = 3_000;
-/** If no node of another hook attests the same change, the time until the next attempt grows by this much each time. */
+/** If no node of another webhook attests the same change, the time until the next attempt grows by this much each time. */
 const retryMs = 10_000;
 const retryMaxMs = 120_000;
 const attemptsMax = 1_000;
@@ -34,7 +34,7 @@ interface Deps {
   readonly findBody: (hash: Hash) => Promise<Uint8Array | undefined>;
   /** If the vote on a refused change was faster than all nodes, none has stored its details, and only this finds them. */
   readonly localDetails: (proposal: Proposal) => Uint8Array | undefined;
-  /** Undefined on a node that answers no hook. */
+  /** Undefined on a node that answers no webhook. */
   readonly ledger: () => AdmissionLedger | undefined;
   /** Milliseconds of a clock that never jumps. */
   readonly now: () => number;
@@ -47,8 +47,8 @@ interface Attempts {
 }
 
 /**
- * Approvals of changes for which the API server calls no webhook. Nodes of different hooks attest the change that they see in the cluster, exactly as
- * if their hooks had been called. So the log admits it by the same rules, and no single organisation can use up an approval.
+ * Approvals of changes for which the API server calls no webhook. Nodes of different webhooks attest the change that they see in the cluster, exactly as
+ * if their webhooks had been called. So the log admits it by the same rules, and no single organisation can use up an approval.
  */
 export class ObservedApprovals {
   readonly #deps: Deps;

@@ -41,7 +41,7 @@ export interface Baselines {
 
 export interface ObservedDeps {
   readonly baseline: Baselines;
-  /** Puts on the log, together with observers of other hooks, that this approved change is in the cluster. */
+  /** Puts on the log, together with observers of other webhooks, that this approved change is in the cluster. */
   readonly attest: (change: ProposedChange) => void;
   /** Whether an open finding on the log names the object. */
   readonly isFound: (uid: string) => boolean;
@@ -68,9 +68,9 @@ interface Recorded extends ObjectPair {
 }
 
 /**
- * Judges one version of an object about which the API server asks no webhook. Without a review there is no record, so
+ * Judges one version of an object about which the API server asks no webhook. Without an admission request there is no record, so
  * the version is compared with what was approved. If an unused approval is for exactly this, the answer is the change to
- * attest: the log then admits it as if the hooks had been asked, and that record uses the approval. Where the API server
+ * attest: the log then admits it as if the webhooks had been asked, and that record uses the approval. Where the API server
  * does ask (static manifests), the record is there before the object is seen.
  */
 export async function judgeObserved(
@@ -164,7 +164,7 @@ function isLater({ attestation }: AdmittedRecord, { resourceVersion }: ObjectVer
 /**
  * Records, newest first, that may have made this version. Of one that was seen in a watch event, the record names what was
  * before it. After an absence it is the newest that observers made, or old content could be written again; what the
- * hooks admitted after that may never have been stored.
+ * webhooks admitted after that may never have been stored.
  */
 function recordsOf(history: readonly Recorded[], { previous, resourceVersion }: ObjectVersion): readonly Recorded[] {
   const newest = history.findIndex(({ record }) => isObserved(record.attestation));
@@ -191,7 +191,7 @@ function textWith(
     if (given === null || given === undefined) return '';
     if (!isWatchedObject(given)) return textOf(given);
     const normal = normalisedOrNull(given.resource, given.object, 'UPDATE', context);
-    // An object that no review could contain matches no other object.
+    // An object that no admission request could contain matches no other object.
     if (normal === null) return `unreadable ${textAt(given.object, 'metadata', 'resourceVersion')}`;
     return textOf(normal);
   };
@@ -213,7 +213,7 @@ function needsVotes(
     const { attestation } = attestRequest(requestOf(resource, operation, object, old), context);
     return deps.needsVotes(attestation.attributes);
   } catch (error) {
-    // No hook could have attested it either.
+    // No webhook could have attested it either.
     if (isChainError(error)) return true;
     throw error;
   }

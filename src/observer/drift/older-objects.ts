@@ -8,7 +8,7 @@ import { objectNameOf, uidOf, type ObjectVersion } from './tracked-object.ts';
 const CONTROL_PLANE = ['kube-controller-manager', 'kube-scheduler', 'kubelet'];
 
 interface Deps {
-  /** When the chain first expected a hook; undefined before that. */
+  /** When the chain first expected a webhook; undefined before that. */
   readonly gateSinceMs: () => number | undefined;
   readonly isFound: (uid: string) => boolean;
 }

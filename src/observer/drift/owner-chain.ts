@@ -31,7 +31,7 @@ export type Trace = 'traced' | 'waiting' | 'absent' | 'untraced';
 
 /**
  * Whether an object that a controller made leads back to something that was admitted. That is so if its owner has a
- * record, or existed before any hook was expected, or itself leads back in this way. An owner that is itself a finding
+ * record, or existed before any webhook was expected, or itself leads back in this way. An owner that is itself a finding
  * counts too, because that finding covers what was made from it.
  */
 export async function trace(

@@ -60,7 +60,7 @@ export class GapReporter {
     const { health, publish, connected, sendCanaries } = this.#deps;
     if (!findings.isObserver(org) || !mayHaveOpenZone(findings.record(), findings.timeline(org)))
       return health.remove('gaps');
-    // A peer that left may have taken a hook with it. After one has returned, this node may be the next of a rolling restart, and needs a recent proof.
+    // A peer that left may have taken a webhook with it. After one has returned, this node may be the next of a rolling restart, and needs a recent proof.
     const peers = connected().toSorted().join();
     if (peers !== this.#peers) sendCanaries();
     this.#peers = peers;

@@ -35,7 +35,7 @@ export class LocalTimeline {
     this.#deps = deps;
     this.#transitions = deps.saved?.transitions ?? [];
     this.#throughMs = deps.saved?.throughMs ?? 0;
-    // However short the restart was, the hooks may have been down with this node.
+    // However short the restart was, the webhooks may have been down with this node.
     this.#enter('unproven', this.#throughMs);
   }
 

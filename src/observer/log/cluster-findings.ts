@@ -21,7 +21,7 @@ interface Acceptance {
   readonly disputed: ReadonlyMap<string, bigint>;
 }
 
-/** What the chain knows about a cluster: which hooks it expects, who observes, what was found. */
+/** What the chain knows about a cluster: which webhooks it expects, who observes, what was found. */
 export class ClusterFindings {
   readonly scopes: ClusterScopes;
   readonly #reader: LedgerReader;
@@ -42,7 +42,7 @@ export class ClusterFindings {
   }
 
   /**
-   * Versions up to this one need no record; undefined while the chain expects no hook. For an object on which observers agree in an open finding, that is
+   * Versions up to this one need no record; undefined while the chain expects no webhook. For an object on which observers agree in an open finding, that is
    * before the reported version, whichever other findings were ratified.
    */
   acceptedThrough(uid = ''): bigint | undefined {
@@ -73,17 +73,17 @@ export class ClusterFindings {
     return this.record()?.namespaces && this.scopes.current().confirmed.namespaces;
   }
 
-  /** Names of the hooks in the cluster's record, installed or not. */
+  /** Names of the webhooks in the cluster's record, installed or not. */
   registeredHooks(): readonly string[] {
     return (this.#reader.cluster(this.#cluster)?.hooks ?? []).map(({ name }) => name);
   }
 
-  /** Names of the hooks that are expected. */
+  /** Names of the webhooks that are expected. */
   hooks(): readonly string[] {
     return (this.expectedGate()?.hooks ?? []).map(({ name }) => name);
   }
 
-  /** The record hook refuses nothing, so no canary can prove it. */
+  /** The record webhook refuses nothing, so no canary can prove it. */
   gates(): readonly string[] {
     return this.hooks().filter((name) => name !== RECORD_HOOK);
   }

@@ -15,7 +15,7 @@ const clockErrorMs = 60_000;
 const leavesMax = 20_000;
 
 /**
- * The leaf of a write for which a hook named only the transaction, because it answered before the block. Null if there is none, undefined while it may
+ * The leaf of a write for which a webhook named only the transaction, because it answered before the block. Null if there is none, undefined while it may
  * still come.
  */
 export function leafOfTransaction(

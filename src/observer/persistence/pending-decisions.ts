@@ -46,7 +46,7 @@ export class PendingDecisions {
       decisions.add(decision);
       const { attributes, bodyHash } = attestation;
       wanted.add(bodyHash);
-      // Only the nodes whose hook was called have the body of an admitted review.
+      // Only the nodes whose webhook was called have the body of an admitted request.
       const body = this.#bodies.get(bodyHash) ?? store.getBody(bodyHash);
       if (body === undefined) this.#search(bodyHash);
       else this.#bodies.set(bodyHash, body);

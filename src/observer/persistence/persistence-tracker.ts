@@ -36,7 +36,7 @@ export interface PendingDecision {
   readonly attributes: ChangeAttributes;
   /** Observers attested it after comparing it with the cluster. */
   readonly isSeen: boolean;
-  /** Body of the admitted review; undefined while it is not here. */
+  /** Body of the admitted request; undefined while it is not here. */
   readonly body: Uint8Array | undefined;
   readonly decidedMs: number;
   /** It has no reservation, and only "stored" is reported: the record of a ticket may come long after its change. */

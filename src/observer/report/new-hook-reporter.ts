@@ -7,14 +7,14 @@ import type { KubeHttp } from '../../kube/kube-http.ts';
 interface Deps {
   readonly http: KubeHttp;
   readonly org: OrgId;
-  /** Entries for hooks that the chain does not expect yet; none while the configuration is not known. */
+  /** Entries for webhooks that the chain does not expect yet; none while the configuration is not known. */
   readonly unknown: () => readonly SeenHook[];
   readonly expectedGate: () => ExpectedHooks | undefined;
   readonly publish: (hooks: readonly SeenHook[], throughVersion: string) => Promise<void>;
 }
 
 /**
- * Reports, once, the hooks that this observer sees and the chain does not expect yet. They are expected once enough
+ * Reports, once, the webhooks that this observer sees and the chain does not expect yet. They are expected once enough
  * observers have reported the same.
  */
 export class NewHookReporter {

@@ -15,7 +15,7 @@ interface Deps {
   readonly publish: (report: ScopeReport) => Promise<void>;
 }
 
-/** Reports the required scope when a vote has changed it, and again when every hook is installed with it. */
+/** Reports the required scope when a vote has changed it, and again when every webhook is installed with it. */
 export async function reportScope({ org, scopes, isInstalled, clusterVersion, publish }: Deps): Promise<void> {
   const [{ required: scope }, isKnown] = [scopes.current(), scopes.isReported()];
   if (isKnown && scopes.periods().at(-1)?.isInstalled !== false) return;

@@ -230,7 +230,7 @@ export class GovernedWatches {
     for (const { history } of this.#watches.values()) history.prune(isAwaited, nowMs);
   }
 
-  /** Hash of the object as a review of it would be digested. */
+  /** Hash of the object as an admission request of it would be digested. */
   #contentOf(resource: ApiResource, object: JsonObject): string | null {
     const context = this.#deps.attestContext();
     if (context === undefined) return null;

@@ -12,7 +12,7 @@ export function holderName(namespace: string, name: string): string {
   return `${namespace}/${name}`;
 }
 
-/** Which object had a name, and when. A change whose review names no uid (an eviction) is about the one that had it then. */
+/** Which object had a name, and when. A change whose admission request names no uid (an eviction) is about the one that had it then. */
 export class NameHolders {
   readonly #holders = new Map<string, readonly Holder[]>();
   #prunedMs = -Infinity;

@@ -10,7 +10,7 @@ export interface NormaliseDeps {
   readonly context: () => AttestContext | undefined;
 }
 
-/** Converts a stored object to the form of the body of its review. `old`: the object before an UPDATE, if known. */
+/** Converts a stored object to the form of the body of its admission request. `old`: the object before an UPDATE, if known. */
 export function normalisedObject(
   resource: ApiResource,
   object: JsonObject,
@@ -44,7 +44,7 @@ export function requestOf(
   };
 }
 
-/** The same; null if no review of such an object could be attested, so that no record can match it. */
+/** The same; null if no admission request of such an object could be attested, so that no record can match it. */
 export function normalisedOrNull(...stored: Parameters<typeof normalisedObject>): JsonObject | null {
   try {
     return normalisedObject(...stored);
@@ -80,7 +80,7 @@ export function contentText(normal: JsonObject | null): string {
   if (normal === null) return 'null';
   const content = comparable(normal);
   if (content['kind'] !== 'Secret' || content['apiVersion'] !== 'v1') return canonicalText(content);
-  // Which annotations of a Secret are redacted depends on its values before and after a review, and an observer knows only one side.
+  // Which annotations of a Secret are redacted depends on its values before and after an admission request, and an observer knows only one side.
   return canonicalText(
     mapAt(content, ['metadata'], (metadata) => withMember(metadata as JsonObject, 'annotations', undefined)),
   );

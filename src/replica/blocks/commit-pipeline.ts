@@ -4,7 +4,7 @@ import type { ExecutedBlock } from '../../ports/application.ts';
 import type { Certificate } from '../../types/chain.ts';
 import type { Store, CommittedBlock } from '../../db/index.ts';
 
-/** Decided blocks that are not synced in the store yet. With more of them, consensus waits for the disk. */
+/** Decided blocks that are not synced in the database yet. With more of them, consensus waits for the disk. */
 const pendingBlocksMax = 64;
 
 /** The stored form of a decided block. */
@@ -20,8 +20,8 @@ export function committedBlock(executed: ExecutedBlock, certificate: Certificate
 }
 
 /**
- * Decided blocks that are being written to the store. A decided block is already durable in the write-ahead log, so the next height does not wait for
- * LMDB (the store's reads see a commit immediately). The log of a height may be dropped only after `onDurable` was called for it.
+ * Decided blocks that are being written to the database. A decided block is already durable in the write-ahead log, so the next height does not wait for
+ * LMDB (the database's reads see a commit immediately). The log of a height may be dropped only after `onDurable` was called for it.
  */
 export class CommitPipeline {
   readonly #store: Pick<Store, 'commitBlock'>;
@@ -49,7 +49,7 @@ export class CommitPipeline {
     return this.#pending >= pendingBlocksMax;
   }
 
-  /** Makes the block readable immediately. Resolves when it is durable in the store, which may start writing up to `lingerMs` later. */
+  /** Makes the block readable immediately. Resolves when it is durable in the database, which may start writing up to `lingerMs` later. */
   push(block: CommittedBlock, lingerMs = 0): Promise<void> {
     this.#pending += 1;
     const done = this.#store.commitBlock(block, lingerMs).then(

@@ -16,7 +16,7 @@ import type { Hash } from '../../types/brand.ts';
 
 const { sha256 } = nativeBackend;
 
-/** Functions that the store needs to check itself, because it does not know the ledger. */
+/** Functions that the database needs to check itself, because it does not know the ledger. */
 export const ledgerFunctions: LedgerFunctions = {
   leafHash: (bytes) => leafHash(sha256, bytes),
   nodeHash: (left, right) => nodeHash(sha256, left, right),

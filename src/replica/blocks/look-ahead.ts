@@ -7,7 +7,7 @@ import { isPeersFault } from './blame.ts';
 
 /**
  * Number of signatures that may be verified ahead, in addition to those of one block: about 30 ms of work for one thread, so that a thread that waits
- * for a processor delays nobody. `VerifiedAhead` remembers more.
+ * for a CPU delays nobody. `VerifiedAhead` remembers more.
  */
 const aheadMax = 256;
 

@@ -13,7 +13,7 @@ export function storedSets(source: TreeSource): readonly ValidatorSet[] {
     for (let set: ValidatorSet | undefined = newestSet(docs); set !== undefined; set = setNumber(docs, set.n - 1))
       sets.push(set);
   } catch {
-    // The check of the store reports an unreadable state separately.
+    // The check of the database reports an unreadable state separately.
   }
   return sets;
 }

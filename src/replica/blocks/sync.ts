@@ -86,7 +86,7 @@ export class Syncer {
 
   /**
    * True while certified blocks above the height of this node arrive. A height without a certificate does not count:
-   * otherwise one lying validator could stop every other node from answering its hook.
+   * otherwise one lying validator could stop every other node from answering its webhook.
    */
   get isBehind(): boolean {
     return this.#isBehind;
@@ -190,7 +190,7 @@ export class Syncer {
     try {
       for (const [at, { block, certificate }] of range.entries()) {
         await lookAhead?.ready(at);
-        // Gives other work a turn: messages of peers, and writes to the store.
+        // Gives other work a turn: messages of peers, and writes to the database.
         await nextTurn();
         if (this.#stopped || app.outdated() !== null) break;
         // Consensus may have decided it in the meantime.

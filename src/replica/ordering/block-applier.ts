@@ -3,7 +3,7 @@ import type { Certificate } from '../../types/chain.ts';
 import { committedBlock, type CommitPipeline } from '../blocks/commit-pipeline.ts';
 import type { Mempool } from '../pool/mempool.ts';
 
-/** While catching up, nobody waits for a single block, and every transaction of the store writes the same pages again. */
+/** While catching up, nobody waits for a single block, and every transaction of the database writes the same pages again. */
 const syncedLingerMs = 300;
 
 /** A block is decided and durable. `isSynced`: it came from a peer with its certificate. */
@@ -24,7 +24,7 @@ interface Deps {
 }
 
 /**
- * Applies blocks to the state machine and the store, whether an engine decided them or a peer sent them. A block is applied at once, but reported
+ * Applies blocks to the state machine and the database, whether an engine decided them or a peer sent them. A block is applied at once, but reported
  * only when it is durable, and after all blocks below it: waiting clients get their answers from these reports.
  */
 export class BlockApplier {
@@ -53,12 +53,12 @@ export class BlockApplier {
     return this.#syncing > 0;
   }
 
-  /** Resolves when the store has all applied blocks durably. */
+  /** Resolves when the database has all applied blocks durably. */
   stored(): Promise<void> {
     return this.#deps.pipeline.drained();
   }
 
-  /** Calls `next` when the store can take another block; immediately if it can already. */
+  /** Calls `next` when the database can take another block; immediately if it can already. */
   whenStoreHasRoom(next: () => void): void {
     const { pipeline } = this.#deps;
     if (pipeline.isFull) void pipeline.room().then(next);
@@ -66,13 +66,13 @@ export class BlockApplier {
   }
 
   /**
-   * Applies a block without a report, as in a recovery. The store may wait `lingerMs` for further blocks, and write them together. Idempotent for one
-   * height. Resolves when the block is durable in the store.
+   * Applies a block without a report, as in a recovery. The database may wait `lingerMs` for further blocks, and write them together. Idempotent for one
+   * height. Resolves when the block is durable in the database.
    */
   apply(executed: ExecutedBlock, certificate: Certificate, lingerMs = 0): Promise<void> {
     const { app, pipeline, mempool, onApplied } = this.#deps;
     if (app.info().height >= executed.block.header.height) return pipeline.drained();
-    // The state machine reads from the store, which shows a commit from the moment of the call.
+    // The state machine reads from the database, which shows a commit from the moment of the call.
     const durable = pipeline.push(committedBlock(executed, certificate, app.txBytesMax), lingerMs);
     app.commit(executed);
     this.#lastCertificate = certificate;
@@ -81,7 +81,7 @@ export class BlockApplier {
     return durable;
   }
 
-  /** Applies a block that the engine decided. The engine must call `reportThrough` when it is durable, in its own log or in the store. */
+  /** Applies a block that the engine decided. The engine must call `reportThrough` when it is durable, in its own log or in the database. */
   applyDecided(executed: ExecutedBlock, certificate: Certificate, lingerMs: number): Promise<void> {
     const durable = this.apply(executed, certificate, lingerMs);
     this.#unreported.push([executed, certificate, false]);

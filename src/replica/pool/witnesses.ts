@@ -13,7 +13,7 @@ interface Deps {
   readonly mempool: Pick<Mempool, 'witnessesOf'>;
 }
 
-/** Whether an organisation of another hook attests the same change, in the mempool or in the log. Checks until it does, or until the time limit. */
+/** Whether an organisation of another webhook attests the same change, in the mempool or in the log. Checks until it does, or until the time limit. */
 export async function witnessed(
   { org, app, mempool }: Deps,
   cluster: ClusterId,
@@ -28,7 +28,7 @@ export async function witnessed(
   }
 }
 
-/** Whether the same change is attested, in the mempool or in the log, by this node's own hook, and by another one. */
+/** Whether the same change is attested, in the mempool or in the log, by this node's own webhook, and by another one. */
 export function witnessesOf(
   { org, app, mempool }: Deps,
   cluster: ClusterId,
@@ -41,7 +41,7 @@ export function witnessesOf(
   return { ofOwn: hooks.some(isOwn), ofOthers: !hooks.every(isOwn) };
 }
 
-/** Whether this node's attestation of the change waits in the log for a hook that has none, not even in the mempool. */
+/** Whether this node's attestation of the change waits in the log for a webhook that has none, not even in the mempool. */
 export function lacksWitness({ org, app, mempool }: Deps, attestation: ChangeAttestation): boolean {
   const pair = app.pairHash(attestation);
   const waiting = app.waitingOrgs(pair, app.info().timeMs);

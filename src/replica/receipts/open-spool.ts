@@ -4,7 +4,7 @@ import { isChainError } from '../../errors/chain-error.ts';
 import { Spool, type Disk } from '../../db/index.ts';
 import { firstEntry } from './uncommitted-receipts.ts';
 
-/** Throws STORE_IO. A damaged list is removed: its id was known, so `completeness.ts` notices that it is gone. */
+/** Throws STORE_IO. A corrupt list is removed: its id was known, so `completeness.ts` notices that it is gone. */
 export async function openReceiptSpool(
   dir: string,
   disk: Disk,

@@ -52,7 +52,7 @@ export class ReceiptIssuer {
   consider(hash: Hash): void {
     const { app, mempool, list, height, mayIssue, self } = this.#deps;
     const tx = mempool.get(hash);
-    // The attestation of the other hook is not here yet.
+    // The attestation of the other webhook is not here yet.
     if (tx?.pair && mempool.equalTo(tx).length === 0) return;
     const terms = tx === undefined ? null : this.#termsOf(tx);
     if (tx === undefined || terms === null || !mayIssue(terms.epoch)) return;
@@ -79,7 +79,7 @@ export class ReceiptIssuer {
     if (!this.#isWriting) void this.#issue();
   }
 
-  /** A block was executed here. A node that is a moment behind the node of a hook gives its receipt now. */
+  /** A block was executed here. A node that is a moment behind the node of a webhook gives its receipt now. */
   onCommitted(): void {
     const early = [...this.#early];
     this.#early.clear();
@@ -96,7 +96,7 @@ export class ReceiptIssuer {
     return null;
   }
 
-  /** One for each hook. */
+  /** One for each webhook. */
   #attestations(tx: PooledTx, terms: Receiptable): readonly Attestation[] | undefined {
     const found = new Map([[terms.hook, { tx, terms }]]);
     const orgs = new Set([tx.org]);

@@ -5,7 +5,7 @@ const timeoutMinMs = 100;
 const timeoutMaxMs = 400;
 
 /**
- * How long a hook waits for receipts before it tells the validators that it needs a block. Receipts take longer between distant validators and on a busy
+ * How long a webhook waits for receipts before it tells the validators that it needs a block. Receipts take longer between distant validators and on a busy
  * machine, which a block for each change would make busier. So the time doubles when receipts still came first, and halves when the block did.
  */
 export class ReceiptTimeout {

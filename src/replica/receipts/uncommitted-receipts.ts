@@ -7,7 +7,7 @@ export const receiptedBytesMax = 60_000;
 const kindChange = 1;
 const kindClosed = 2;
 
-/** A change that this node has receipted, with one attestation of each hook. */
+/** A change that this node has receipted, with one attestation of each webhook. */
 export interface ReceiptedChange {
   readonly epoch: number;
   /** The last block that may contain all of them. */

@@ -7,7 +7,7 @@ import type { NodeConfig } from '../../config/config.ts';
 import type { NodeIdentity } from '../../config/identity.ts';
 import type { PolledDuty } from './poller.ts';
 
-/** How many blocks a joining node may lack. If the others work without a pause and its store takes longer than a height, it always lacks some. */
+/** How many blocks a joining node may lack. If the others work without a pause and its database takes longer than a height, it always lacks some. */
 const lackedMax = 16;
 
 interface Deps {

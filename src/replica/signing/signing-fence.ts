@@ -9,7 +9,7 @@ import type { Certificate } from '../../types/chain.ts';
 export const fenceKey = 'observe';
 /** Node-local value: this store has a consensus log, so that a missing log is noticed. */
 export const walCreatedKey = 'wal/created';
-/** Node-local value: the same for the folder of CometBFT. */
+/** Node-local value: the same for the directory of CometBFT. */
 export const cometFolderKey = 'cometbft/created';
 const certificateBytesMax = 65_535;
 const askIntervalMs = 200;
@@ -77,7 +77,7 @@ interface Deps {
   readonly verify: (certificate: Certificate) => void;
   /** A peer shows a later block than the last one here. */
   readonly onPeerAhead: (height: number, peer: ValidatorId) => void;
-  /** A block was decided, so the chain is not being founded now, and the others can decide a height that begins fenced here. May be called repeatedly. */
+  /** A block was decided, so the chain is not being bootstrapped now, and the others can decide a height that begins fenced here. May be called repeatedly. */
   readonly onChainStarted: () => void;
   /** Durable when it resolves. */
   readonly save: (stored: Uint8Array) => Promise<void>;
@@ -96,7 +96,7 @@ interface Deps {
  *
  * Two exceptions. With fewer than four validators a quorum is everybody, so that no second quorum can form, and
  * nobody decides without this node: the heights decided are enough. And where q-1 others are at genesis too, this is
- * the founding, and all sign at once: only a disk that was lost before the second block was decided can go unnoticed,
+ * the bootstrap, and all sign at once: only a disk that was lost before the second block was decided can go unnoticed,
  * as for that block q validators had the first.
  */
 export class SigningFence {

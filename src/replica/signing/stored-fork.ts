@@ -12,7 +12,7 @@ export function encodeFork({ decided, other }: Fork): Uint8Array {
 
 /**
  * A restart does not repair a fork, and perhaps nobody shows the other quorum again: without this value the node would continue to sign on its side.
- * A block with a different result is not stored: it is executed again, perhaps by a corrected program.
+ * A block with a different result is not stored: it is executed again, perhaps by a corrected binary.
  */
 export function decodeFork(bytes: Uint8Array | undefined): Fork | null {
   if (bytes === undefined) return null;

@@ -111,7 +111,7 @@ export class CatchingUp {
   }
 
   /**
-   * Makes the fetched state the state of the store, for the next start. Call it when nothing else uses the store.
+   * Makes the fetched state the state of the database, for the next start. Call it when nothing else uses the database.
    */
   async adopt(): Promise<void> {
     const { ready } = this.#snapshot;

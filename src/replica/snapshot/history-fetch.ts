@@ -17,7 +17,7 @@ const requestTimeoutMs = 10_000;
 const retryMs = 1_000;
 /** Maximum number of blocks written together, to limit memory. */
 const unsyncedMax = 32;
-/** Consensus and reviews have priority: while executing history, this share of the time is left to them. */
+/** Consensus and admission requests have priority: while executing history, this share of the time is left to them. */
 const idlePerBusy = 1;
 /** Blocks between two progress lines in the log. */
 const progressBlocks = 1_000;
@@ -28,7 +28,7 @@ interface Deps {
   readonly network: Pick<PeerNetwork, 'connected' | 'request' | 'drop'>;
   readonly store: Store;
   readonly requireBody: (block: Block) => void;
-  /** While a newer state is fetched, or waits for the next start: the end of the history would change its place in the store, and delete it. */
+  /** While a newer state is fetched, or waits for the next start: the end of the history would change its place in the database, and delete it. */
   readonly isPaused: () => boolean;
   /** The certified history of the peers does not lead to the certified state that this node began with. */
   readonly onDivergence: (height: Height, detail: string) => void;

@@ -57,7 +57,7 @@ export class SnapshotServer {
     return this.#kept.reduce((sum, { savedBytes }) => sum + savedBytes, 0);
   }
 
-  /** Call it before a block's buckets can be read from the store. */
+  /** Call it before a block's buckets can be read from the database. */
   beforeCommit(writes: BlockWrites['buckets']): void {
     this.#forgetUnused();
     for (const kept of this.#kept) {

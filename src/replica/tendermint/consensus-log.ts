@@ -13,7 +13,7 @@ export interface ConsensusLog {
 }
 
 /**
- * Opens the consensus log of a store. If the log is damaged or missing, the node does not know what it has signed: it is fenced. It follows the chain,
+ * Opens the consensus log of a database. If the log is corrupt or missing, the node does not know what it has signed: it is fenced. It follows the chain,
  * signs nothing, and reports why, until an operator decides. The log is not changed.
  */
 export async function openConsensusLog(

@@ -7,7 +7,7 @@ import { Engine } from './engine.ts';
 
 interface Options {
   readonly store: Pick<Store, 'local' | 'block'>;
-  /** Folder of the write-ahead log. */
+  /** Directory of the write-ahead log. */
   readonly dir: string;
   readonly openWal: typeof openWal;
   /** Called with the name of each rule of the consensus core that fires. */

@@ -14,7 +14,7 @@ interface Deps {
   readonly log: Logger;
 }
 
-/** Applies blocks again that are decided in the log but missing in the store. Throws STATE_DIVERGENCE. */
+/** Applies blocks again that are decided in the log but missing in the database. Throws STATE_DIVERGENCE. */
 export async function recoverBlocks({ records }: ConsensusLog, { app, apply, keep, log }: Deps): Promise<void> {
   const bodies = new Map<Hash, Block>();
   for (const { record, body } of records) {

@@ -71,7 +71,7 @@ export async function checkCluster(kube: KubeApi, file: string, backup: PodBacku
   );
 }
 
-/** False if the node answered a hook, and no webhook of this cluster has its path. */
+/** False if the node served a webhook, and no webhook configuration of this cluster has its path. */
 async function mayBeCalledHere(kube: KubeApi, { files }: PodBackup): Promise<boolean> {
   const path = files.get('hook-path')?.toString().trim();
   const configurations = await webhookConfigurations(kube).catch(() => undefined);

@@ -30,7 +30,7 @@ const podLayout = ({ keysSecret, storage, cluster }: NodeValues): NodeLayout => 
 /** For Go, this address includes IPv6 where there is any. */
 const engineConfig = (peerPort: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peerPort)}` });
 
-/** The mounts of Secrets that a backup includes. It has the hook's path in any case. */
+/** The mounts of Secrets that a backup includes. It has the webhook's path in any case. */
 export const backedUpSecrets = ({ keysSecret, notify, observe }: NodeValues): readonly string[] =>
   Object.keys(nonEmpty({ '/secret': keysSecret, '/notify': notify.secret, '/observe': observe.secret }));
 

@@ -51,7 +51,7 @@ export const webhookPortOf = (values: NodeValues): number =>
 /** Of its Service and its Secret. */
 export const hookName = (hook: string): string => `kubectl-chain-hook-${hook}`;
 
-/** The hook's name is in the certificate of each node that answers it. */
+/** The webhook's name is in the certificate of each node that answers it. */
 export const hookHost = (hook: string, namespace: string): string => `${hookName(hook)}.${namespace}.svc`;
 
 export const imageOf = ({ image: { repository, tag, digest }, engine }: NodeValues): string =>

@@ -89,7 +89,7 @@ export function proposalSummary(
     highlights.flatMap((ofOne) => ofOne ?? []),
     isFull,
   );
-  // The binding `diff` covers the changed fields alone, so only the proposer states the others.
+  // The approval scope `diff` covers the changed fields alone, so only the proposer states the others.
   const hasStatedBase = changes.some(
     ({ operation, binding }, i) =>
       operation === 'UPDATE' && origin === 'propose' && (binding === 'diff' || bases[i]?.checkedOld === null),

@@ -1,7 +1,7 @@
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { jsonText } from '../../output/json.ts';
 
-/** Every text that is not a constant of this folder goes through `html` or `dataLine`. */
+/** Every text that is not a constant of this directory goes through `html` or `dataLine`. */
 export const html = (text: string): string =>
   visibleLines(text).replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 

@@ -89,7 +89,7 @@ export type HistoryEntry = { readonly leaf: LeafIndex; readonly atMs: number } &
   /** A tool deleted its hook. */
   | { readonly did: 'clear'; readonly now: Hash | undefined }
   | { readonly did: 'scale'; readonly by: number | undefined }
-  /** A vote with another binding, break-glass, or a deletion that did not name the object. */
+  /** A vote with another approval scope, break-glass, or a deletion that did not name the object. */
   | { readonly did: 'end'; readonly by: number | undefined; readonly now?: Hash | undefined }
 );
 
