@@ -30,7 +30,7 @@ export const governanceErrors = {
   GOVERNANCE_POLICY_WHEN: entry<{ path: string; problem: string }>(
     400,
     (p) => `${p.path} of the policy is not a valid condition: ${p.problem}`,
-    'Write it in CEL, with the variables object and oldObject, such as: object.spec.price == oldObject.spec.price. docs/guides/policies.md lists the functions.',
+    'Write it in CEL, with the variables object and oldObject, such as: object.spec.price == oldObject.spec.price. docs/reference/policy.md lists the functions.',
   ),
   GOVERNANCE_APPROVERS_NEVER_MET: entry<{ policy: string; reason: string }>(
     400,
