@@ -39,7 +39,7 @@ cluster:
   apply: false
 
 observe:
-  # Additional clusters that the node only observes, as in docs/operate/running.md: [{name: depot, kubeconfig: /observe/depot}]
+  # Additional clusters that the node only observes, as in docs/reference/node-config.md: [{name: depot, kubeconfig: /observe/depot}]
   clusters: []
   # Secret with the files that these clusters name. Its keys are the names of the files in /observe.
   secret: ''
@@ -113,7 +113,7 @@ broker:
 logLevel: info
 # Environment variables of the node's container. For a proxy: [{name: HTTPS_PROXY, value: 'http://proxy.example:3128'}, {name: NO_PROXY, value: $(KUBERNETES_SERVICE_HOST)}]
 env: []
-# Merged into node.yaml, for fields of docs/operate/running.md that have no value here: {cluster: {nodeAgents: [kwok]}}
+# Merged into node.yaml, for fields of docs/reference/node-config.md that have no value here: {cluster: {nodeAgents: [kwok]}}
 config: {}
 # Additional volumes of the node's pod, and their mounts in its container.
 extraVolumes: []

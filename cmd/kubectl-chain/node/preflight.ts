@@ -22,7 +22,7 @@ export async function checkSettings(kube: KubeApi, { namespace, values }: NodeSp
   if (issue !== undefined)
     refuse(
       `these settings give an invalid node.yaml: ${[issue.path.join('.'), issue.message].filter(Boolean).join(': ')}`,
-      'Nothing was changed. docs/operate/running.md describes the file.',
+      'Nothing was changed. docs/reference/node-config.md describes the file.',
     );
   const { notify, observe, broker } = values;
   for (const name of [notify.secret, observe.secret, ...when(broker.enabled, broker.secret, broker.tlsSecret)].filter(
