@@ -3,6 +3,8 @@ import type { Validator, AppState } from '../types/chain.ts';
 import type { CryptoBackend, Sha256, VerifyEd25519 } from '../ports/crypto.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
 import type { Policy } from '../governance/policy.ts';
+import type { ChainError } from '../errors/chain-error.ts';
+import type { Proposal } from '../modules/proposals/types.ts';
 import type { Leaf } from '../types/leaf.ts';
 import type { TxResult } from '../types/transaction.ts';
 import type { DecodedTransaction } from '../ledger/transaction.ts';
@@ -27,7 +29,9 @@ export interface Chain {
   readonly configKinds: ConfigKinds;
 }
 
-/** The rules of one type of configuration change. No field has a default: each is a decision. */
+export type FailureDetails = Pick<Proposal, 'notReady'>;
+
+/** The rules of one type of configuration change. No rule has a default: each is a decision. */
 export interface ConfigKind<C> {
   /** As in `Kind`. */
   readonly since: number | ((change: C) => number);
@@ -41,6 +45,8 @@ export interface ConfigKind<C> {
   readonly isAlone: boolean;
   /** Applies it if the current version is the one that was voted on (compare-and-swap). Throws GOVERNANCE_CONFIG_CONFLICT, GOVERNANCE_CONFIG_INVALID. */
   readonly apply: (x: Execution, change: C, proposal: number) => void;
+  /** What a FAILED proposal keeps of an error of `apply`, besides its code. */
+  readonly failureDetails?: (error: ChainError) => FailureDetails;
 }
 
 export type ConfigKinds = { readonly [T in keyof ConfigChanges]: ConfigKind<ConfigChanges[T]> };

@@ -212,8 +212,12 @@ export class ReplicaComponents {
       onHalt: (reason) => haltState.halted(reason),
       fatal,
     };
-    // A remote signer signs only for CometBFT.
-    const embedded = createOrdering(identity.voteSeed === null ? { ...context, isFencedAt: () => true } : context);
+    const embedded = createOrdering({
+      ...context,
+      ordersHeight: (height) => app.cometAt(height) === undefined,
+      // A remote signer signs only for CometBFT.
+      isFencedAt: (height) => identity.voteSeed === null || context.isFencedAt(height),
+    });
     return new EngineSwitch(context, embedded, createCometBft);
   }
 

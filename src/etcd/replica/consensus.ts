@@ -298,6 +298,7 @@ export class StoreConsensus {
       network: this.mesh,
       decided: (height) => this.#database.decided(height),
       isFencedAt: (height) => halt.duplicateSigner !== '' || this.#fence.isFencedAt(height),
+      ordersHeight: () => true,
       storedFork: halt.storedFork(),
       now,
       log,

@@ -1,7 +1,7 @@
 import type { ConfigKinds } from '../../execution/execution.ts';
 import type { Kinds } from '../../execution/kind.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
-import { setEngine } from './move.ts';
+import { notReadyOrgs, setEngine } from './move.ts';
 import { byNodeOrJoiner, executeEngineReady } from './report.ts';
 
 export const transactions = {
@@ -25,6 +25,7 @@ export const configChanges = {
     requiredOrgs: 'none',
     isAlone: true,
     apply: setEngine,
+    failureDetails: notReadyOrgs,
   },
 } satisfies Partial<ConfigKinds>;
 

@@ -1,7 +1,7 @@
-import { ChainError } from '../../errors/chain-error.ts';
+import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
-import type { Execution } from '../../execution/execution.ts';
+import type { Execution, FailureDetails } from '../../execution/execution.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { quorumOf } from '../../math/quorum.ts';
 import type { OrgId } from '../../types/brand.ts';
@@ -37,6 +37,12 @@ export function checkMove(docs: ReadDocuments, engine: EngineName, height: numbe
   const missing = all.flatMap(({ org, obstacle }) => (obstacle === null ? [] : [{ org, obstacle }]));
   const [ready, needed] = [all.length - missing.length, quorumOf(all.length)];
   if (ready < needed) throw new ChainError('GOVERNANCE_ENGINE_NOT_READY', { engine, ready, needed, missing });
+}
+
+/** Readiness changes, so a failed move records whose node was not ready at that block. */
+export function notReadyOrgs(error: ChainError): FailureDetails {
+  if (!isChainError(error, 'GOVERNANCE_ENGINE_NOT_READY')) return {};
+  return { notReady: error.payload.missing.map(({ org }) => org) };
 }
 
 /** Throws GOVERNANCE_CONFIG_CONFLICT, and as checkMove. */

@@ -13,7 +13,7 @@ import { checkMeteredClusters } from '../metering/committee-changes.ts';
 import { checkStoreHooks } from '../store/definition.ts';
 import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
-import { isChainError } from '../../errors/chain-error.ts';
+import { isChainError, type ChainError } from '../../errors/chain-error.ts';
 import { checkNotNewlyFrozen, checkStaffed, frozenPolicies } from '../../governance/teams/staffing.ts';
 import { teamsOf } from '../committee/teams.ts';
 
@@ -36,6 +36,12 @@ export function waitsForHandover(x: Execution, proposal: Proposal): boolean {
   if (!proposal.config.some(changesSet) || !isHandoverPending(x.docs)) return false;
   addDue(x, { dueMs: x.timeMs + HANDOVER_RETRY_MS, id: dueId(proposal.id, 'configuration') });
   return true;
+}
+
+/** Adds what the kinds of its changes record about the error with which the proposal fails. */
+export function withFailureDetails(x: Execution, proposal: Proposal, error: ChainError): Proposal {
+  const details = proposal.config.map((change) => configKindOf(x.chain.configKinds, change).failureDetails?.(error));
+  return Object.assign({ ...proposal }, ...details) as Proposal;
 }
 
 /** Tries the changes without keeping them. Throws the error with which they would fail now. */

@@ -8,7 +8,13 @@ import { countRequirement, tally, type Verdict } from '../../governance/tally.ts
 import { metaOf, organisation, organisations } from '../../execution/active-config.ts';
 import { stoppedMs } from '../emergency/brake.ts';
 import { endRatification } from '../emergency/break-glass.ts';
-import { applyConfiguration, closeConflicting, delayOf, waitsForHandover } from './configuration.ts';
+import {
+  applyConfiguration,
+  closeConflicting,
+  delayOf,
+  waitsForHandover,
+  withFailureDetails,
+} from './configuration.ts';
 import { addDue } from '../../execution/due.ts';
 import { epochOf, postpone } from '../receipts/epoch.ts';
 import { attempt, type Execution } from '../../execution/execution.ts';
@@ -101,10 +107,7 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
     attempt(x, () => applyConfiguration(x, proposal.config, proposal.id));
   } catch (error) {
     if (!isChainError(error)) throw error;
-    const names = isChainError(error, 'GOVERNANCE_ENGINE_NOT_READY') && {
-      notReady: error.payload.missing.map(({ org }) => org),
-    };
-    return closeProposal(x, { ...proposal, ...names }, 'FAILED', error.code);
+    return closeProposal(x, withFailureDetails(x, proposal, error), 'FAILED', error.code);
   }
   for (const change of proposal.config) if (change.type === 'exemption-put') closeExempted(x, change);
   const executed = saveProposal(x, proposal, { ...proposal, state: 'EXECUTED', endCode: 'OK' });

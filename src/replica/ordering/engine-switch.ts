@@ -13,7 +13,7 @@ export interface DoubleSigning extends Pick<EvidencePayload, 'validator' | 'firs
   readonly round: number;
 }
 
-export interface SwitchContext extends OrderingContext {
+export interface SwitchContext extends Omit<OrderingContext, 'ordersHeight'> {
   readonly app: OrderingContext['app'] &
     Pick<LedgerReader, 'enginePeriods' | 'cometAt' | 'cometNodes' | 'joiners' | 'validatorSet' | 'setAtComet'>;
   readonly onDoubleSigning: (found: DoubleSigning) => void;

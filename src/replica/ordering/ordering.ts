@@ -83,6 +83,8 @@ export interface OrderingContext {
   readonly network: PeerNetwork;
   /** The certificate by which this node decided a height; undefined if it has not. */
   readonly decided: (height: Height) => Certificate | undefined;
+  /** False if another engine orders this height. Known up to the next height. */
+  readonly ordersHeight: (height: Height) => boolean;
   /** True: sign nothing at this height. */
   readonly isFencedAt: (height: Height) => boolean;
   /** A fork that an earlier process saw: the engine starts halted. */

@@ -195,7 +195,7 @@ export class Engine implements Ordering {
   }
 
   syncedBlock(certificate: Certificate): void {
-    if (certificate.comet === undefined) {
+    if (this.#deps.ordersHeight(certificate.height)) {
       this.#inbox.detectDuplicateSignerIn(certificate);
       this.#feed({ type: 'synced-block', certificate });
     }
@@ -210,7 +210,7 @@ export class Engine implements Ordering {
   /** The core and its messages know no certificate of another engine. */
   get #lastOwnCertificate(): Certificate | null {
     const { lastCertificate } = this.#deps.applier;
-    return lastCertificate?.comet === undefined ? lastCertificate : null;
+    return lastCertificate !== null && this.#deps.ordersHeight(lastCertificate.height) ? lastCertificate : null;
   }
 
   #feed(event: EventWithoutClock): void {
@@ -343,7 +343,7 @@ export class Engine implements Ordering {
     const { app, self, state } = this.#deps;
     const info = app.info();
     const height = (info.height + 1) as Height;
-    if (state.current?.config.height === height || info.comet !== undefined) return;
+    if (state.current?.config.height === height || !this.#deps.ordersHeight(height)) return;
     this.#set = info.validators;
     const index = this.#set.findIndex(({ id, voteKey }) => id === self && voteKey === this.#deps.voteKey);
     this.#feed({

@@ -67,6 +67,7 @@ export function testEngine(options: Options) {
     exchange: new BlockExchange({ network, mempool, sha256, height, lastBlock: () => undefined, warn: ignore }),
     decided: () => undefined,
     isFencedAt: () => false,
+    ordersHeight: () => true,
     storedFork: null,
     now: () => chain.nowMs,
     log: quietLogger,
