@@ -3,8 +3,7 @@
  * Only LMDB stays a package, because it is native code.
  */
 import { build, type Metafile, type Plugin } from 'esbuild';
-import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CHART } from './kubectl-chain/node/chart-files.ts';
@@ -42,36 +41,15 @@ const usedBuiltinsOnly: Plugin = {
   },
 };
 
-/** Files that the node starts as threads and processes. */
-const workers = {
+/** Files that the node starts as threads and processes. Each is beside the file that starts it and has the same extension, as source and when compiled. */
+const WORKERS = {
   'review-worker': 'webhook/review/review-worker.ts',
   'verify-worker': 'src/crypto/verify-worker.ts',
   'read-through': 'src/db/lmdb/read-through.ts',
 };
-const workerUrl = new RegExp(`new URL\\('\\./(${Object.keys(workers).join('|')})\\.ts', import\\.meta\\.url\\)`, 'g');
-
-/** All compiled files are in one folder, and end in .mjs. */
-const compiledWorkers: Plugin = {
-  name: 'compiled-workers',
-  setup: (building) => {
-    building.onLoad({ filter: /(review-thread|verify-thread|readable)\.ts$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(workerUrl, "new URL('./$1.mjs', import.meta.url)"),
-      loader: 'ts',
-    }));
-  },
-};
 
 /** The definitions of etcd's API, which the store reads when it starts. They are copied beside the compiled files. */
-const etcdDefinitions = ['rpc', 'kv', 'auth'];
-const copiedDefinitions: Plugin = {
-  name: 'copied-definitions',
-  setup: (building) => {
-    building.onLoad({ filter: /etcd\/server\/protocol\.ts$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace("import.meta.resolve('etcd3/proto/", "import.meta.resolve('./"),
-      loader: 'ts',
-    }));
-  },
-};
+const ETCD_DEFINITIONS = ['rpc', 'kv', 'auth'];
 
 /** The compiled plugin has no chart beside it. */
 const embeddedChart: Plugin = {
@@ -108,7 +86,7 @@ export async function compile(
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",
     },
-    plugins: [oneLanguage, compiledWorkers, copiedDefinitions, embeddedChart, ...plugins],
+    plugins: [oneLanguage, embeddedChart, ...plugins],
     loader: { '.proto': 'copy' },
     logLevel: 'warning',
     metafile: true,
@@ -136,9 +114,8 @@ export async function buildPlugin(outFolder: string): Promise<string> {
 
 /** The node's program, its workers, and the files that it reads. */
 export function nodeEntryPoints(program = join(root, 'cmd', 'chain-node.ts')): Readonly<Record<string, string>> {
-  const files = Object.entries(workers).map(([name, file]) => [name, join(root, file)] as const);
-  const { resolve } = createRequire(import.meta.url);
-  const definitions = etcdDefinitions.map((name) => [name, resolve(`etcd3/proto/${name}.proto`)] as const);
+  const files = Object.entries(WORKERS).map(([name, file]) => [name, join(root, file)] as const);
+  const definitions = ETCD_DEFINITIONS.map((name) => [name, join(root, `src/etcd/server/${name}.proto`)] as const);
   return { 'chain-node': program, ...Object.fromEntries([...files, ...definitions]) };
 }
 

@@ -1,3 +1,4 @@
+import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { SignedBytes } from '../ports/crypto.ts';
 import type { VerifyBatch } from './verify-worker.ts';
@@ -37,7 +38,7 @@ export class VerifyThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL('./verify-worker.ts', import.meta.url));
+    const worker = new Worker(new URL(`./verify-worker${extname(import.meta.url)}`, import.meta.url));
     // The thread answers in order, so each answer belongs to the oldest request.
     worker.on('message', (areSound: readonly boolean[]) => {
       if (this.#worker !== worker) return;

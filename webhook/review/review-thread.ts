@@ -1,3 +1,4 @@
+import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { ChainError } from '../../src/errors/chain-error.ts';
 import type { ErrorPayload } from '../../src/errors/registry.ts';
@@ -164,7 +165,7 @@ export class ReviewThread implements ReviewReader {
 
   #start(): Worker {
     const { cluster, exclusions } = this.#deps;
-    const worker = new Worker(new URL('./review-worker.ts', import.meta.url), {
+    const worker = new Worker(new URL(`./review-worker${extname(import.meta.url)}`, import.meta.url), {
       workerData: { cluster, exclusions } satisfies ReviewWorkerData,
       resourceLimits: { maxOldGenerationSizeMb: this.#limits.heapMegabytesMax },
     });

@@ -1,6 +1,6 @@
 import { fork } from 'node:child_process';
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { extname, join } from 'node:path';
 import { ChainError } from '../../errors/chain-error.ts';
 
 const fileName = 'data.mdb';
@@ -28,7 +28,7 @@ interface Meta {
 export async function requireReadable(path: string, silenceMaxMs = SILENCE_MAX_MS): Promise<void> {
   const file = join(path, fileName);
   if (!existsSync(file) || statSync(file).size === 0) return;
-  const child = fork(new URL('./read-through.ts', import.meta.url), [path], {
+  const child = fork(new URL(`./read-through${extname(import.meta.url)}`, import.meta.url), [path], {
     execArgv: [],
     stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
   });

@@ -169,8 +169,8 @@ export interface WatchResponse {
   readonly events?: readonly WatchEvent[];
 }
 
-// `cmd/build.ts` puts the files beside the bundle, and changes this path.
-const definitions = loadSync(fileURLToPath(import.meta.resolve('etcd3/proto/rpc.proto')), {
+// `cmd/build.ts` puts the files beside the bundle.
+const definitions = loadSync(fileURLToPath(new URL('./rpc.proto', import.meta.url)), {
   longs: Number,
   defaults: true,
 });
