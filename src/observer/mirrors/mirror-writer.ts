@@ -132,7 +132,7 @@ export class MirrorWriter {
   }
 
   async #write({ resource: plural, name, wanted, found }: Difference): Promise<void> {
-    this.#api ??= (await import('../../kube/custom-objects.ts')).customObjects(this.#deps.http);
+    this.#api ??= (await import('../../kube/client-node.ts')).customObjects(this.#deps.http);
     const where = { group: MIRROR_GROUP, version: MIRROR_VERSION, plural };
     const fieldManager = 'kubectl-chain';
     if (wanted === undefined) await this.#api.deleteClusterCustomObject({ ...where, name });
