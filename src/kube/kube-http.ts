@@ -8,20 +8,28 @@ import { Connections, readAll, type HttpResponse, type HttpRequest } from './con
 import type { ClusterConfig } from './kubeconfig.ts';
 
 /** Maximum size of an answer that is read at once, and of a line of a watch: one object, whose escaped form is at most six times as long. */
-const responseBytesMax = 32 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 /** Maximum time until the API server begins its answer, and between two parts of it. */
-const idleMaxMs = 15_000;
+const IDLE_MAX_MS = 15_000;
 /** Maximum time for a whole answer; the API server itself stops after 60 s. */
-const responseMaxMs = 75_000;
+const RESPONSE_MAX_MS = 75_000;
 /** The longest pause that the API server may ask for. */
-const pauseMaxMs = 30_000;
+const PAUSE_MAX_MS = 30_000;
 /** How long the API server keeps a watch open. Without pings, only the end of the watch shows that the other side still exists. */
-const watchSeconds = 300;
-const unpingedWatchSeconds = 25;
+const WATCH_SECONDS = 300;
+const UNPINGED_WATCH_SECONDS = 25;
 /** A watch may end this much later than requested. */
-const watchSlackMs = 15_000;
+const WATCH_SLACK_MS = 15_000;
 /** Of the server's message in an error: enough for a refusal by RBAC, which names user, verb and resource. */
-const messageLengthMax = 400;
+const MESSAGE_LENGTH_MAX = 400;
+
+export type RawRequest = Pick<HttpRequest, 'method' | 'path' | 'body'>;
+
+export interface RawResponse {
+  readonly status: number;
+  /** JSON. That of an error has a `message`. */
+  readonly text: string;
+}
 
 export interface WatchHandlers {
   /** One event line, parsed without loss. */
@@ -47,13 +55,13 @@ export class KubeHttp {
   /** The answer's JSON; undefined for 404. Throws CLUSTER_REQUEST; if the answer is too long, its cause is a ResponseTooLong. */
   async get(
     path: string,
-    { accept = 'application/json', bytesMax = responseBytesMax } = {},
+    { accept = 'application/json', bytesMax = RESPONSE_BYTES_MAX } = {},
   ): Promise<Json | undefined> {
     const request = { method: 'GET', path, headers: { accept } };
-    const { status, bytes } = await this.#fetch(request, idleMaxMs, bytesMax);
+    const { status, bytes } = await this.#fetch(request, IDLE_MAX_MS, bytesMax);
     if (status === 404) return undefined;
     if (status !== 200) throw new ChainError('CLUSTER_REQUEST', { path, reason: refusalOf(status, bytes) });
-    return parseJson(bytes, { bytesMax: responseBytesMax });
+    return parseJson(bytes, { bytesMax: RESPONSE_BYTES_MAX });
   }
 
   /** For an answer that is not JSON. Throws CLUSTER_REQUEST unless it has one of these statuses. */
@@ -61,7 +69,7 @@ export class KubeHttp {
     path: string,
     statuses: readonly number[],
   ): Promise<{ readonly status: number; readonly text: string }> {
-    const { status, bytes } = await this.#fetch({ method: 'GET', path, headers: { accept: '*/*' } }, idleMaxMs);
+    const { status, bytes } = await this.#fetch({ method: 'GET', path, headers: { accept: '*/*' } }, IDLE_MAX_MS);
     if (!statuses.includes(status)) throw new ChainError('CLUSTER_REQUEST', { path, reason: refusalOf(status, bytes) });
     return { status, text: new TextDecoder().decode(bytes) };
   }
@@ -76,7 +84,14 @@ export class KubeHttp {
   ): Promise<{ readonly status: number; readonly json: Json }> {
     const headers = { accept: 'application/json', 'content-type': contentType };
     const { status, bytes } = await this.#fetch({ method, path, headers, body: canonicalText(body) }, timeoutMs);
-    return { status, json: status >= 300 ? statusOf(bytes) : parseJson(bytes, { bytesMax: responseBytesMax }) };
+    return { status, json: status >= 300 ? statusOf(bytes) : parseJson(bytes, { bytesMax: RESPONSE_BYTES_MAX }) };
+  }
+
+  /** As `send`, for a client that encodes and parses JSON itself. */
+  async sendRaw(request: RawRequest, timeoutMs: number, bytesMax?: number): Promise<RawResponse> {
+    const headers = { accept: 'application/json', 'content-type': 'application/json' };
+    const { status, bytes } = await this.#fetch({ ...request, headers }, timeoutMs, bytesMax);
+    return { status, text: status >= 300 ? canonicalText(statusOf(bytes)) : new TextDecoder().decode(bytes) };
   }
 
   /**
@@ -107,9 +122,9 @@ export class KubeHttp {
 
   async #follow(path: string, deadline: Deadline, handlers: WatchHandlers, seconds?: number): Promise<void> {
     const { onEvent, onContact } = handlers;
-    const lastsSeconds = seconds ?? (this.#connections.isPinged ? watchSeconds : unpingedWatchSeconds);
+    const lastsSeconds = seconds ?? (this.#connections.isPinged ? WATCH_SECONDS : UNPINGED_WATCH_SECONDS);
     const query = `watch=1&allowWatchBookmarks=true&timeoutSeconds=${lastsSeconds}`;
-    deadline.set(idleMaxMs, 'no answer');
+    deadline.set(IDLE_MAX_MS, 'no answer');
     const response = await this.#connections.request({
       method: 'GET',
       path: `${path}${path.includes('?') ? '&' : '?'}${query}`,
@@ -120,16 +135,16 @@ export class KubeHttp {
     if (response.status === 410) return onEvent({ type: 'ERROR', object: { message: 'HTTP 410' } });
     if (response.status !== 200) {
       // The status is worth more than the failure to read its text.
-      const bytes = await readAll(response.body, responseBytesMax, () => undefined).catch(() => new Uint8Array());
-      deadline.set(pauseMaxMs + idleMaxMs, 'no pause');
-      await sleep(Math.min(pauseMaxMs, pauseOf(response) ?? 0), undefined, { signal: deadline.signal });
+      const bytes = await readAll(response.body, RESPONSE_BYTES_MAX, () => undefined).catch(() => new Uint8Array());
+      deadline.set(PAUSE_MAX_MS + IDLE_MAX_MS, 'no pause');
+      await sleep(Math.min(PAUSE_MAX_MS, pauseOf(response) ?? 0), undefined, { signal: deadline.signal });
       throw new Error(refusalOf(response.status, bytes));
     }
-    deadline.set(lastsSeconds * 1_000 + watchSlackMs, 'the watch did not end');
+    deadline.set(lastsSeconds * 1_000 + WATCH_SLACK_MS, 'the watch did not end');
     onContact?.();
     for await (const line of linesOf(response.body, onContact)) {
       if (deadline.signal.aborted) return;
-      onEvent(parseJson(line, { bytesMax: responseBytesMax }));
+      onEvent(parseJson(line, { bytesMax: RESPONSE_BYTES_MAX }));
     }
   }
 
@@ -137,9 +152,9 @@ export class KubeHttp {
   async #fetch(
     request: Omit<HttpRequest, 'signal'>,
     idleMs: number,
-    bytesMax = responseBytesMax,
+    bytesMax = RESPONSE_BYTES_MAX,
   ): Promise<{ status: number; bytes: Uint8Array }> {
-    const untilMs = performance.now() + responseMaxMs;
+    const untilMs = performance.now() + RESPONSE_MAX_MS;
     for (;;) {
       const deadline = new Deadline();
       const wait = (): void => deadline.set(Math.min(idleMs, untilMs - performance.now()), 'no answer');
@@ -192,12 +207,12 @@ function failure(path: string, { signal }: Deadline, cause: unknown): Error {
 /** The Status object of an error. The API server's own rate limit, proxies and load balancers answer with text instead, which becomes its message. */
 function statusOf(bytes: Uint8Array): JsonObject & { readonly message: string } {
   try {
-    const status = parseJson(bytes, { bytesMax: responseBytesMax }) as JsonObject | null;
+    const status = parseJson(bytes, { bytesMax: RESPONSE_BYTES_MAX }) as JsonObject | null;
     if (typeof status?.['message'] === 'string') return { ...status, message: status['message'] };
   } catch {
     // Text.
   }
-  return { message: oneLine(new TextDecoder().decode(bytes.subarray(0, 8 * messageLengthMax))) };
+  return { message: oneLine(new TextDecoder().decode(bytes.subarray(0, 8 * MESSAGE_LENGTH_MAX))) };
 }
 
 function refusalOf(status: number, bytes: Uint8Array): string {
@@ -208,7 +223,7 @@ function oneLine(text: string): string {
   return text
     .replaceAll(/[\s\p{Cc}\p{Cf}]+/gu, ' ')
     .trim()
-    .slice(0, messageLengthMax)
+    .slice(0, MESSAGE_LENGTH_MAX)
     .toWellFormed();
 }
 
@@ -233,6 +248,6 @@ async function* linesOf(body: Readable, onPart: (() => void) | undefined): Async
     // An empty slice would keep the whole buffer in memory until the next event.
     if (from < part.length) rest.push(part.subarray(from));
     restBytes += part.length - from;
-    if (restBytes > responseBytesMax) throw new Error('a line of the watch is too long');
+    if (restBytes > RESPONSE_BYTES_MAX) throw new Error('a line of the watch is too long');
   }
 }

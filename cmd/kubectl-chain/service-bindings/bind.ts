@@ -7,8 +7,9 @@ import { checkNamespace } from '../cluster/resource-types.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { apiTransport } from './api-transport.ts';
 import { BrokerClient, type BrokerBinding, type BrokerOptions } from './broker-client.ts';
-import { checkKubectlFlags, kubeConfigOf, SecretApi } from './secret-api.ts';
+import { SecretApi } from './secret-api.ts';
 
 const SECRET_TYPE = 'servicebinding.io/kubectl-chain';
 const INSTANCE_ANNOTATION = 'kubectl-chain.dev/service-instance';
@@ -98,13 +99,12 @@ async function withTarget(
       problem: `"${name}": a name may have only lowercase letters, digits, - and .`,
     });
   checkNamespace(options.namespace);
-  checkKubectlFlags(options);
   const namespace = options.namespace ?? kubeContext(terminal.env, options).namespace;
   const instance = options.instance ?? `${namespace}.${name}`;
   const wantedMs = durationOption('--request-timeout', options.requestTimeout, REQUEST_TIMEOUT_DEFAULT_MS);
   const timeoutMs = Math.min(wantedMs || Infinity, REQUEST_TIMEOUT_MAX_MS);
   const openSecret: Target['openSecret'] = async () => {
-    const api = new SecretApi(await kubeConfigOf(terminal, options), namespace, name, timeoutMs);
+    const api = new SecretApi(await apiTransport(terminal, options, timeoutMs), namespace, name);
     return { api, secret: await api.read() };
   };
   const broker = new BrokerClient(terminal, options, instance, timeoutMs);

@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { soleNamespace } from '../../change/index.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
-import type { ClusterConfig } from '../../kube/kubeconfig.ts';
-import type { PodMetricsReader } from '../../kube/pod-metrics.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { meterKey, readingsKey } from '../../modules/metering/state-keys.ts';
 import { scheduleOf, tariffAt, tariffFrom } from '../../modules/metering/tariff.ts';
@@ -16,12 +14,12 @@ import { amountsOf, sumOf } from './pod-requests.ts';
 import { Tally, type Counted, type OwnReading } from './tally.ts';
 
 /** Between two checkpoints, and two samples of usage. Half a window, if that is shorter. */
-const intervalMsMax = 30_000;
+const INTERVAL_MS_MAX = 30_000;
 /** etcd keeps five minutes of history, so within this time a meter can still see what it has missed. */
-const blindMsMax = 300_000;
-const catchUpMsMax = 60_000;
-const pollMs = 250;
-const savedName = 'meter';
+const BLIND_MS_MAX = 300_000;
+const CATCH_UP_MS_MAX = 60_000;
+const POLL_MS = 250;
+const SAVED_NAME = 'meter';
 
 /** At this time, the watches of Pods, claims and nodes had no later versions than these to read. */
 interface Checkpoint {
@@ -37,8 +35,7 @@ export interface MeterDeps {
   /** The only ones that the gate covers; undefined: all. */
   readonly namespaces: readonly string[] | undefined;
   readonly docs: ReadDocuments;
-  readonly http: Pick<KubeHttp, 'get' | 'watch'>;
-  readonly access: () => ClusterConfig;
+  readonly http: Pick<KubeHttp, 'get' | 'watch' | 'sendRaw'>;
   readonly local: Pick<Store['local'], 'json' | 'save'>;
   readonly health: Pick<DetectorHealth, 'run' | 'remove'>;
   /** Rejects unless it is on the log. */
@@ -55,7 +52,6 @@ export class ClusterMeter {
   readonly #watches: readonly Pick<MeteredWatch<unknown>, 'newestVersion' | 'hasRead' | 'stop'>[];
   /** The newest one that all watches have read. */
   #checkpoint: Checkpoint;
-  #podMetrics: PodMetricsReader | undefined;
   #sampledMs = 0;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -63,8 +59,8 @@ export class ClusterMeter {
   constructor(deps: MeterDeps) {
     this.#deps = deps;
     const { http, now, namespaces } = deps;
-    const fresh: Saved = { untilMs: now() - blindMsMax, window: null, readings: [], versions: [] };
-    const { versions, ...counted } = deps.local.json<Saved>(savedName) ?? fresh;
+    const fresh: Saved = { untilMs: now() - BLIND_MS_MAX, window: null, readings: [], versions: [] };
+    const { versions, ...counted } = deps.local.json<Saved>(SAVED_NAME) ?? fresh;
     const { pods, claims, nodes } = (this.#tally = new Tally(counted));
     this.#checkpoint = { atMs: counted.untilMs, versions };
 
@@ -106,13 +102,13 @@ export class ClusterMeter {
     const tariff = tariffFrom(schedule, now())?.tariff;
     // The last window of a tariff that has ended is due as soon as its others were.
     const counting = tariffFrom(schedule, this.#tally.counted.untilMs)?.tariff;
-    const intervalMs = Math.min(intervalMsMax, ...[tariff, counting].map((one) => (one?.windowMs ?? Infinity) / 2));
+    const intervalMs = Math.min(INTERVAL_MS_MAX, ...[tariff, counting].map((one) => (one?.windowMs ?? Infinity) / 2));
     await health.run('meter', () => this.#count());
     if (this.#isStopped) return;
     void health.run('readings', () => this.#report());
     if (tariff?.basis === 'usage') void health.run('usage', () => this.#sample(intervalMs));
     else health.remove('usage');
-    this.#timer = setTimeout(() => void this.#cycle(), Math.max(pollMs, startedMs + intervalMs - performance.now()));
+    this.#timer = setTimeout(() => void this.#cycle(), Math.max(POLL_MS, startedMs + intervalMs - performance.now()));
   }
 
   /**
@@ -123,7 +119,7 @@ export class ClusterMeter {
     const { docs, cluster, local, now, warn } = this.#deps;
     const { atMs, versions } = this.#checkpoint;
     // The saved checkpoint was up to two intervals old when the process ended.
-    const isBlind = (): boolean => now() - atMs > blindMsMax + 2 * intervalMsMax;
+    const isBlind = (): boolean => now() - atMs > BLIND_MS_MAX + 2 * INTERVAL_MS_MAX;
     const count = (): void => {
       this.#tally.countUntil(atMs, scheduleOf(docs, cluster));
       if (!isBlind()) return;
@@ -131,7 +127,7 @@ export class ClusterMeter {
         cluster,
         sinceMs: atMs,
       });
-      this.#tally.skipTo(now() - blindMsMax);
+      this.#tally.skipTo(now() - BLIND_MS_MAX);
     };
     const next = await this.#nextCheckpoint().catch((error: unknown) => {
       // Otherwise the events of the watches that still work would pile up.
@@ -143,16 +139,16 @@ export class ClusterMeter {
     this.#checkpoint = next;
     // A new meter has no earlier checkpoint.
     const resumeAt = versions.length > 0 ? versions : next.versions;
-    local.save(savedName, JSON.stringify({ ...this.#tally.counted, versions: resumeAt } satisfies Saved));
+    local.save(SAVED_NAME, JSON.stringify({ ...this.#tally.counted, versions: resumeAt } satisfies Saved));
   }
 
   async #nextCheckpoint(): Promise<Checkpoint> {
     const atMs = this.#deps.now();
-    const untilMs = performance.now() + catchUpMsMax;
+    const untilMs = performance.now() + CATCH_UP_MS_MAX;
     const versions = await Promise.all(this.#watches.map((watch) => watch.newestVersion()));
     while (!this.#isStopped && this.#watches.filter((watch, i) => !watch.hasRead(versions[i] ?? '')).length > 0) {
       if (performance.now() > untilMs) throw new Error('the watches of Pods, claims and nodes are behind');
-      await sleep(pollMs);
+      await sleep(POLL_MS);
     }
     return { atMs, versions };
   }
@@ -174,9 +170,10 @@ export class ClusterMeter {
 
   /** A sample stands for the time since the one before. Without samples, only requests count. */
   async #sample(intervalMs: number): Promise<void> {
-    const { access, namespaces, now } = this.#deps;
-    this.#podMetrics ??= new (await import('../../kube/pod-metrics.ts')).PodMetricsReader(access);
-    const metrics = await this.#podMetrics.read(soleNamespace(namespaces));
+    const { http, namespaces, now } = this.#deps;
+    // Only a tariff that bills usage loads @kubernetes/client-node.
+    const { readPodMetrics } = await import('../../kube/pod-metrics.ts');
+    const metrics = await readPodMetrics(http, soleNamespace(namespaces));
     const byName = new Map(metrics.map((one) => [`${one.metadata.namespace}/${one.metadata.name}`, one]));
     const untilMs = now();
     const fromMs = untilMs - this.#sampledMs > 2 * intervalMs ? untilMs - intervalMs : this.#sampledMs;

@@ -15,18 +15,19 @@ import type { ClusterId, OrgId } from '../../types/brand.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { mirrorsOf, type Mirror, type MirrorReader } from './mirror-objects.ts';
 
-const passEveryMs = 1_000;
-const writesPerPassMax = 20;
+const PASS_EVERY_MS = 1_000;
+const WRITES_PER_PASS_MAX = 20;
 /** How long an observer leaves a difference to each one before it in the cluster's record. */
-const turnMs = 5_000;
+const TURN_MS = 5_000;
 /** Pause before the same write is repeated, and between two looks for the definitions. */
-const retryMs = 5_000;
+const RETRY_MS = 5_000;
+const WRITE_TIMEOUT_MS = 10_000;
 
 interface Deps {
   readonly cluster: ClusterId;
   readonly org: OrgId;
   readonly reader: MirrorReader & Pick<LedgerReader, 'cluster'> & Pick<Application, 'info'>;
-  readonly http: Pick<KubeHttp, 'get' | 'watch' | 'send'>;
+  readonly http: Pick<KubeHttp, 'get' | 'watch' | 'sendRaw'>;
   /** False if other nodes may have a newer state, which this one would overwrite. */
   readonly isCurrent: () => boolean;
   readonly warn: (message: string, details: object) => void;
@@ -65,7 +66,7 @@ export class MirrorWriter {
       void this.#pass()
         .catch((error: unknown) => this.#report(error))
         .then(() => this.start());
-    }, passEveryMs);
+    }, PASS_EVERY_MS);
   }
 
   stop(): void {
@@ -81,18 +82,18 @@ export class MirrorWriter {
     if (!MIRROR_RESOURCES.every((resource) => this.#informers.get(resource)?.isSynced)) await this.#discover();
     const differences = new Map(isCurrent() ? this.#differences().map((each) => [keyOf(each), each]) : []);
     const nowMs = performance.now();
-    this.#dueMs = new Map([...differences.keys()].map((key) => [key, this.#dueMs.get(key) ?? nowMs + turn * turnMs]));
+    this.#dueMs = new Map([...differences.keys()].map((key) => [key, this.#dueMs.get(key) ?? nowMs + turn * TURN_MS]));
     const due = [...differences].filter(([key]) => (this.#dueMs.get(key) ?? 0) <= nowMs);
-    for (const [key, difference] of due.slice(0, writesPerPassMax)) {
+    for (const [key, difference] of due.slice(0, WRITES_PER_PASS_MAX)) {
       if (this.#isStopped) return;
-      this.#dueMs.set(key, nowMs + retryMs + turn * turnMs);
+      this.#dueMs.set(key, nowMs + RETRY_MS + turn * TURN_MS);
       await this.#write(difference).catch(ignoreConflict);
     }
   }
 
   /** Everybody may read the list of served resources. */
   async #discover(): Promise<void> {
-    if (performance.now() - this.#lookedMs < retryMs) return;
+    if (performance.now() - this.#lookedMs < RETRY_MS) return;
     this.#lookedMs = performance.now();
     // The observer's own checks report an API server that does not answer.
     const served = await this.#deps.http.get(MIRROR_PATH).catch(() => null);
@@ -132,7 +133,8 @@ export class MirrorWriter {
   }
 
   async #write({ resource: plural, name, wanted, found }: Difference): Promise<void> {
-    this.#api ??= (await import('../../kube/client-node.ts')).customObjects(this.#deps.http);
+    const { customObjects } = await import('../../kube/client-node.ts');
+    this.#api ??= customObjects((request) => this.#deps.http.sendRaw(request, WRITE_TIMEOUT_MS));
     const where = { group: MIRROR_GROUP, version: MIRROR_VERSION, plural };
     const fieldManager = 'kubectl-chain';
     if (wanted === undefined) await this.#api.deleteClusterCustomObject({ ...where, name });

@@ -19,11 +19,10 @@ export interface MeterCost {
 
 const WINDOW_MS = 5_000;
 const [kubeconfig = '', basis = 'requests'] = process.argv.slice(2);
-const access = (): ReturnType<typeof readKubeconfig> => readKubeconfig(kubeconfig, undefined);
 const warn = (message: string, details: object): void => console.error(message, details);
 limitHeapGrowth();
 
-const http = new KubeHttp(access);
+const http = new KubeHttp(() => readKubeconfig(kubeconfig, undefined));
 await http.get('/version');
 const fromMs = Math.ceil(Date.now() / WINDOW_MS + 1) * WINDOW_MS;
 const tariff = tariffOf({ basis: basis as Tariff['basis'], windowMs: WINDOW_MS });
@@ -42,7 +41,6 @@ const meter: ClusterMeter = new ClusterMeter({
   namespaces: undefined,
   docs: { get: <T>(key: string) => state.get(key) as T | undefined },
   http,
-  access,
   local: { json: () => undefined, save: () => undefined },
   health: new DetectorHealth([], { now: () => performance.now(), warn }),
   now: () => Date.now(),

@@ -87,9 +87,9 @@ describe('bind and unbind', () => {
     for (const command of ['bind', 'unbind'])
       expect((await run(command, 'foreign', '--namespace=dev')).stderr).toContain('did not write it');
     expect((await run('bind', 'other', '--namespace=dev', '--as=nobody')).stderr).toContain('User "nobody" cannot get');
-    expect((await run('bind', 'other', '--namespace=dev', '--as-group=x')).stderr).toContain(
-      '--as-group does not work',
-    );
+    const asAdmin = ['--namespace=dev', '--as=nobody', '--as-group=system:masters'];
+    expect((await run('bind', 'foreign', ...asAdmin)).stderr).toContain('did not write it');
+    expect((await run('bind', 'other', '--namespace=dev', '--tls-server-name=wrong')).stderr).toContain('not wrong');
     expect((await broker.platform('GET', 'dev.foreign')).status).toBe(404);
   });
 
