@@ -1,7 +1,7 @@
 /** `npm run bench -- NAME [options]`: figures as JSON lines on stdout, progress on stderr. Never a test: nothing here fails on a time. */
 const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) => Promise<void>>>> = {
   commit: async () => (await import('./commit/commit.ts')).benchCommit,
-  admission: async () => (await import('./admission.ts')).benchAdmission,
+  admission: async () => (await import('./admission/admission.ts')).benchAdmission,
   conditions: async () => (await import('./conditions.ts')).benchConditions,
   distant: async () => (await import('./distant.ts')).benchDistant,
   audit: async () => (await import('./audit.ts')).benchAudit,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { METHODS } from '../../../src/etcd/server/protocol.ts';
 import { below, EtcdClient, keyBytes } from '../../../src/etcd/transfer/etcd-client.ts';
-import type { Values } from '../admission-scenarios.ts';
+import type { Values } from '../admission/scenarios.ts';
 import { closedLoop } from '../closed-loop.ts';
 import { print, quantile } from '../figure.ts';
 import { anonymousBytes, cpuMs } from '../process-usage.ts';

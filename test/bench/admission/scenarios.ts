@@ -1,12 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '../../tools/control-plane/cluster.ts';
-import { getApi } from '../../tools/playground/node-process.ts';
-import type { Playground } from '../../tools/playground/playground.ts';
-import { closedLoop } from './closed-loop.ts';
-import { quantile } from './figure.ts';
-import { cpuMs } from './process-usage.ts';
+import type { Cluster } from '../../../tools/control-plane/cluster.ts';
+import { getApi } from '../../../tools/playground/node-process.ts';
+import type { Playground } from '../../../tools/playground/playground.ts';
+import { closedLoop } from '../closed-loop.ts';
+import { quantile } from '../figure.ts';
+import { cpuMs } from '../process-usage.ts';
 
 /** A value of one run, under its name. */
 export type Values = Readonly<Record<string, { readonly value: number; readonly unit: string }>>;

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { startPlayground, type Playground } from '../../tools/playground/playground.ts';
-import { scenarios, type Scenario, type Values } from './admission-scenarios.ts';
-import { print, quantile } from './figure.ts';
-import { IDLE_CONFIGURATION, startIdleWebhook, type IdleWebhook } from './idle-webhook.ts';
+import { startPlayground, type Playground } from '../../../tools/playground/playground.ts';
+import { scenarios, type Scenario, type Values } from './scenarios.ts';
+import { print, quantile } from '../figure.ts';
+import { IDLE_CONFIGURATION, startIdleWebhook, type IdleWebhook } from '../idle-webhook.ts';
 import { addedTimes, webhookTimes } from './webhook-metrics.ts';
 
 const webhooksPath = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';

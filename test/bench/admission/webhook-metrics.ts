@@ -1,4 +1,4 @@
-import type { Cluster } from '../../tools/control-plane/cluster.ts';
+import type { Cluster } from '../../../tools/control-plane/cluster.ts';
 
 /** What the API server itself says of one webhook. */
 export interface WebhookTimes {
