@@ -1,7 +1,7 @@
 import fastify from 'fastify';
 import { makeServerCertificates } from '../../src/pki/certificates.ts';
 
-export const IDLE_CONFIGURATION = 'bench-idle';
+const IDLE_CONFIGURATION = 'bench-idle';
 
 export interface IdleWebhook {
   readonly configuration: object;

@@ -1,12 +1,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { batchDelayMs } from '../../../src/replica/pool/mempool.ts';
 import type { Cluster } from '../../../tools/control-plane/cluster.ts';
-import { getApi } from '../../../tools/playground/node-process.ts';
-import type { Playground } from '../../../tools/playground/playground.ts';
-import { closedLoop } from '../closed-loop.ts';
+import { runKubectl } from '../../../tools/control-plane/kubectl.ts';
+import { closedLoop, type LoopResult } from '../closed-loop.ts';
 import { quantile } from '../figure.ts';
-import { cpuMs } from '../process-usage.ts';
+import { usageOf, usagePerCreate } from './node-usage.ts';
+import type { Subject } from './subjects.ts';
 
 /** A value of one run, under its name. */
 export type Values = Readonly<Record<string, { readonly value: number; readonly unit: string }>>;
@@ -15,7 +16,7 @@ export interface Scenario {
   readonly controlPlane: 'api' | 'full';
   readonly rounds: number;
   /** `tag` is another one in each run, and a name for objects. */
-  run(playground: Playground, tag: string): Promise<Values>;
+  run(subject: Subject, tag: string): Promise<Values>;
 }
 
 const BURST_OBJECTS = 200;
@@ -25,38 +26,35 @@ const waitMaxMs = 600_000;
 const creates = (clients: number, calls: number, rounds: number): Scenario => ({
   controlPlane: 'api',
   rounds,
-  run: async (playground, tag) => {
-    const { cluster } = playground;
-    const before = await usageOf(playground);
-    const { latenciesMs, perSecond, failed } = await closedLoop(clients, calls, async (index) => {
-      const body = {
-        apiVersion: 'v1',
-        kind: 'ConfigMap',
-        metadata: { name: `${tag}-${index}` },
-        data: { value: 'x'.repeat(1_000) },
-      };
-      const path = '/api/v1/namespaces/default/configmaps';
-      return (await cluster.request(path, { method: 'POST', body: JSON.stringify(body) })).status === 201;
-    });
-    if (failed > 0) throw new Error(`${failed} of ${calls} creates failed`);
-    const after = await usageOf(playground);
-    const ms = (value: number) => ({ value, unit: 'ms' });
+  run: async ({ cluster, playground }, tag) => {
+    const before = playground && (await usageOf(playground));
+    const { latenciesMs, perSecond } = await createConfigMaps(cluster, tag, clients, calls);
+    // The last receipted changes still need their block. That work belongs to this run, and must not slow down the peer's.
+    const after = playground && (await sleep(batchDelayMs + 200).then(() => usageOf(playground)));
     return {
-      p50: ms(quantile(latenciesMs, 0.5)),
-      p99: ms(quantile(latenciesMs, 0.99)),
+      p50: { value: quantile(latenciesMs, 0.5), unit: 'ms' },
+      p99: { value: quantile(latenciesMs, 0.99), unit: 'ms' },
       rate: { value: perSecond, unit: '1/s' },
-      'processor time of the nodes for each create': ms((after.cpuMs - before.cpuMs) / calls),
-      'blocks for each create': { value: (after.height - before.height) / calls, unit: '1' },
+      ...(before && after && usagePerCreate(before, after, calls)),
     };
   },
 });
 
-/** Processor time of all nodes so far, and the height of the chain. */
-async function usageOf({ layout, state }: Playground): Promise<{ readonly cpuMs: number; readonly height: number }> {
-  const [node] = state.nodes;
-  const { text } = node === undefined ? { text: '' } : await getApi(layout, node, '/v1/head');
-  const { header } = JSON.parse(text) as { readonly header: { readonly height: number } };
-  return { cpuMs: cpuMs(state.nodes.flatMap(({ process }) => process?.pid ?? [])), height: header.height };
+const configMap = (name: string): string =>
+  JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value: 'x'.repeat(1_000) } });
+
+export async function createConfigMaps(
+  cluster: Cluster,
+  tag: string,
+  clients: number,
+  calls: number,
+): Promise<LoopResult> {
+  const path = '/api/v1/namespaces/default/configmaps';
+  return closedLoop(clients, calls, async (index) => {
+    const { status, text } = await cluster.request(path, { method: 'POST', body: configMap(`${tag}-${index}`) });
+    if (status !== 201) throw new Error(`a create failed: ${status} ${text}`);
+    return true;
+  });
 }
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
@@ -67,26 +65,20 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
 };
 
 /** `kubectl apply -k` of a folder with 200 ConfigMaps: one process that asks for and creates one after the other. */
-async function burst({ kubectl, dir }: Playground, tag: string): Promise<Values> {
-  const folder = join(dir, `burst-${tag}`);
+async function burst({ cluster }: Subject, tag: string): Promise<Values> {
+  const folder = join(cluster.dir, `burst-${tag}`);
   mkdirSync(folder);
-  const objects = Array.from({ length: BURST_OBJECTS }, (_, index) =>
-    JSON.stringify({
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { name: `${tag}-${index}` },
-      data: { value: 'x'.repeat(1_000) },
-    }),
-  );
+  const objects = Array.from({ length: BURST_OBJECTS }, (_, index) => configMap(`${tag}-${index}`));
   writeFileSync(join(folder, 'objects.yaml'), objects.join('\n---\n'));
   writeFileSync(join(folder, 'kustomization.yaml'), 'namespace: default\nresources: [objects.yaml]\n');
-  const { code, stderr, ms } = await kubectl('admin', ['apply', '-k', folder], { timeoutMs: waitMaxMs });
+  const startedMs = performance.now();
+  const { code, stderr } = await runKubectl(cluster, ['apply', '-k', folder], { timeoutMs: waitMaxMs });
   if (code !== 0) throw new Error(`kubectl apply -k: exit ${code}: ${stderr}`);
-  return { time: { value: ms, unit: 'ms' } };
+  return { time: { value: performance.now() - startedMs, unit: 'ms' } };
 }
 
-/** From the creation of a Deployment until all of its pods are available: what its controllers, the scheduler and kwok write goes through the hooks too. */
-async function rollout({ cluster }: Playground, tag: string): Promise<Values> {
+/** From the creation of a Deployment until all of its pods are available: what its controllers, the scheduler and kwok write goes through the webhooks too. */
+async function rollout({ cluster }: Subject, tag: string): Promise<Values> {
   const deployments = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: tag };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'none', image: 'none' }] } };

@@ -1,0 +1,72 @@
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { cacheDir } from '../../../tools/control-plane/build.ts';
+import { startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
+import { guard, release } from '../../../tools/control-plane/guardian.ts';
+import { addFakeNodes } from '../../../tools/playground/full-control-plane.ts';
+import type { Profile } from '../../../tools/playground/organisations.ts';
+import { NODE, ROOT } from '../../../tools/playground/paths.ts';
+import { attachPlayground, startPlayground, type Playground } from '../../../tools/playground/playground.ts';
+import { mustRun } from '../../../tools/playground/run-command.ts';
+import type { ControlPlane } from '../../../tools/playground/state.ts';
+import { startIdleWebhook } from '../idle-webhook.ts';
+
+/** A cluster to measure. Each has its own API server: in a shared one, the observers would report the writes of the peer as a bypass. */
+export interface Subject {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly playground?: Playground;
+  readonly stop: () => Promise<void>;
+}
+
+interface Gate {
+  readonly profile: Profile;
+  readonly receipts: boolean;
+  /** Undefined: the working tree. */
+  readonly commit: string | undefined;
+}
+
+export async function startWithoutWebhook(dir: string, controlPlane: ControlPlane): Promise<Subject> {
+  const components = controlPlane === 'full' ? (['controller-manager', 'scheduler', 'kwok'] as const) : [];
+  const cluster = await startCluster({ dir, components });
+  await addFakeNodes(cluster, controlPlane);
+  return { name: 'none', cluster, stop: () => cluster.stop() };
+}
+
+export async function startPeer(dir: string, controlPlane: ControlPlane): Promise<Subject> {
+  const { cluster } = await startWithoutWebhook(dir, controlPlane);
+  const idle = await startIdleWebhook();
+  const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
+  const { status, text } = await cluster.request(path, { method: 'POST', body: idle.configuration });
+  if (status !== 201) throw new Error(`the idle webhook was not installed: ${text}`);
+  return { name: 'idle-webhook', cluster, stop: () => cluster.stop().then(() => idle.close()) };
+}
+
+export async function startGate(dir: string, controlPlane: ControlPlane, gate: Gate): Promise<Subject> {
+  const { profile, receipts, commit } = gate;
+  const name = `${profile} ${receipts ? 'with' : 'without'} receipts`;
+  if (commit !== undefined) {
+    const flags = [`--profile=${profile}`, `--control-plane=${controlPlane}`, ...(receipts ? ['--receipts'] : [])];
+    return { name: `${name} at ${commit}`, ...(await startCommit(dir, commit, flags)) };
+  }
+  const playground = await startPlayground({ dir, profile, receipts, controlPlane });
+  return { name, cluster: playground.cluster, playground, stop: playground.stop };
+}
+
+/** The commit's own playground, with its nodes, rules and webhook configuration, but the packages of the working tree. */
+async function startCommit(dir: string, commit: string, flags: readonly string[]): Promise<Omit<Subject, 'name'>> {
+  const cwd = join(dir, 'sources');
+  mkdirSync(cwd);
+  await mustRun('git', ['archive', `--output=${join(cwd, 'sources.tar')}`, commit, ':!test'], { cwd: ROOT });
+  await mustRun('tar', ['-xf', 'sources.tar'], { cwd });
+  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
+  const options = { cwd, env: { KUBECTL_CHAIN_BINARIES: cacheDir() }, timeoutMs: 1_800_000 };
+  await mustRun(NODE, ['tools/playground/main.ts', 'up', `--dir=${dir}`, ...flags], options);
+  const playground = await attachPlayground(dir);
+  const { cluster, state } = playground;
+  const processes = [...cluster.processes, ...[...state.nodes, ...state.hooks].map(({ process }) => process)];
+  // `up` detaches them, so they would survive an interrupted benchmark.
+  const pids = processes.flatMap((one) => one?.pid ?? []);
+  pids.forEach(guard);
+  return { cluster, playground, stop: () => playground.stop().then(() => pids.forEach(release)) };
+}
