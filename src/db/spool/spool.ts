@@ -8,6 +8,8 @@ import { encodeEntries, entryBytesMax, segmentHeader, segmentName } from './segm
 
 /** Maximum size of one file. Entries that are in the log are removed file by file. */
 const segmentBytes = 1024 * 1024;
+/** Beyond this size a file grows in steps of it, filled with zeros. A sync that need not store a new file size takes half the time. */
+const growthBytes = 64 * 1024;
 /** Name of a file that is being created; it gets its real name when it is complete. */
 const unfinishedName = 'unfinished';
 
@@ -160,7 +162,7 @@ export class Spool {
       const place = this.next;
       const segment = await this.#segmentFor(place);
       const bytes = encodeEntries(this.id, place, entries);
-      await segment.file?.write(this.#offset, bytes);
+      await segment.file?.write(this.#offset, padded(bytes, this.#offset));
       await segment.file?.sync();
       this.#offset += bytes.length;
       this.#queue = this.#queue.slice(batch.length);
@@ -245,4 +247,11 @@ export class Spool {
     }
     await this.#disk.syncDirectory(this.#dir);
   }
+}
+
+/** With zeros up to the next step if the bytes reach into a new one. Zeros fail the checksum, so readers take them for the end. */
+function padded(bytes: Uint8Array, offset: number): Uint8Array {
+  const stepEnd = (at: number): number => Math.ceil(at / growthBytes) * growthBytes;
+  const end = stepEnd(offset + bytes.length);
+  return end === stepEnd(offset) ? bytes : Buffer.concat([bytes], end - offset);
 }

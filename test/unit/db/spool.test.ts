@@ -88,6 +88,24 @@ describe('a spool', () => {
     await spool.close();
   });
 
+  test('grows a file in steps, and reads no entry from the zeros at its end', async () => {
+    const entries = Array.from({ length: 40 }, (_, i) => String(i).padEnd(5_000));
+    const sizes = new Set<number>();
+    let spool = await open();
+    for (const entry of entries) {
+      await spool.append([bytes(entry)]);
+      sizes.add(readFileSync(join(dir, readdirSync(dir)[0] ?? '')).length / 1024);
+    }
+    await spool.close();
+    expect([...sizes].filter((size) => size > 64)).toEqual([128, 192, 256]);
+    spool = await open();
+    expect(await spool.append([bytes('next')])).toBe(40);
+    await spool.close();
+    spool = await open();
+    expect(all(spool)).toEqual([...entries, 'next']);
+    await spool.close();
+  });
+
   test('does not start with a gap in the middle', async () => {
     let spool = await open();
     await spool.append([bytes('a')]);
@@ -196,7 +214,7 @@ test('a full disk, which refuses every new file, does not use up the file handle
 test('P8: after a power failure at any moment all acknowledged entries are there, in order, and none twice', async () => {
   const steps = fc.array(fc.oneof(fc.constant('append' as const), fc.constant('pair' as const), fc.constant('drop' as const), fc.constant('skip' as const)), { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(steps, fc.nat(60), fc.infiniteStream(fc.nat()), async (plan, crashAt, choices) => {
+    fc.asyncProperty(steps, fc.nat(60), fc.infiniteStream(fc.nat()), fc.constantFrom(0, 22_000), async (plan, crashAt, choices, entryBytes) => {
       const choose = (below: number): number => (choices.next().value as number) % below;
       const disk = new SimulatedDisk({ crashAt });
       const acknowledged: string[] = [];
@@ -214,14 +232,14 @@ test('P8: after a power failure at any moment all acknowledged entries are there
             continue;
           }
           const entries = step === 'pair' ? [`${i}a`, `${i}b`] : [`${i}`];
-          await spool.append(entries.map(bytes));
+          await spool.append(entries.map((entry) => bytes(entry.padEnd(entryBytes))));
           acknowledged.push(...entries);
         }
       };
       // If the disk is gone, it never answers, so this may never end.
       await Promise.race([run(), untilGone(disk, plan.length * 40)]);
       const after = await Spool.open('/s', { newId, disk: disk.afterPowerFailure(choose) });
-      const there = all(after);
+      const there = all(after).map((entry) => entry.trimEnd());
       const owed = acknowledged.slice(dropped);
       const at = owed.length === 0 ? there.length : there.indexOf(owed[0] ?? '');
       expect(there.slice(at, at + owed.length)).toEqual(owed);
