@@ -40,16 +40,19 @@ export class AuditIndexes {
 
   writes(entries: readonly (readonly [name: string, key: string, leaf: number])[]): Write[] {
     const writes: Write[] = [];
-    const begun = new Set<string>();
+    // The records of a block share most keys, such as kind, user and namespace.
+    const prefixes = new Map<string, Buffer>();
     for (const [name, key, leaf] of entries) {
       const ordered = orderedIndexNames.has(name);
-      writes.push([withLeaf(indexPrefix(name, ordered ? allLeaves : key), leaf), empty]);
+      const id = `${name}\0${key}`;
+      const known = prefixes.get(id);
+      const prefix = known ?? indexPrefix(name, ordered ? allLeaves : key);
+      writes.push([withLeaf(prefix, leaf), empty]);
+      if (known !== undefined) continue;
+      prefixes.set(id, prefix);
       if (!ordered) continue;
       const row = orderedKey(name, key);
-      const seen = row.toString('latin1');
-      if (begun.has(seen) || this.#table.has(row)) continue;
-      begun.add(seen);
-      writes.push([row, withLeaf(Buffer.alloc(0), leaf)]);
+      if (!this.#table.has(row)) writes.push([row, withLeaf(Buffer.alloc(0), leaf)]);
     }
     return writes;
   }

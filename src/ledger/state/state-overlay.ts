@@ -145,8 +145,9 @@ export class StateOverlay implements StateWriter {
     for (const bucket of this.#stale) {
       const committed = this.base.bucketBytes(bucket);
       const bytes = this.#encode(bucket, committed);
-      if (bytesEqual(bytes, committed)) this.#buckets.delete(bucket);
-      else this.#buckets.set(bucket, bytes);
+      if (!bytesEqual(bytes, committed)) this.#buckets.set(bucket, bytes);
+      // Its hashes are still the committed ones. This is common: a witness and its partner add and delete a key in one block.
+      else if (!this.#buckets.delete(bucket)) continue;
       this.#setNode(BUCKET_COUNT + bucket, bucketHash(this.#sha256, bytes));
       level.add((BUCKET_COUNT + bucket) >> 1);
     }
