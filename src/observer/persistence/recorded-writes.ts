@@ -14,7 +14,7 @@ const leavesPerBatch = 100;
  * that used up an approval: observers report on them earlier.
  */
 export async function* recordedWrites(
-  store: Pick<Store, 'readLeaf' | 'state' | 'heightOfLeaf'>,
+  store: Pick<Store, 'readLeaf' | 'state' | 'heightOfLeaf' | 'index'>,
   cluster: ClusterId,
   from: number,
   to: number,
@@ -22,21 +22,20 @@ export async function* recordedWrites(
 ): AsyncGenerator<RecordedWrite, void> {
   let blockEnd = from;
   let decidedMs = 0;
-  for (let leaf = from; leaf < to; leaf += 1) {
-    if (leaf % leavesPerBatch === 0) await new Promise(setImmediate);
+  // With two webhooks, every second leaf is a witness without a decision.
+  const admitted = store.index('decision', 'ADMITTED', { from, before: to, limit: to - from }).toReversed();
+  for (const [i, leaf] of admitted.entries()) {
+    if (i % leavesPerBatch === 0) await new Promise(setImmediate);
     if (leaf >= blockEnd) {
       blockEnd = store.state(store.heightOfLeaf(leaf) ?? -1)?.logSize ?? 0;
       decidedMs = blockTimeMs(store, blockEnd) ?? 0;
-      if (decidedMs < nowMs - rememberedMs) {
-        leaf = Math.max(leaf, blockEnd - 1);
-        continue;
-      }
     }
+    if (decidedMs < nowMs - rememberedMs) continue;
     const stored = recordAt(store, leaf);
     if (stored === undefined) continue;
-    const { decision, code, proposal, binding } = stored.result;
+    const { code, proposal, binding } = stored.result;
     const isReserved = proposal !== null && binding !== 'result' && code !== 'GOVERNANCE_ACCESS';
-    if (decision !== 'ADMITTED' || isReserved) continue;
+    if (isReserved) continue;
     const payload = payloadOf(stored);
     if (payload.kind !== 'mutation' || payload.attestation.attributes.cluster !== cluster) continue;
     const { attributes, commitment } = payload.attestation;
