@@ -1,6 +1,9 @@
 import { appendFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { INCLUSION_WINDOW_BLOCKS } from '../../src/modules/receipts/epoch.ts';
+import { storedHead } from '../../src/operate/backup/stored-head.ts';
+import { readGenesis } from '../../src/operate/genesis-command.ts';
 import { walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
 import { openStore } from '../../src/db/index.ts';
 import { numberKey } from '../../src/db/lmdb/key.ts';
@@ -139,4 +142,26 @@ it('P7: one of two nodes refuses foreign backups, and signs at once after a rest
   await start(beta);
   await two.node('alpha').ready();
   await two.mustChange('after');
+});
+
+it('P8: with receipts, nodes that are all restored need not wait for the end of the epoch', async () => {
+  const four = await Committee.found(4, { profile: 'single', plan: { receipts: true } });
+  onTestFinished(() => four.close());
+  await four.start();
+  await four.mustChange('before');
+  await Promise.all(four.nodes.map((one) => one.stop()));
+  const genesis = await readGenesis(four.node('alpha').files.genesis);
+  const heads = await Promise.all(four.nodes.map(({ files }) => storedHead(files.dataDir, genesis)));
+  const through = Math.max(...heads.map(({ height }) => height));
+  for (const result of await Promise.all(
+    four.nodes.map((one) => one.command('restore', `--through=${through}`, ACCEPT)),
+  ))
+    expect(result).toMatchObject(succeeded);
+  await four.start();
+  let count = 0;
+  await waitFor('a change is allowed before its block', async () => {
+    const { answers } = await four.change(`after-${(count += 1)}`);
+    return answers.find(({ isAllowed, leaf }) => isAllowed && leaf === null);
+  });
+  expect((await four.agreed()).height).toBeLessThan(INCLUSION_WINDOW_BLOCKS);
 });

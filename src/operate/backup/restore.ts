@@ -4,6 +4,7 @@ import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
+import { abandonReceipts } from '../../replica/receipts/completeness.ts';
 import { notePendingLoss, type PendingLoss } from '../../replica/signing/loss-report.ts';
 import {
   boundedFence,
@@ -141,6 +142,7 @@ async function fence(dataDir: string, genesis: LoadedGenesis, { through, storeTh
       fenceKey,
       through === undefined ? unboundedFence('restored') : boundedFence('restored', through),
     );
+    if (loss !== undefined) await abandonReceipts(store.local);
     const wal = join(dataDir, 'wal');
     if (existsSync(wal)) {
       const kept = `${wal}-${Date.now()}`;

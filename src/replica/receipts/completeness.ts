@@ -6,8 +6,8 @@ import { fenceKey, decodeFence } from '../signing/signing-fence.ts';
 const completenessKey = 'owed/memory';
 
 interface StoredCompleteness {
-  /** Id of the list. */
-  readonly list: string;
+  /** Id of the list; null: the one that the next start creates. */
+  readonly list: string | null;
   /** The signing fence of the store at that time: see `signing-fence.ts`. */
   readonly past: string;
   /** The newest epoch in which this node may have given receipts that it does not know; -1: there is none; null: not known yet. */
@@ -29,7 +29,7 @@ export class ReceiptCompleteness {
     const past = textAt(local);
     const known =
       bytes === undefined ? { list, past: '', lostIn: -1 } : (JSON.parse(utf8Decode(bytes)) as StoredCompleteness);
-    const lostIn = known.list === list ? lostAfter(known, past) : null;
+    const lostIn = (known.list ?? list) === list ? lostAfter(known, past) : null;
     const completeness = new ReceiptCompleteness(local, { list, past, lostIn });
     await completeness.#save();
     return completeness;
@@ -57,6 +57,15 @@ export class ReceiptCompleteness {
   #save(): Promise<void> {
     return this.#local.put(completenessKey, utf8Encode(JSON.stringify(this.#stored)));
   }
+}
+
+/**
+ * For a restore that accepts a data loss, after it has written the fence. The loss on the log covers the forgotten receipts, and no validator is left that
+ * could close their epoch.
+ */
+export function abandonReceipts(local: Store['local']): Promise<void> {
+  const stored: StoredCompleteness = { list: null, past: textAt(local), lostIn: -1 };
+  return local.put(completenessKey, utf8Encode(JSON.stringify(stored)));
 }
 
 /** The signing fence of a store changes when it is restored, and when the node learns how far it may have signed. */

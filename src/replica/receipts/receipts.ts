@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isQuorum } from '../../math/quorum.ts';
+import { faultyMax, isQuorum } from '../../math/quorum.ts';
 import type { Application, ExecutedBlock } from '../../ports/application.ts';
 import type { Signer, VerifyEd25519 } from '../../ports/crypto.ts';
 import type { LedgerReader } from '../../ports/ledger-reader.ts';
@@ -70,14 +70,14 @@ export class Receipts {
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    const { chain, self, app, mempool, list, completeness, submitter, verify } = deps;
+    const { chain, self, app, mempool, list, submitter, verify } = deps;
     this.#issuer = new ReceiptIssuer({
       self,
       app,
       height: () => app.info().height,
       mempool,
       list,
-      mayIssue: (epoch) => !this.#isStopped && completeness.isCompleteIn(epoch) && deps.isParticipating(),
+      mayIssue: (epoch) => !this.#isStopped && this.#canVouchFor(epoch) && deps.isParticipating(),
       send: (...receipt) => this.#send(...receipt),
       fatal: (error) => (this.#isStopped ? undefined : deps.fatal(error)),
     });
@@ -157,7 +157,7 @@ export class Receipts {
       await completeness.isParticipating(epoch?.from ?? -1);
       if (epoch === null || !epoch.validators.includes(self)) return;
       const { from } = epoch;
-      if (!completeness.isCompleteIn(from)) {
+      if (!this.#canVouchFor(from)) {
         if (epoch.closing === null && this.#deps.now() > this.#renewedMs + renewAgainMs) {
           this.#renewedMs = this.#deps.now();
           await this.#deps.publish({ kind: 'epoch', epoch: from, act: 'renew' });
@@ -181,9 +181,9 @@ export class Receipts {
 
   /** Answers a node that asks whether all present receipts of this one are committed, with a height that has them. Throws NODE_NOT_READY. */
   async serve(): Promise<Uint8Array> {
-    const { app, list, completeness, isParticipating } = this.#deps;
+    const { app, list, isParticipating } = this.#deps;
     const epoch = app.epoch();
-    if (epoch === null || !completeness.isCompleteIn(epoch.from) || !isParticipating())
+    if (epoch === null || !this.#canVouchFor(epoch.from) || !isParticipating())
       throw new ChainError('NODE_NOT_READY', { reason: 'its list of uncommitted receipts may be incomplete' });
     const uncommitted = list.changes;
     if (uncommitted.length > 0) this.#requestBlock();
@@ -198,18 +198,24 @@ export class Receipts {
    */
   async settled(limitMs = settleMs): Promise<boolean> {
     if (this.#deps.app.epoch() === null) return true;
-    // One question at a time. Those who call meanwhile share the next one, which begins after their call.
-    this.#nextAnswer ??= this.#answer.then(() => {
+    const call = { isSettled: false, isOver: false };
+    // A block can take longer than one question lasts, as when its proposer is down.
+    const ask = async (): Promise<void> => {
+      while (!call.isSettled && !call.isOver && !this.#isStopped) call.isSettled = await this.#nextQuestion();
+      for (const check of [...this.#waiters]) check();
+    };
+    void ask();
+    await this.#until(() => call.isSettled, limitMs);
+    call.isOver = true;
+    return call.isSettled;
+  }
+
+  /** One question at a time. Those who call meanwhile share the next one, which begins after their call. */
+  #nextQuestion(): Promise<boolean> {
+    return (this.#nextAnswer ??= this.#answer.then(() => {
       this.#nextAnswer = undefined;
       return (this.#answer = this.#askAll());
-    });
-    let isSettled: boolean | undefined;
-    void this.#nextAnswer.then((found) => {
-      isSettled = found;
-      for (const check of [...this.#waiters]) check();
-    });
-    await this.#until(() => isSettled !== undefined, Math.min(limitMs, settleMs));
-    return isSettled === true;
+    }));
   }
 
   #askAll(): Promise<boolean> {
@@ -226,6 +232,17 @@ export class Receipts {
     for (const answer of answers) answer.catch(() => undefined);
     const here = (): number => settled.filter((height) => height <= app.info().height).length;
     return this.#until(() => isQuorum(here(), epoch.validators.length), settleMs);
+  }
+
+  /**
+   * Whether this node may give receipts in this epoch, report them as committed, and close it. Where a quorum is all validators, a lost list does not
+   * matter: each other list has every allowed change, and no quorum could form without this node.
+   */
+  #canVouchFor(from: number): boolean {
+    const { app, completeness } = this.#deps;
+    if (completeness.isCompleteIn(from)) return true;
+    const epoch = app.epoch();
+    return epoch?.from === from && faultyMax(epoch.validators.length) === 0;
   }
 
   #whileBusy(work: () => Promise<void>): void {

@@ -89,7 +89,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
       'net',
       'config',
     ],
-    ...['replica/blocks', 'replica/signing', 'etcd/replica', 'version.ts'],
+    ...['replica/blocks', 'replica/signing', 'replica/receipts', 'etcd/replica', 'version.ts'],
   ],
   // It holds keys and trusts no node, so it loads no part of one.
   plugin: [...plain, 'change', 'governance', 'client', 'files', 'kube', 'config', 'heap.ts', 'version.ts'],

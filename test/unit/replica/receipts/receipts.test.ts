@@ -483,6 +483,19 @@ describe('P2: a validator', () => {
     expect(await isSettled).toBe(true);
   });
 
+  test('asks again while its caller has time, and no longer', async () => {
+    const { receipts, asked, commit } = await running({ heights: { beta: 6, gamma: 6, delta: 6 } });
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const impatient = receipts.settled(3_000);
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect([await impatient, asked.length]).toEqual([false, 6]);
+    const patient = receipts.settled(8_000);
+    await vi.advanceTimersByTimeAsync(5_000);
+    commit();
+    expect(await patient).toBe(true);
+  });
+
   test('asks once for all who want to know at the same time', async () => {
     const { receipts, asked } = await running();
     const all = Array.from({ length: 100 }, () => receipts.settled(5_000));

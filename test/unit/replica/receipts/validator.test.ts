@@ -201,6 +201,15 @@ describe('P2 a validator', () => {
     ]);
   });
 
+  test.each([1, 2, 3])('of %i, which every quorum needs, continues after it has lost its list', async (count) => {
+    const start = { isListLost: true, epoch: { validators: VALIDATORS.slice(0, count) } };
+    expect((await started(start)).accepts()).toBe(true);
+    const { check, receipts, seen } = await started({ ...start, epoch: { ...start.epoch, ...CLOSING } });
+    expect(await receipts.serve()).toEqual(new ByteWriter().u64(5).finish());
+    await check();
+    await vi.waitFor(() => expect(seen.acts).toEqual(['closed']), { timeout: 30_000, interval: 2 });
+  });
+
   test('that does not sign tells nobody that its receipts are committed', async () => {
     await expect((await started({ isParticipating: false })).receipts.serve()).rejects.toMatchObject({
       code: 'NODE_NOT_READY',
