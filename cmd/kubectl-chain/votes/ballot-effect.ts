@@ -4,8 +4,12 @@ import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { Session } from '../chain/session.ts';
 import { authorOf, describeProposal, executionOf } from '../proposals/proposal-json.ts';
 import { loadProposal, type LoadedProposal } from '../proposals/proposal.ts';
+import { poll } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import { grantOf } from '../../../src/modules/access/coverage.ts';
+
+const EPOCH_POLL_INTERVAL_MS = 200;
+const EPOCH_POLLS_MAX = 50;
 
 interface BallotEffect {
   /** For scripts. */
@@ -14,9 +18,9 @@ interface BallotEffect {
 }
 
 /** Where the vote stands after the ballot of this record, and what happens next. The ballot counts already, so a failed read is no error. */
-export async function ballotEffect({ reader }: Session, before: Proposal, record: number): Promise<BallotEffect> {
+export async function ballotEffect(session: Session, before: Proposal, record: number): Promise<BallotEffect> {
   const { id } = before;
-  const loaded = await loadProposal(reader, id, false).catch((error: unknown) => {
+  const loaded = await loadAfterBallot(session, id, record).catch((error: unknown) => {
     if (!isChainError(error)) throw error;
     return undefined;
   });
@@ -34,6 +38,16 @@ export async function ballotEffect({ reader }: Session, before: Proposal, record
     fields: { state: proposal.state, progress, deciding },
     text: lines.map((line) => `${printable(line)}\n`).join(''),
   };
+}
+
+/** With receipts, a configuration takes effect some blocks after the deciding ballot. The voter's next command may rely on it, so this waits. */
+function loadAfterBallot({ reader, terminal }: Session, id: number, record: number): Promise<LoadedProposal> {
+  return poll(terminal, EPOCH_POLL_INTERVAL_MS, async ({ attempt }) => {
+    const loaded = await loadProposal(reader, id, false);
+    const { kind, state } = loaded.proposal;
+    const isPostponed = kind === 'configuration' && state === 'OPEN' && isDeciding(loaded, record);
+    return isPostponed && attempt < EPOCH_POLLS_MAX ? undefined : loaded;
+  });
 }
 
 /** By the order of the log, because others vote at the same time. */

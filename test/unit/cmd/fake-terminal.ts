@@ -23,6 +23,8 @@ export interface World {
   readonly paged: string[];
   stdin: string;
   nowMs: () => number;
+  /** What happens while a command waits. */
+  onSleep?: () => unknown;
   transport: Transport | undefined;
   kubectl: (args: readonly string[], stdin: string | undefined) => KubectlResult;
   readonly run: (...args: readonly string[]) => Promise<Ran>;
@@ -76,7 +78,7 @@ export function terminalOf(world: World, written = { out: '', err: '' }): Termin
       return world.replies?.shift() ?? '';
     },
     nowMs: () => world.nowMs(),
-    sleep: async () => undefined,
+    sleep: async () => void world.onSleep?.(),
     kubectl: async (given, stdin) => world.kubectl(given, stdin),
     transport: async () => world.transport ?? { get: never, post: never, certificate: never, close: () => undefined },
   };

@@ -209,6 +209,17 @@ describe('propose receipts', () => {
     expect([other.code, other.err.includes(NOTE)]).toEqual([0, false]);
   });
 
+  test('lets the deciding vote on a configuration wait for the end of the epoch', async () => {
+    serve(new TestChain({ appVersion: 6 }).ready());
+    await ask('upgrade');
+    for (const org of ['alpha', 'beta'] as const) chain.vote(org, 1);
+    const epoch = chain.app.epoch()!.from;
+    const closers = ORGS.slice(1) as string[] as ValidatorId[];
+    world.onSleep = () => chain.verdict({ kind: 'epoch', node: closers.pop()!, epoch, act: 'closed' });
+    const { err } = await world.run('vote', '1', '--approve', '--yes', '--key', keyFile(world, 'ann of gamma'));
+    expect(err).toContain('Your vote decides: proposal/1 is approved, and in force now');
+  });
+
   test('is the same as the parameter in a file, and both need version 7', async () => {
     world.stdin = params('receipts: true');
     for (const words of [['receipts'], ['params', '-f', '-']])
