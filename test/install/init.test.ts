@@ -105,7 +105,7 @@ const company = [
 
 test('P1: nobody can act alone by default, and init says what that costs', async () => {
   const { err } = await world.run(...company);
-  expect(err).not.toMatch(/^! .* has the role/m);
+  expect(err).not.toMatch(/^! .* has the role|receipts/m);
   expect(err).toContain(`user ${(await kube.whoAmI()).username} is acme/alice`);
   expect(err).toMatch(
     /nobody can open break-glass.*\n.*acme\/bob, acme\/carol will get no access.*\n.*no colleague can freeze/,
@@ -198,6 +198,7 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
     { name: 'workloads' },
     { name: 'net', spec: { mode: 'warn', baseline: 'adopt' } },
   ]);
+  expect(readInvitation(file).genesis.params.receipts).toBe(true);
   expect(readInvitation(file).genesis.clusters).toMatchObject([
     { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['storage'] },
   ]);
@@ -208,6 +209,7 @@ test('init writes nothing to kube-system, and a repetition keeps the genesis and
   expect(joined.err).toMatch(
     /You are beta\/beta \(member, emergency\).\nwarning: the Kubernetes user oidc:beta acts in your name, and you are /,
   );
+  for (const { err } of [first, joined]) expect(err.match(/.*receipts/g)).toEqual(['  receipts']);
   expect(first.err.match(/^! .*/gm)).toEqual(joined.err.match(/^! .*/gm));
 
   const invitation = readFileSync(file, 'utf8');

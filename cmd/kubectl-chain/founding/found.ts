@@ -148,7 +148,7 @@ async function checkRequests(kube: KubeApi, requests: readonly Request[], namesp
 function genesisOf(
   terminal: Terminal,
   requests: readonly Request[],
-  { appVersion, clusters, bindings, policies }: Terms,
+  { appVersion, clusters, bindings, policies, params: { receipts } }: Terms,
   created: string,
   options: FoundOptions,
 ): Promise<LoadedGenesis> {
@@ -162,6 +162,7 @@ function genesisOf(
     clusters,
     bindings,
     policies,
+    ...(receipts && { params: { receipts } }),
   };
   const written = (file: string, text: string): string => {
     const path = join(folderOf(terminal, name), file);

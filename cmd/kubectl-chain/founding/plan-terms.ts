@@ -50,12 +50,18 @@ export async function planTerms(
     bindings: planBindings(terminal, orgs, options),
     policies: [...protecting, ...(await governing(terminal, orgs, cluster, options))],
     configPolicy: configPolicyDefault,
-    params: paramsDefault,
+    params: { ...paramsDefault, ...(beginsWithReceipts(terminal, options) && { receipts: true as const }) },
     namespace: namespaceOf(options),
     podsRewritten: await isOpenShift(kube),
   };
   terminal.stderr(`\nchain ${options.name}\n${describeTerms(terms)}`);
   return terms;
+}
+
+/** A repeated `init` keeps its genesis. `--protect` alone stays as released, because receipts change the annotations that scripts read (P9). */
+function beginsWithReceipts(terminal: Terminal, options: Options): boolean {
+  const joined = joinedGenesis(terminal, options);
+  return joined === undefined ? options.govern !== undefined : joined.params.receipts === true;
 }
 
 async function governing(

@@ -38,8 +38,12 @@ export function describeTerms(terms: Terms): string {
     ...terms.clusters.flatMap(clusterLines),
     ...terms.policies.map((policy) => `  policy ${policy.name}: ${policyText(terms, policy)}`),
     ...Object.entries(terms.params)
-      .filter(([name, value]) => value !== paramsDefault[name as keyof ChainParams])
+      .filter(([name, value]) => name in paramsDefault && value !== paramsDefault[name as keyof ChainParams])
       .map(([name, value]) => `  parameter ${name}: ${value}, which is not the default`),
+    ...when(
+      terms.params.receipts === true,
+      '  receipts are on, permanently: a change that no policy matches is admitted once a quorum has stored it, before its block',
+    ),
     `  changes of all this need the rule ${rule} within ${exactDuration(votingMs)}${delayMs === 0 ? '' : `, and take effect after ${exactDuration(delayMs)}`}`,
     'Weakenings:',
     ...weakeningsOf(terms).map((weakening) => `! ${weakening}`),

@@ -96,13 +96,7 @@ const TERMS: Checks<Terms> = {
   ],
   configPolicy: ({ configPolicy }) =>
     configPolicyWeakenings(configPolicyDefault, configPolicy).map((line) => `votes on the configuration: ${line}`),
-  params: ({ params }) => [
-    ...paramsWeakenings(paramsDefault, params),
-    ...when(
-      params.receipts === true,
-      'receipts are on, permanently: a change that no policy matches is admitted before its block',
-    ),
-  ],
+  params: ({ params }) => paramsWeakenings(paramsDefault, params),
   store: ({ store }) => {
     if (store === undefined) return [];
     const { title, weakenings = [], notes = [] } = reviewStore({ type: 'store-put', ...store });
