@@ -1,5 +1,5 @@
 /**
- * Bundles both programs into a folder. Each command is a separate chunk, so that help and completion load almost no code.
+ * Bundles both binaries into a directory. Each command is a separate chunk, so that help and completion load almost no code.
  * Only LMDB stays a package, because it is native code.
  */
 import { build, type Metafile, type Plugin } from 'esbuild';
@@ -10,7 +10,7 @@ import { CHART } from './kubectl-chain/node/chart-files.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** zod has its messages in about forty languages; the programs need only English. */
+/** zod has its messages in about forty languages; the binaries need only English. */
 const oneLanguage: Plugin = {
   name: 'one-language',
   setup: (building) => {
@@ -61,7 +61,7 @@ const embeddedChart: Plugin = {
   },
 };
 
-/** Each entry point becomes a program of this name in the folder. */
+/** Each entry point becomes a binary of this name in the directory. */
 export async function compile(
   outFolder: string,
   entryPoints: Readonly<Record<string, string>>,
@@ -69,7 +69,7 @@ export async function compile(
 ): Promise<void> {
   const { metafile } = await build({
     entryPoints,
-    // The same sources give the same bytes in any folder.
+    // The same sources give the same bytes in any directory.
     absWorkingDir: root,
     outdir: outFolder,
     outExtension: { '.js': '.mjs' },
@@ -112,14 +112,14 @@ export async function buildPlugin(outFolder: string): Promise<string> {
   return plugin;
 }
 
-/** The node's program, its workers, and the files that it reads. */
+/** The node's binary, its workers, and the files that it reads. */
 export function nodeEntryPoints(program = join(root, 'cmd', 'chain-node.ts')): Readonly<Record<string, string>> {
   const files = Object.entries(WORKERS).map(([name, file]) => [name, join(root, file)] as const);
   const definitions = ETCD_DEFINITIONS.map((name) => [name, join(root, `src/etcd/server/${name}.proto`)] as const);
   return { 'chain-node': program, ...Object.fromEntries([...files, ...definitions]) };
 }
 
-/** Builds both programs, each in a separate folder. */
+/** Builds both binaries, each in a separate directory. */
 export async function buildPrograms(outFolder: string): Promise<void> {
   await buildPlugin(join(outFolder, 'kubectl-chain'));
   const node = join(outFolder, 'chain-node');

@@ -33,7 +33,7 @@ const now = (): number => Date.now();
 /** Enough for the votes of some heights of the largest validator set. */
 const votesRemembered = 512;
 
-/** What a host has opened in its data folder. */
+/** What a host has opened in its data directory. */
 export interface Opened {
   readonly store: Store;
   readonly createOrdering: CreateOrdering;

@@ -9,16 +9,16 @@ import { peekUid, peekUser, type Hook, type ReadOutcome, type ReviewReader } fro
 import type { ReviewJob, ReviewReply, ReviewWorkerData } from './review-worker.ts';
 
 export interface ReviewThreadLimits {
-  /** Maximum number of reviews that wait for the thread. No user may have more than are still free for others. The webhook limits their size. */
+  /** Maximum number of requests that wait for the thread. No user may have more than are still free for others. The webhook limits their size. */
   readonly waitingMax: number;
-  /** Maximum time for one review; then the thread is stopped, and the next review gets a new one. */
+  /** Maximum time for one request; then the thread is stopped, and the next request gets a new one. */
   readonly jobTimeoutMs: number;
   /** A thread without work uses about 30 MB, so it ends after this time. */
   readonly idleMs: number;
   readonly heapMegabytesMax: number;
 }
 
-/** Two objects of 150,000 keys each take some seconds on a slow core. One review must not use the whole timeout of an API server. */
+/** Two objects of 150,000 keys each take some seconds on a slow core. One request must not use the whole timeout of an API server. */
 const reviewThreadLimits: ReviewThreadLimits = {
   waitingMax: 64,
   jobTimeoutMs: 10_000,
@@ -49,8 +49,8 @@ interface Job {
 }
 
 /**
- * One thread that parses large reviews. Decoding and digesting 20 MB takes seconds, and neither votes nor other reviews may wait for that. It parses
- * one review at a time, from each user in turn. Whatever happens to the thread, each review gets its outcome in time.
+ * One thread that parses large requests. Decoding and digesting 20 MB takes seconds, and neither votes nor other requests may wait for that. It parses
+ * one request at a time, from each user in turn. Whatever happens to the thread, each request gets its outcome in time.
  */
 export class ReviewThread implements ReviewReader {
   readonly #deps: Deps;
@@ -70,7 +70,7 @@ export class ReviewThread implements ReviewReader {
     this.#limits = { ...reviewThreadLimits, ...deps.limits };
   }
 
-  /** Number of waiting reviews, including the current one. */
+  /** Number of waiting requests, including the current one. */
   get load(): number {
     return this.#waits + (this.#current === undefined ? 0 : 1);
   }
@@ -99,7 +99,7 @@ export class ReviewThread implements ReviewReader {
     });
   }
 
-  /** Nobody waits for this review any more: frees its bytes, and stops the thread if it is parsing this review. */
+  /** Nobody waits for this request any more: frees its bytes, and stops the thread if it is parsing this request. */
   #forget(job: Job): void {
     const ofUser = this.#waiting.get(job.user) ?? [];
     if (ofUser.includes(job))
@@ -123,7 +123,7 @@ export class ReviewThread implements ReviewReader {
     if (this.#waiting.size === 0) return this.#scheduleIdleStop();
     clearTimeout(this.#idle);
     const worker = (this.#worker ??= this.#start());
-    // The start of the thread does not count as time of the review: the thread reports when it is ready.
+    // The start of the thread does not count as time of the request: the thread reports when it is ready.
     if (!this.#isReady) return;
     const job = this.#take();
     if (job === undefined) return;
@@ -141,7 +141,7 @@ export class ReviewThread implements ReviewReader {
     return [...this.#waiting.values()].reduce((sum, jobs) => sum + jobs.length, 0);
   }
 
-  /** The next review, from the user that has waited longest. */
+  /** The next request, from the user that has waited longest. */
   #take(): Job | undefined {
     const [next] = this.#waiting;
     if (next === undefined) return undefined;
@@ -179,7 +179,7 @@ export class ReviewThread implements ReviewReader {
     worker.on('error', () => undefined);
     worker.once('exit', () => {
       if (this.#worker !== worker) return;
-      // If a thread fails during its start, it is not started again for the same review.
+      // If a thread fails during its start, it is not started again for the same request.
       const job = this.#isReady ? undefined : this.#take();
       job?.settle(costly(job.uid, this.#limits.jobTimeoutMs));
       void this.#end();
@@ -188,7 +188,7 @@ export class ReviewThread implements ReviewReader {
     return worker;
   }
 
-  /** Without the thread, the current review fails, and waiting ones get a new thread. */
+  /** Without the thread, the current request fails, and waiting ones get a new thread. */
   async #end(): Promise<void> {
     const worker = this.#worker;
     this.#worker = undefined;

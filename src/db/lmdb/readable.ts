@@ -22,8 +22,8 @@ interface Meta {
 }
 
 /**
- * Reads the whole database of the folder `path` in a child process: LMDB has no checksums, and where a page is cut off or invalid it ends the
- * process, or never returns. Throws STORE_DAMAGED. A folder without a database file is valid.
+ * Reads the whole database of the directory `path` in a child process: LMDB has no checksums, and where a page is cut off or invalid it ends the
+ * process, or never returns. Throws STORE_DAMAGED. A directory without a database file is valid.
  */
 export async function requireReadable(path: string, silenceMaxMs = SILENCE_MAX_MS): Promise<void> {
   const file = join(path, fileName);

@@ -29,7 +29,7 @@ export function readinessFor(docs: ReadDocuments, engine: EngineName, height: nu
   }));
 }
 
-/** A chain that stands cannot vote itself back. Throws GOVERNANCE_CONFIG_INVALID, GOVERNANCE_ENGINE_NOT_READY. */
+/** A halted chain cannot vote itself back. Throws GOVERNANCE_CONFIG_INVALID, GOVERNANCE_ENGINE_NOT_READY. */
 export function checkMove(docs: ReadDocuments, engine: EngineName, height: number): void {
   if (nextEngine(docs) === engine) throw invalidConfig('engine-set', `the engine is ${engine} already`);
   if (engine === 'embedded') checkFitsEmbedded(docs, 'engine-set');

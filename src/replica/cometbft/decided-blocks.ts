@@ -66,7 +66,7 @@ export class DecidedBlocks {
       const certificate = certificateOfCommit(signedHeader, txs, app.info().validators, sha256);
       await this.#applyOne(decodeCometTransactions(txs, sha256).block, certificate, child.proposedHeight === height);
     }
-    // The last one may have come from a peer, and wait for the store.
+    // The last one may have come from a peer, and wait for the database.
     if (app.info().lastComet?.height === child.height || applier.isSyncing) await applier.stored();
   }
 

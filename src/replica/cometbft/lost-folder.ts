@@ -13,16 +13,16 @@ interface Folder {
 }
 
 interface StoredFolder {
-  /** Of the folder that was created last. */
+  /** Of the directory that was created last. */
   readonly firstHeight: number;
   readonly fencedThrough: number;
 }
 
 /**
- * Creates CometBFT's folder if it is missing, and returns the last height that an earlier one may have signed; 0 if none was lost.
+ * Creates CometBFT's directory if it is missing, and returns the last height that an earlier one may have signed; 0 if none was lost.
  *
- * CometBFT begins a height only when the store has the one before, or after a crash the one before that. So it has signed at most two heights above
- * the store. Where a quorum is everybody, the chain cannot pass a fenced node, and no second quorum can form: see `SigningFence`.
+ * CometBFT begins a height only when the database has the one before, or after a crash the one before that. So it has signed at most two heights above
+ * the database. Where a quorum is everybody, the chain cannot pass a fenced node, and no second quorum can form: see `SigningFence`.
  */
 export async function prepareFolder(
   { home, firstHeight, isRestart }: Folder,
@@ -40,7 +40,7 @@ export async function prepareFolder(
     return save(isRestart ? height : 0);
   }
   if (hasSigningState(home)) return stored.fencedThrough;
-  // The fence is durable before the new folder hides the loss.
+  // The fence is durable before the new directory hides the loss.
   const through = await save(quorumOf(length) === length ? height : height + 2);
   createHome(home);
   return through;

@@ -12,7 +12,7 @@ export interface LogLine {
 }
 
 /**
- * The process of CometBFT. It cannot outlive this one, even after kill -9: without its application it logs an error, and a Go program that writes to
+ * The process of CometBFT. It cannot outlive this one, even after kill -9: without its application it logs an error, and a Go binary that writes to
  * a closed standard output ends.
  */
 export class CometProcess {

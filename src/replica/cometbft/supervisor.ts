@@ -11,7 +11,7 @@ interface Deps extends ChildDeps {
   readonly settings: () => Promise<CometSettings>;
 }
 
-/** Keeps CometBFT running. It never gives up: a remote signer, a free port or the program itself may come later. */
+/** Keeps CometBFT running. It never gives up: a remote signer, a free port or the binary itself may come later. */
 export class Supervisor {
   readonly #deps: Deps;
   readonly #stopping = new AbortController();

@@ -197,7 +197,7 @@ export class EngineSwitch implements Ordering {
     return this.#isEmbedded ? this.#embedded : this.#external;
   }
 
-  /** Not on a chain that never moved: older programs do not know the frame. */
+  /** Not on a chain that never moved: older binaries do not know the frame. */
   get #announces(): boolean {
     return this.#phase !== 'stopped' && this.#context.app.enginePeriods().length > 1;
   }

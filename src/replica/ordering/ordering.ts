@@ -22,13 +22,13 @@ export type Halt = Fork | { readonly code: 'STATE_DIVERGENCE'; readonly height: 
 
 /** A consensus engine, as the rest of a node sees it. It decides the order of blocks, and hands each one to the `BlockApplier`. */
 export interface Ordering {
-  /** Applies the blocks that an earlier process decided and the store lacks. Called once, before `start`. Throws STATE_DIVERGENCE. */
+  /** Applies the blocks that an earlier process decided and the database lacks. Called once, before `start`. Throws STATE_DIVERGENCE. */
   recover(): Promise<void>;
   /** Takes part from now on; a second call changes nothing. */
   start(): void;
   /** Sends nothing more, and cancels its timers. */
   stop(): void;
-  /** Closes its files. Called after `stop`, when the store has all decided blocks. */
+  /** Closes its files. Called after `stop`, when the database has all decided blocks. */
   close(): Promise<void>;
   /** From now on this process signs nothing. `isFencedAt` of the context must say the same. */
   stopSigning(): void;
@@ -39,7 +39,7 @@ export interface Ordering {
   transactionsAvailable(): void;
   /** A block was applied, whoever decided it. */
   blockApplied(executed: ExecutedBlock): void;
-  /** The store has all blocks up to this height durably. */
+  /** The database has all blocks up to this height durably. */
   blockStored(height: number): void;
   /** A block that was fetched from a peer is applied and durable. */
   syncedBlock(certificate: Certificate): void;

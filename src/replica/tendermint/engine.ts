@@ -28,7 +28,7 @@ import { Timers } from './timers.ts';
 const peerDownMs = 20;
 const tickMs = 1_000;
 /**
- * A decided block is durable in the log, so the store may write it this much later, in one transaction with the next blocks. A separate database
+ * A decided block is durable in the log, so the database may write it this much later, in one transaction with the next blocks. A separate database
  * transaction with its syncs for each block would cost more than the block itself.
  */
 const storeLingerMs = 100;
@@ -327,7 +327,7 @@ export class Engine implements Ordering {
     const executed = this.#candidates.get(certificate.blockId);
     if (app.info().height < certificate.height) {
       if (executed === undefined) throw new Error(`block ${certificate.blockId} was decided but never executed here`);
-      // A fenced node writes no log: its blocks are durable when the store has them.
+      // A fenced node writes no log: its blocks are durable when the database has them.
       const isFenced = this.#deps.isFencedAt(certificate.height);
       const stored = applier.applyDecided(executed, certificate, isFenced ? 0 : storeLingerMs);
       const report = (): void => applier.reportThrough(certificate.height);

@@ -115,7 +115,7 @@ test('the step from warn to enforce keeps exemptions and edits, and a repetition
   const { name, spec } = namespacePolicy('shop', { approvals: 3 });
   const { chain, propose, decide } = begin({ policies: [{ name, spec: { ...spec, exclude: [{ users: ['ci'] }] } }] });
   const before = chain.policies()[0]?.spec;
-  expect(await decide('shop --mode warn')).toContain('Free in shop, without votes:\n  - users [ci]\n  - what the');
+  expect(await decide('shop --mode warn')).toContain('Free in shop, without votes:\n  - users [ci]\n  - what built-in');
   expect(chain.policies()[0]?.spec).toEqual({ ...before, mode: 'warn' });
   await decide('shop');
   expect(chain.policies()[0]?.spec).toEqual(before);

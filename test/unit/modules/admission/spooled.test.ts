@@ -167,6 +167,6 @@ describe('only an authorised node may record', () => {
     const chain = alone();
     const [cluster] = named;
     if (cluster === undefined) throw new Error('no cluster');
-    expect(() => chain.configure('alpha', [{ type: 'cluster-put', cluster, replaces: null }])).toThrow('record hook');
+    expect(() => chain.configure('alpha', [{ type: 'cluster-put', cluster, replaces: null }])).toThrow('record webhook');
   }); // prettier-ignore
 });
