@@ -6,8 +6,8 @@ import { createHook } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import fs from 'node:fs';
 import { registerHooks, syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { TLSSocket } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import zlib from 'node:zlib';
 import * as lmdb from 'lmdb';
@@ -57,7 +57,7 @@ spy(JSON, 'parse', (text) => countInput('JSON.parse', text));
 spy(zlib, 'deflateRawSync', () => count('compressions'));
 spy(zlib, 'inflateRawSync', () => count('decompressions'));
 spy(fs, 'fdatasyncSync', () => count('syncs'));
-spy(TLSSocket.prototype, 'write', countFrames);
+spy(Socket.prototype, 'write', countFrames);
 spy(Worker.prototype, 'postMessage', () => count('thread hops'));
 const file = await fs.promises.open(import.meta.filename);
 for (const method of ['sync', 'datasync'] as const)
@@ -85,8 +85,6 @@ export function open(options: lmdb.RootDatabaseOptionsWithPath): lmdb.RootDataba
 
 process.on('SIGUSR2', () => {
   const path = join(process.env['BENCH_COUNTS_DIR'] ?? '', String(process.pid));
-  const { voluntaryContextSwitches, fsWrite } = process.resourceUsage();
-  const ofKernel = { 'waits of threads': voluntaryContextSwitches, 'bytes to disk': 512 * fsWrite };
-  fs.writeFileSync(`${path}.new`, JSON.stringify({ ...counts, ...ofKernel }));
+  fs.writeFileSync(`${path}.new`, JSON.stringify(counts));
   fs.renameSync(`${path}.new`, path);
 });

@@ -59,7 +59,7 @@ export async function createConfigMaps(
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
   '1 client': creates(1, 150, 5),
-  '16 clients': creates(16, 600, 5),
+  '16 clients': creates(16, 320, 5),
   'burst of 200': { controlPlane: 'api', rounds: 3, run: burst },
   'rollout of 300 pods': { controlPlane: 'full', rounds: 1, run: rollout },
 };
