@@ -5,7 +5,7 @@
 import { createHook } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import fs from 'node:fs';
-import { registerHooks, syncBuiltinESMExports } from 'node:module';
+import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
@@ -66,11 +66,9 @@ await file.close();
 createHook({ init: (_, type) => (/^FSREQ|CLOSEREQ$/.test(type) ? count('thread hops') : undefined) }).enable();
 syncBuiltinESMExports();
 
-// The exports of a package cannot be replaced, so the node imports this module in its place.
-registerHooks({ resolve: (name, context, next) => next(name === 'lmdb' ? import.meta.url : name, context) });
-
-export function open(options: lmdb.RootDatabaseOptionsWithPath): lmdb.RootDatabase {
-  const db = lmdb.open(options);
+// lmdb adds each database that it opens to this map, which its types omit.
+spy(Reflect.get(lmdb, 'allDbs') as Map<string, unknown>, 'set', (_, opened) => {
+  const db = opened as lmdb.RootDatabase;
   spy(db, 'get', () => count('rows read'));
   spy(db, 'put', () => count('rows written'));
   spy(db, 'remove', () => count('rows written'));
@@ -80,8 +78,7 @@ export function open(options: lmdb.RootDatabaseOptionsWithPath): lmdb.RootDataba
     // LMDB's thread syncs the pages, and then the root.
     count('syncs', 2);
   });
-  return db;
-}
+});
 
 process.on('SIGUSR2', () => {
   const path = join(process.env['BENCH_COUNTS_DIR'] ?? '', String(process.pid));
