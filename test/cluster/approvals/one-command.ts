@@ -147,7 +147,7 @@ describe('propose --apply', () => {
     await createNamespace(playground, namespace);
     await committee.enforce(namespace, twoApprovals(namespace));
     const file = fileOf('sent', settings('sent', '1', { metadata: { name: 'sent', namespace } }));
-    const id = proposalIn((await playground.kubectl('admin', ['apply', file])).stderr);
+    const id = proposalIn((await playground.kubectl('mallory', ['apply', file])).stderr);
     await committee.approve(id, ['bob', 'carol'], 'OPEN');
     const { stdout, stderr } = await apply('change', file);
     expect(stdout, stderr).toContain(`proposal/${id} claimed\nCREATE configmaps ${namespace}/sent applied\n`);
