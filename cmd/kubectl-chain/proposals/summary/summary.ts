@@ -25,7 +25,7 @@ export interface Highlight {
   readonly movableTag?: true;
 }
 
-/** What a change gains or loses against its stated old object, and against the checked one, so that a false old object hides nothing. */
+/** What a change gains or loses against its stated old object, and against the checked one if there is one: the stated one may be false. */
 export function highlightsOf(
   { resource, subresource, namespace, name }: Pick<ChangeAttributes, 'resource' | 'subresource' | 'namespace' | 'name'>,
   { whole }: Pick<VerifiedBody, 'whole'>,
@@ -95,13 +95,8 @@ export function proposalSummary(
       operation === 'UPDATE' && origin === 'propose' && (binding === 'diff' || bases[i]?.checkedOld === null),
   );
   if (text === '') return '';
-  if (highlights.includes(null))
-    return `${text}note: the summary lacks the changes whose content cannot be read
-`;
-  return hasStatedBase
-    ? `${text}note: the summary may be incomplete: only the proposer states an old object
-`
-    : text;
+  if (highlights.includes(null)) return `${text}note: the summary lacks the changes whose content cannot be read\n`;
+  return hasStatedBase ? `${text}note: the summary may be incomplete: only the proposer states an old object\n` : text;
 }
 
 /** The lines above the diffs; empty if there is no highlight. Each topic has its own limit, so many images cannot push a privilege out. */
