@@ -8,6 +8,7 @@ import { decodeCometTransactions } from '../../ledger/cometbft/transactions.ts';
 import { cometChainId } from '../../ledger/cometbft/vote.ts';
 import { AbciServer, type AbciAnswer } from './abci-server.ts';
 import { readCommitted, RunFolder, writeCommitted, writeFiles, type CometSettings, type Committed } from './files.ts';
+import { crashedInFirstBlock, rewindFirstBlock } from './first-block.ts';
 import { nextDials, type CometPeers } from './peers.ts';
 import { CometProcess, type LogLine } from './process.ts';
 import { findProgram } from './program.ts';
@@ -64,7 +65,7 @@ export class CometChild {
   isInConsensus = false;
   hasPeers = false;
   /** As of the last second. `proposer` is a validator's address. */
-  roundState = { round: 0, proposer: '' };
+  roundState = { height: 0, round: 0, proposer: '' };
   readonly #deps: ChildDeps;
   #process: CometProcess | undefined;
   readonly #run: RunFolder;
@@ -94,11 +95,16 @@ export class CometChild {
     return this.finalized?.height ?? this.committed.height;
   }
 
+  /** CometBFT may not have saved the state after its first block yet. A restart would undo that block: see `first-block.ts`. */
+  get isInFirstBlock(): boolean {
+    return this.height === this.settings.genesis.initialHeight && this.roundState.height <= this.height;
+  }
+
   get isUp(): boolean {
     return this.#hasRpc && this.#endReason === undefined;
   }
 
-  /** Resolves when the process has ended: with the reason, or with null after `end`. Throws NODE_COMETBFT_PROGRAM and errors of files. */
+  /** Resolves when the process has ended: with the reason, or with null if it may start again at once. Throws NODE_COMETBFT_PROGRAM and errors of files. */
   async run(): Promise<string | null> {
     const { settings } = this;
     const run = this.#run;
@@ -119,6 +125,12 @@ export class CometChild {
       if (exit.includes("can't get pubkey")) this.end(this.#signerFailure('has not connected, or knows another chain'));
       this.end(watchError === undefined ? exit : `${exit} (${(watchError as Error).message})`);
       this.#note();
+      const { initialHeight } = settings.genesis;
+      if (crashedInFirstBlock(exit, initialHeight)) {
+        this.#deps.log.warn('CometBFT was interrupted in its first block, and will commit that block again');
+        rewindFirstBlock(settings.home, initialHeight);
+        return null;
+      }
       return this.#endReason ?? null;
     } finally {
       server.close();
@@ -281,8 +293,8 @@ export class CometChild {
     const { round_state: state } = await this.rpc.call<{
       round_state: { 'height/round/step': string; proposer: { address: string } };
     }>('consensus_state');
-    const round = Number(state['height/round/step'].split('/')[1]);
-    this.roundState = { round, proposer: state.proposer.address.toLowerCase() };
+    const [height = 0, round = 0] = state['height/round/step'].split('/').map(Number);
+    this.roundState = { height, round, proposer: state.proposer.address.toLowerCase() };
   }
 
   #note(): void {

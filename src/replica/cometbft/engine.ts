@@ -116,8 +116,10 @@ export class CometEngine implements ExternalEngine {
     // CometBFT reads its settings only at its start.
     const { validatorKey, timeouts, validators } = child.settings;
     const info = this.#context.app.info();
+    // A restart for a fence that ends with the first block would undo that block, and so bring the fence back.
+    const keyMustWait = validatorKey === null && child.isInFirstBlock;
     const isCurrent =
-      validatorKey === this.#keyAfter(child.committed) &&
+      (keyMustWait || validatorKey === this.#keyAfter(child.committed)) &&
       JSON.stringify(timeouts) === JSON.stringify(timeoutsOf(info.params)) &&
       info.validators.length < 2 * Math.max(validators, smallCommittee);
     if (isCurrent && !this.#isHeldBack(child)) this.transactionsAvailable();

@@ -56,7 +56,7 @@ export interface Committed {
 }
 
 const signingStateFile = (home: string): string => join(home, 'data', 'priv_validator_state.json');
-const committedFile = (home: string): string => join(home, 'data', 'committed.json');
+export const committedFile = (home: string): string => join(home, 'data', 'committed.json');
 
 /** Whether CometBFT's record of its last signature is there. */
 export function hasSigningState(home: string): boolean {

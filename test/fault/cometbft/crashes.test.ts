@@ -1,5 +1,6 @@
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Crashes } from './crashes.ts';
+import { WAIT_MS } from './processes.ts';
 
 const TIMEOUT_MS = 300_000;
 
@@ -13,6 +14,11 @@ beforeAll(async () => {
 afterAll(() => crashes.committee.close(), TIMEOUT_MS);
 
 describe('P3, P7, P8: a validator on CometBFT', { timeout: TIMEOUT_MS }, () => {
+  it('goes on after every CometBFT was killed within its first block', async () => {
+    for (const { run } of crashes.committee.nodes)
+      await expect.poll(() => run.logText, { timeout: WAIT_MS }).toContain('interrupted in its first block');
+  });
+
   it('says that its program is missing, follows the chain, and signs again when the program is back', () =>
     crashes.replaceProgram(null, 'there is no executable file'));
 

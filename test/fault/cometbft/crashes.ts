@@ -42,13 +42,16 @@ export class Crashes {
     return new Crashes(await foundForCometBft());
   }
 
+  /** Every CometBFT is killed when it has stored its first block, and not yet its state. */
   async start(): Promise<void> {
     const { committee } = this;
     symlinkSync(await cometBftProgram(), this.#program);
     await configureCometBft(this.#delta, { program: this.#program });
-    await committee.start({ delta: faulty });
+    await committee.start({ alpha: faulty, beta: faulty, gamma: faulty, delta: faulty });
+    for (const { files } of committee.nodes) setTrigger(files.config, 'kill cometbft before commit');
     const governing = new Governing(committee);
     await moveTo('cometbft', committee, governing).finally(() => governing.close());
+    await this.#progress();
     await this.#allSign();
   }
 
@@ -80,6 +83,13 @@ export class Crashes {
       await load.stop();
       this.#changes.push(...load.changes);
     }
+  }
+
+  /** Returns when the chain has allowed further changes. */
+  async #progress(): Promise<void> {
+    const load = new Load(this.committee, `change-${this.#changes.length}`, 1);
+    await load.progress(2, WAIT_MS).finally(() => load.stop());
+    this.#changes.push(...load.changes);
   }
 
   /** It has voted in a height that is still open when it returns, and must not vote there again. */

@@ -1,7 +1,8 @@
 import { appendFileSync, existsSync, globSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openStoreForReading } from '../../../src/db/index.ts';
+import { openStore, openStoreForReading } from '../../../src/db/index.ts';
+import { boundedFence, fenceKey } from '../../../src/replica/signing/signing-fence.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { expectOneLogWith, expectSoundFolders } from '../harness/checks.ts';
 import {
@@ -93,6 +94,13 @@ async function storedHeight({ files }: FaultNode): Promise<number> {
   return height;
 }
 
+async function fenceThrough({ files }: FaultNode, height: number): Promise<void> {
+  const store = await openStore(files.dataDir, { chain: committee.founded.genesisHash as Hash });
+  store.opened();
+  await store.local.put(fenceKey, boundedFence('restored', height));
+  await store.close();
+}
+
 function lastSignedHeight(node: FaultNode): number {
   const folder = cometDir(node);
   const files = globSync('**/priv_validator_state.json', { cwd: folder });
@@ -174,6 +182,8 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
       rmSync(cometDir(node), { recursive: true });
       await configureCometBft(node, { restartHeight });
     }
+    // Like a node that starts late, beta restarts its CometBFT with the vote key right after the first block.
+    await fenceThrough(committee.node('beta'), restartHeight);
     await restart(...committee.nodes);
     await signing(committee.nodes);
     await underLoad('anew', async () => undefined);
