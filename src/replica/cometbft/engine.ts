@@ -196,7 +196,7 @@ export class CometEngine implements ExternalEngine {
   }
 
   get #lostReason(): string {
-    return `it signs nothing up to height ${this.#lostThrough}: the folder of CometBFT was lost`;
+    return `it signs nothing up to height ${this.#lostThrough}: the directory of CometBFT was lost`;
   }
 
   #lags({ chainHeight }: Committed): boolean {

@@ -88,8 +88,12 @@ export class Crashes {
   /** Returns when the chain has allowed further changes. */
   async #progress(): Promise<void> {
     const load = new Load(this.committee, `change-${this.#changes.length}`, 1);
-    await load.progress(2, WAIT_MS).finally(() => load.stop());
-    this.#changes.push(...load.changes);
+    try {
+      await load.progress(2, WAIT_MS);
+    } finally {
+      await load.stop();
+      this.#changes.push(...load.changes);
+    }
   }
 
   /** It has voted in a height that is still open when it returns, and must not vote there again. */

@@ -156,7 +156,7 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
     expect((await joiner.stop()).code).toBe(0);
   });
 
-  it('signs no height again after the folder of CometBFT was lost, and then takes part', async () => {
+  it('signs no height again after the directory of CometBFT was lost, and then takes part', async () => {
     await signing(committee.nodes);
     await committee.agreed();
     await delta.stop();
@@ -166,7 +166,7 @@ describe('P3, P7, P8: a running chain moves to CometBFT and back', { timeout: TI
     rmSync(cometDir(delta), { recursive: true });
     await restart(delta);
     const hasNoticed = async (): Promise<true | undefined> =>
-      delta.run.logText.includes('the folder of CometBFT was lost') || undefined;
+      delta.run.logText.includes('the directory of CometBFT was lost') || undefined;
     await waitFor('delta reports the loss', hasNoticed, WAIT_MS);
     changes.push(...(await untilAllSign(committee, 'past-the-fence')));
     await expectDeltaVotes('after-the-loss');
