@@ -237,7 +237,7 @@ export class ConsensusHost {
   }
 
   /**
-   * Resolves to true when every change that any webhook allowed before the call is in a decided block, and to false if nobody knows after `limitMs`, or after 2 s.
+   * Resolves to true when every change that any webhook allowed before the call is in a decided block, and to false if nobody knows after `limitMs`, by default 2 s.
    * What this node submits afterwards comes after all of them.
    */
   allowedAreRecorded(limitMs?: number): Promise<boolean> {

@@ -1,4 +1,4 @@
-import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -11,6 +11,7 @@ import { Machine } from '../install/machine/machine.ts';
 import { localVolumes } from '../install/machine/volumes.ts';
 import { People } from '../install/people.ts';
 import { compiledPrograms } from '../install/programs.ts';
+import { checkOut } from '../released/check-out.ts';
 
 const RELEASE = { commit: '2611a59', version: '0.2.0' };
 const CHART = join(ROOT, 'manifests', 'chart');
@@ -62,10 +63,7 @@ export async function soak(): Promise<Readonly<Record<string, number>>> {
 /** Puts its plugin into `bin` as `old-plugin`, and returns the archive of its image. */
 async function buildRelease(dir: string, bin: string): Promise<string> {
   const [programs, image, plugin] = [join(dir, 'programs'), join(dir, 'image.tar'), join(bin, 'old-plugin')];
-  mkdirSync(dir);
-  await mustRun('git', ['archive', `--output=${join(dir, 'sources.tar')}`, RELEASE.commit, ':!test'], { cwd: ROOT });
-  await mustRun('tar', ['-xf', 'sources.tar'], { cwd: dir });
-  symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'));
+  await checkOut(RELEASE.commit, dir);
   await mustRun(NODE, ['cmd/compile.mjs', programs], { cwd: dir, timeoutMs: 600_000 });
   // Today's image lists the bundled packages, which that build did not record.
   for (const name of ['chain-node', 'kubectl-chain']) writeFileSync(join(programs, name, 'packages.json'), '[]');

@@ -1,14 +1,14 @@
-import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir } from '../../../tools/control-plane/build.ts';
 import { startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
 import { guard, release } from '../../../tools/control-plane/guardian.ts';
 import { addFakeNodes } from '../../../tools/playground/full-control-plane.ts';
 import type { Profile } from '../../../tools/playground/organisations.ts';
-import { NODE, ROOT } from '../../../tools/playground/paths.ts';
+import { NODE } from '../../../tools/playground/paths.ts';
 import { attachPlayground, startPlayground, type Playground } from '../../../tools/playground/playground.ts';
 import { mustRun } from '../../../tools/playground/run-command.ts';
 import type { ControlPlane } from '../../../tools/playground/state.ts';
+import { checkOut } from '../../released/check-out.ts';
 import { startIdleWebhook } from '../idle-webhook.ts';
 
 /** A cluster to measure. Each has its own API server: in a shared one, the observers would report the writes of the peer as a bypass. */
@@ -53,13 +53,10 @@ export async function startGate(dir: string, controlPlane: ControlPlane, gate: G
   return { name, cluster: playground.cluster, playground, stop: playground.stop };
 }
 
-/** The commit's own playground, with its nodes, rules and webhook configuration, but the packages of the working tree. */
+/** The commit's own playground, with its nodes, rules and webhook configuration. */
 async function startCommit(dir: string, commit: string, flags: readonly string[]): Promise<Omit<Subject, 'name'>> {
   const cwd = join(dir, 'sources');
-  mkdirSync(cwd);
-  await mustRun('git', ['archive', `--output=${join(cwd, 'sources.tar')}`, commit, ':!test'], { cwd: ROOT });
-  await mustRun('tar', ['-xf', 'sources.tar'], { cwd });
-  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
+  await checkOut(commit, cwd);
   const options = { cwd, env: { KUBECTL_CHAIN_BINARIES: cacheDir() }, timeoutMs: 1_800_000 };
   await mustRun(NODE, ['tools/playground/main.ts', 'up', `--dir=${dir}`, ...flags], options);
   const playground = await attachPlayground(dir);
