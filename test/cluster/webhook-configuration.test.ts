@@ -48,9 +48,13 @@ const REFUSED: AdmissionOutcome = {
 };
 
 const asked = (): ChangeAttestation[] => ledger.asked.map(({ attestation }) => attestation);
+/** The API server runs admission again for the same request, even a refused one, if a controller has written the object meanwhile. */
+const perRequest = (calls: readonly string[]): string[] => calls.filter((call, i) => call !== calls[i - 1]);
 const titles = (): string[] =>
-  asked().map(
-    ({ attributes: a }) => `${a.user} ${a.operation} ${a.resource}${a.subresource && `/${a.subresource}`} ${a.name}`,
+  perRequest(
+    asked().map(
+      ({ attributes: a }) => `${a.user} ${a.operation} ${a.resource}${a.subresource && `/${a.subresource}`} ${a.name}`,
+    ),
   );
 const recordedTitles = (): string[] =>
   records.given.map(
@@ -150,13 +154,14 @@ function admitOnly(...allowed: string[]): void {
 }
 
 describe('a change by a person goes through the gate, and the work of the control plane for it never waits (P6)', () => {
+  let refusedCloudCalls = 0;
+
   test('a Deployment becomes ready, is updated and deleted with everything it owns, while the chain answers only alice', async () => {
     admitOnly('alice ');
     expect(await alice('create', 'deployment', 'web', '--image=web:1', '--replicas=2')).toMatchObject({ code: 0 });
     const web = read(`${APPS}/deployments/web`);
     await expect.poll(web, settling).toMatchObject({ status: { readyReplicas: 2 } });
     expect(await alice('set', 'image', 'deployment/web', '*=web:2')).toMatchObject({ code: 0 });
-    // Waits until its controller writes nothing more: if such a write comes before a deletion, the API server calls the hooks for the deletion again.
     const progressed = expect.objectContaining({ type: 'Progressing', reason: 'NewReplicaSetAvailable' }) as unknown;
     const conditions = expect.arrayContaining([progressed]) as unknown;
     await expect
@@ -258,7 +263,7 @@ describe('a change by a person goes through the gate, and the work of the contro
     expect(await asAgent(['create', '-f', '-'], JSON.stringify(volume))).toMatchObject({ code: 0 });
     expect(await asAgent(['annotate', 'pv', 'disk', 'a=b'])).toMatchObject({ code: 0 });
     const own = records.given.filter(({ change }) => change.attributes.user === agent);
-    expect(own.map(({ change }) => change.attributes.operation)).toEqual(['CREATE', 'UPDATE']);
+    expect(perRequest(own.map(({ change }) => change.attributes.operation))).toEqual(['CREATE', 'UPDATE']);
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'gone', uid: 'gone' };
     const handedOver = JSON.stringify({ metadata: { ownerReferences: [owner] } });
     for (const args of [
@@ -298,11 +303,12 @@ describe('a change by a person goes through the gate, and the work of the contro
       expect(done).toMatchObject({ code: 0 });
     await cluster.start('kwok');
     expect(titles()).toEqual([`${cloud} DELETE nodes machine`, `${cloud} UPDATE nodes machine`]);
+    refusedCloudCalls = ledger.asked.length;
   }); // prettier-ignore
 
   test('the API server sends only writes of the control plane to the record hook, and the rest to the gate', () => {
     // The record entry tests no fields, so it also got the two writes of the cloud controller that the gate refused.
-    expect(recorder.outcomes.filter((outcome) => outcome === 'excluded')).toHaveLength(2);
+    expect(recorder.outcomes.filter((outcome) => outcome === 'excluded')).toHaveLength(refusedCloudCalls);
     expect(recorder.outcomes).not.toContain('invalid');
     expect(recorder.outcomes).not.toContain('failed');
     expect(recorder.outcomes).not.toContain('lost');
