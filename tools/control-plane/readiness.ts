@@ -13,10 +13,10 @@ export class ComponentStartError extends Error {
   /** Another process listens on the selected port: try again with other ports. */
   readonly addressInUse: boolean;
 
-  constructor(component: ComponentName, what: string, logTail: string) {
-    super(`${component} ${what}:\n${logTail}`);
+  constructor(component: ComponentName, what: string, tail: string) {
+    super(`${component} ${what}:\n${tail}`);
     this.component = component;
-    this.addressInUse = /address already in use/i.test(logTail);
+    this.addressInUse = /address already in use/i.test(tail);
   }
 }
 
@@ -40,7 +40,7 @@ export async function waitUntilReady(
   const deadline = performance.now() + timeoutMs;
   let lastError: unknown;
   for (;;) {
-    if (!isAlive(started.process)) throw new ComponentStartError(started.name, 'ended', tail(started));
+    if (!isAlive(started.process)) throw new ComponentStartError(started.name, 'ended', logTail(started));
     try {
       if (await isReady()) return;
       lastError = undefined;
@@ -49,7 +49,7 @@ export async function waitUntilReady(
     }
     if (performance.now() > deadline) {
       const reason = lastError instanceof Error ? ` (${lastError.message})` : '';
-      throw new ComponentStartError(started.name, `is not ready after ${timeoutMs} ms${reason}`, tail(started));
+      throw new ComponentStartError(started.name, `is not ready after ${timeoutMs} ms${reason}`, logTail(started));
     }
     await sleep(POLL_INTERVAL_MS);
   }
@@ -60,7 +60,7 @@ export function sizeOf(file: string): number {
   return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-function tail(started: StartedComponent): string {
+export function logTail(started: Pick<StartedComponent, 'logFile' | 'logOffset'>): string {
   const log = openSync(started.logFile, 'r');
   try {
     const size = fstatSync(log).size;

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FailClosed } from '../../../src/types/chain.ts';
+import { logTail } from '../../../tools/control-plane/readiness.ts';
 import { RELEASES } from '../../../tools/control-plane/releases.ts';
 import { startPlayground, type Playground } from '../../../tools/playground/playground.ts';
 import type { Store } from '../../../tools/playground/state.ts';
@@ -84,7 +85,8 @@ export async function playYear(
 
 /** What must hold after every event. */
 async function inspect({ playground, committee, proposals, bypassed, fault }: Year): Promise<void> {
-  for (const { name, running } of playground.cluster.processes) if (!running) throw new Error(`${name} has exited`);
+  for (const { name, running, logFile } of playground.cluster.processes)
+    if (!running) throw new Error(`${name} has exited: ${logTail({ logFile, logOffset: 0 }).slice(-600)}`);
   await scaleUp(playground);
   const status = await playground.chain(null, ['status', '--wait-for=healthy', '--timeout=120s']);
   if (status.code !== 0) fault('falseFindings', `status is not healthy: ${status.stdout}${status.stderr}`);
