@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
-import { applyNode } from '../../cmd/kubectl-chain/node/apply.ts';
+import { applyNode, write } from '../../cmd/kubectl-chain/node/apply.ts';
 import { findNode } from '../../cmd/kubectl-chain/node/installed.ts';
 import { isMap } from '../../cmd/kubectl-chain/node/merge.ts';
 import { nodeObjects } from '../../cmd/kubectl-chain/node/objects/all.ts';
@@ -215,6 +215,23 @@ test('P9: a pod of 2611a59 keeps its ports and what was added by hand, until a s
   expect((await pod())?.containers[0]?.env).toBeUndefined();
   expect(await config()).not.toMatch(/notify|catchUp/);
   expect(await kubectl('get configmaps -n old')).not.toContain('dashboard');
+});
+
+test.each([
+  [1, 2, 'written'],
+  [9, 5, 'Conflict'],
+])('a write that meets %i status updates is sent %i times: %s', async (conflicts, times, outcome) => {
+  const busy = newWorld();
+  let sent = 0;
+  busy.kubectl = () => {
+    sent += 1;
+    const stderr = sent > conflicts ? '' : 'Error from server (Conflict): error when replacing "STDIN"';
+    return { code: stderr === '' ? 0 : 1, stdout: new Uint8Array(), stderr };
+  };
+  const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'acme' } };
+  const written = write(new KubeApi(terminalOf(busy), {}), { before: set, after: set });
+  expect(await written.then(() => 'written', String)).toContain(outcome);
+  expect(sent).toBe(times);
 });
 
 test('a wrong setting is refused with its reason, and changes nothing', async () => {

@@ -9,6 +9,7 @@ import type { NodeSpec } from './values.ts';
 
 /** A write has no precondition: controllers raise the resourceVersion with each status, and a rollback must not fail for that. */
 const SERVER_FIELDS = ['resourceVersion', 'uid', 'creationTimestamp', 'generation'];
+const WRITE_ATTEMPTS_MAX = 5;
 
 export function printWarnings(terminal: Terminal, { warnings }: Plan): void {
   for (const warning of warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
@@ -45,11 +46,16 @@ export async function write(
     kube.run([...args, ...flags, '--filename=-'], JSON.stringify(object));
   if (after === undefined) return void (await run(['delete', '--ignore-not-found', '--wait=false'], before));
   const object = { ...after, metadata: omit(after.metadata, SERVER_FIELDS) };
-  try {
-    await run([before === undefined ? 'create' : 'replace', '--field-manager=kubectl-chain'], object);
-  } catch (error) {
-    // Nodes that are installed at the same time race for the objects that they share.
-    if (!isShared || !isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes('(AlreadyExists)'))
-      throw error;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      await run([before === undefined ? 'create' : 'replace', '--field-manager=kubectl-chain'], object);
+      return;
+    } catch (error) {
+      const reason = isChainError(error, 'CLI_KUBECTL') ? error.payload.reason : '';
+      // Nodes that are installed at the same time race for the objects that they share.
+      if (isShared && reason.includes('(AlreadyExists)')) return;
+      // kubectl fetches a resourceVersion itself, and a controller may write a status before the update arrives.
+      if (!reason.includes('(Conflict)') || attempt === WRITE_ATTEMPTS_MAX) throw error;
+    }
   }
 }
