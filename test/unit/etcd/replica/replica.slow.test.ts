@@ -165,8 +165,11 @@ describe('four nodes of the store', { timeout: 300_000 }, () => {
     expect(await ask(9e9, 1)).toMatchObject({ detail: expect.stringContaining('at most') });
     // These expire at once, and must not count.
     await ask(0, 250);
-    for (let held = 0; held < LEASES_PER_ORG_MAX; held += 250)
+    for (let held = 0; held < LEASES_PER_ORG_MAX - 250; held += 250)
       await expect.poll(() => ask(3_600, 250)).toBeInstanceOf(Uint8Array);
+    // A single lease waits for the sweep: one within a refused batch would count the rest of that batch.
+    await expect.poll(() => ask(3_600, 1)).toBeInstanceOf(Uint8Array);
+    expect(await ask(3_600, 249)).toBeInstanceOf(Uint8Array);
     expect(await ask(3_600, 1)).toMatchObject({ detail: expect.stringContaining('org-3 holds') });
     expect(await at(0).grant(3_600)).toMatchObject({ id: 1 });
   });
