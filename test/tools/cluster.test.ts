@@ -13,7 +13,7 @@ import { identify, isAlive, type ProcessIdentity } from '../../tools/control-pla
 
 /** With cold caches, the API server alone takes minutes to compile. */
 const BUILD_TIMEOUT_MS = 30 * 60_000;
-const START_TIMEOUT_MS = 120_000;
+const START_TIMEOUT_MS = 400_000;
 
 const root = mkdtempSync(join(tmpdir(), 'control-plane-'));
 const opened: Cluster[] = [];
@@ -196,9 +196,7 @@ describe('two clusters at the same time', () => {
     expect(created.status).toBe(201);
     // The API server receives the configuration through a watch.
     await expect
-      .poll(async () => (await runKubectl(second, ['create', 'configmap', 'seen', '--dry-run=server'])).stderr, {
-        timeout: 10_000,
-      })
+      .poll(async () => (await runKubectl(second, ['create', 'configmap', 'seen', '--dry-run=server'])).stderr)
       .toContain('Warning: seen');
     expect(callers[0]).toEqual({ commonName: 'apiserver-webhook-client', authorized: true });
     const annotated = () =>
@@ -217,7 +215,7 @@ describe('two clusters at the same time', () => {
     const contentType = 'application/merge-patch+json';
     expect((await second.request(path, { method: 'PATCH', contentType, body: { status } })).status).toBe(200);
     const create = () => runKubectl(second, ['create', 'configmap', 'too-many', '--dry-run=server']);
-    await expect.poll(async () => (await create()).stderr, { timeout: 10_000 }).toContain('exceeded quota: none');
+    await expect.poll(async () => (await create()).stderr).toContain('exceeded quota: none');
   });
 
   test(

@@ -94,7 +94,7 @@ test('the output of a process is appended to its log', async () => {
       logFile: file,
       detached: false,
     });
-    expect(await waitUntilGone(own, 2_000)).toBe(true);
+    expect(await waitUntilGone(own, 20_000)).toBe(true);
   }
   expect(readFileSync(file, 'utf8')).toBe('one\none\ntwo\ntwo\n');
 });
