@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { installArguments } from '../../tools/playground/hooks.ts';
@@ -12,8 +13,7 @@ const INSIDE = 'default';
 const OUTSIDE = 'dev';
 const FOUND_WITHIN_MS = 90_000;
 const TIMEOUT_MS = 200_000;
-/** Much less than the timeout of an API server for a hook. */
-const AT_ONCE_MS = 3_000;
+const WAIT = { timeout: FOUND_WITHIN_MS, interval: 100 };
 const HOOKS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/kubectl-chain';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const ROLE = `${RBAC}/namespaces/${INSIDE}/roles/kubectl-chain-observer`;
@@ -57,15 +57,31 @@ async function untilOpen(...texts: readonly string[]): Promise<readonly string[]
   }
 } // prettier-ignore
 
+interface AuditEvent {
+  readonly verb: string;
+  readonly user: { readonly username: string };
+  readonly objectRef?: { readonly namespace?: string; readonly name?: string };
+  readonly annotations?: object;
+}
+
+/** For each of alice's creations with this name or namespace: whether a hook answered it or failed open. Both leave an annotation. */
+function reachedHooks(name: string): readonly boolean[] {
+  const lines = readFileSync(world.playground.cluster.auditLog, 'utf8').split('\n').slice(0, -1);
+  return lines
+    .map((line) => JSON.parse(line) as AuditEvent)
+    .filter(({ verb, user }) => verb === 'create' && user.username === 'alice')
+    .filter(({ objectRef }) => objectRef?.name === name || objectRef?.namespace === name)
+    .map(({ annotations = {} }) => JSON.stringify(annotations).includes('kubectl-chain.dev'));
+}
+
 /** Changes for which no hook may be called; some are cluster-scoped. */
 async function changeOutside(name: string): Promise<void> {
   const { playground } = world;
-  const startMs = performance.now();
   await createNamespace(playground, name);
   expect((await createConfigMap(playground, 'alice', name, 'c')).status).toBe(201);
   const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name }, rules: [] };
   expect((await call(playground, 'alice', `${RBAC}/clusterroles`, { method: 'POST', body: role })).status).toBe(201);
-  expect(performance.now() - startMs).toBeLessThan(AT_ONCE_MS);
+  await expect.poll(() => reachedHooks(name), WAIT).toEqual([false, false, false]);
 }
 
 test('a gate for one namespace protects it, reports that it protects nothing else, and causes a finding if it selects others', { timeout: TIMEOUT_MS }, async () => {
@@ -73,14 +89,17 @@ test('a gate for one namespace protects it, reports that it protects nothing els
   await changeOutside(OUTSIDE);
   const refused = await createConfigMap(playground, 'alice', INSIDE, 'c');
   expect([refused.status, refused.message]).toEqual([403, expect.stringContaining('GOVERNANCE_VOTES_REQUIRED')]);
+  await expect.poll(() => reachedHooks(INSIDE), WAIT).toContain(true);
   // Healthy: the hooks refused the observers' canaries in that namespace.
   const { code, stderr } = await playground.chain(null, ['status', '--wait-for=healthy', '--timeout=90s']);
   expect([code, stderr]).toEqual([0, expect.stringContaining(`covers only the namespaces ${INSIDE}`)]);
   const checked = await playground.kubectl('admin', ['chain', 'check', '-o=wide']);
   expect(checked).toMatchObject({ code: 0, stdout: expect.stringContaining('the gate covers only the namespaces') as string });
+  // A hook that selects another namespace also lets its canaries pass, which is a second finding after three seconds.
+  const details = async () => (await openFindings(world.committee.reader)).filter(({ kind }) => kind !== 'canary').map(({ detail }) => detail);
   for (const change of [(values: readonly string[]) => [...values, OUTSIDE], () => ['other']]) {
     expect((await select(change)).status).toBe(200);
-    await untilOpen('namespaceSelector');
+    await expect.poll(details, WAIT).toEqual([expect.stringContaining('namespaceSelector')]);
     expect((await select(() => [INSIDE])).status).toBe(200);
     await untilOpen();
   }
@@ -94,7 +113,7 @@ test('a gate for one namespace protects it, reports that it protects nothing els
   // They may read nothing else, and have all necessary permissions.
   const secretsIn = (namespace: string) => call(playground, observerUser('alpha'), `/api/v1/namespaces/${namespace}/secrets`);
   expect([(await secretsIn(INSIDE)).status, (await secretsIn(OUTSIDE)).status]).toEqual([200, 403]);
-  const { stdout } = await playground.chain(null, ['status', '-o=json']);
+  const { stdout } = await playground.chain(null, ['status', '--wait-for=healthy', '--timeout=90s', '-o=json']);
   expect(JSON.parse(stdout)).toMatchObject({ health: 'healthy', reasons: [] });
 }); // prettier-ignore
 
@@ -117,6 +136,9 @@ test('with all nodes down, everything else continues; the guard still works, and
   const admin = `--context=${playground.cluster.adminContext}`;
   const install = await playground.kubectl('admin', [...installArguments(playground.layout, playground.state), '--guard']);
   expect(install).toMatchObject({ code: 0 });
+  // The API server compiles new admission policies once a second.
+  const tryRemoval = async () => (await call(playground, 'admin', `${HOOKS}?dryRun=All`, { method: 'DELETE' })).message;
+  await expect.poll(tryRemoval, WAIT).toContain('kubectl-chain-guard');
   await Promise.all(playground.state.nodes.map((_, i) => playground.kill(i)));
   await changeOutside('later');
   expect((await createConfigMap(playground, 'alice', INSIDE, 'c')).status).toBeGreaterThanOrEqual(400);
