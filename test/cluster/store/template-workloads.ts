@@ -99,6 +99,8 @@ export const WORKLOADS: readonly Plain[] = [
   objectOf('batch/v1', 'CronJob', 'nightly', {
     spec: {
       schedule: '@every 3s',
+      // A test copies the oldest Job, so it must stay.
+      successfulJobsHistoryLimit: 100,
       jobTemplate: { spec: { template: templateOf('nightly', { restartPolicy: 'Never' }) } },
     },
   }),

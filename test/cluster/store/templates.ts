@@ -47,6 +47,15 @@ export function enforcedTemplates(world: World): void {
     return metrics.match(/^kubectl_chain_store_api_requests_total\{method="Txn",code="(?!OK).*/gm) ?? [];
   }
 
+  /** Without the reports: a slow observer may still add its own to the finding of an earlier test. */
+  async function found(): Promise<readonly object[]> {
+    return (await allFindings(world.committee.reader)).map(({ kind, subject, objects }) => ({
+      kind,
+      subject,
+      objects: new Set(objects.map(({ resource, namespace, name }) => `${resource} ${namespace}/${name}`)),
+    }));
+  }
+
   /** Writes an edited object straight to the node of another organisation. Answers `stored`, or the refusal. */
   async function put(original: Plain | undefined, edit: (object: Plain) => unknown): Promise<string> {
     const client = new EtcdClient(storeAddress(world.playground.layout, node(2)));
@@ -78,7 +87,7 @@ export function enforcedTemplates(world: World): void {
 
   test('with enforced templates, every controller rolls out and back without a refused write or a finding', async () => {
     const { playground, committee } = world;
-    const [refused, findings] = [await refusedWrites(), await allFindings(committee.reader)];
+    const [refused, findings] = [await refusedWrites(), await found()];
     await createNamespace(playground, NS);
     await kubectl('create -f -', ADOPTED, 'admin');
     await untilImages({ web: 'main:1' });
@@ -103,7 +112,7 @@ export function enforcedTemplates(world: World): void {
     expect(await list('pvc,resourceclaims', 'legacy')).toHaveLength(2);
 
     expect(await refusedWrites()).toEqual(refused);
-    expect(await allFindings(committee.reader)).toEqual(findings);
+    expect(await found()).toEqual(findings);
   });
 
   test('P1 the store refuses what does not lead back to a template', async () => {
