@@ -123,7 +123,8 @@ test('after a vote for two zones, it waits for the votes on the Role, then moves
   await committee.approve(Number(/proposal\/(\d+)/.exec(held.stderr)?.[1]), ['bob', 'carol']);
   await committee.decidedEverywhere();
   await must('install');
-  expect((await openCanary()).message).toContain('"a.open.gate.kubectl-chain.dev" denied');
+  // An open entry admits if its node needs more than three seconds.
+  await expect.poll(async () => (await openCanary()).message).toContain('"a.open.gate.kubectl-chain.dev" denied');
   expect(await read(`${RBAC}/namespaces/chain/rolebindings/node`)).toMatchObject({ subjects: [{ name: 'alpha' }] });
   expect(itemsOf(await read(CONFIGURATIONS)).map(nameOf)).toEqual(['kubectl-chain']);
 }); // prettier-ignore

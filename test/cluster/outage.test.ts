@@ -141,7 +141,10 @@ describe('P6 the chain is down', () => {
       const { code, stdout } = await playground.kubectl('alice', ['chain', 'verify', `pods/${name}`, '-n', NS]);
       return `${code} ${stdout.split('\n')[1] ?? ''}`;
     };
-    expect(await verified(items[0]?.name ?? '')).toMatch(/^0 \S+ +MATCH +\d+ +deleted by \S+, as recorded$/);
+    // The newest record may be of a pod that is only marked so far.
+    const deleted = items[0]?.name ?? '';
+    await until('the pod is gone', async () => (await pods(playground)).every(({ metadata }) => metadata.name !== deleted));
+    expect(await verified(deleted)).toMatch(/^0 \S+ +MATCH +\d+ +deleted by \S+, as recorded$/);
     // While pods are replaced, the record of the last one may still be in a spool.
     await settle(playground);
     await untilAnchored(playground);

@@ -168,6 +168,7 @@ describe('P5 no secrets', () => {
       body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'open' }, data: { text: control } },
     });
     await committee.until(proposalOf(open), ({ deadlineVotingMs }) => deadlineVotingMs !== null);
+    await committee.decidedEverywhere();
   });
 
   test('the log contains changes with secrets: Secrets, an exec and a token', async () => {
@@ -204,10 +205,12 @@ describe('P5 no secrets', () => {
     const { layout, state } = world.playground;
     const forms = formsOf(control);
     for (const { org } of state.nodes) {
-      const contents = await contentsOfStore(layout.org(org).dataDir);
-      expect(contents.filter(({ bytes }) => isIn(bytes, forms)).some(({ where }) => where.startsWith('body '))).toBe(
-        true,
-      );
+      const hasBody = async (): Promise<boolean> => {
+        const contents = await contentsOfStore(layout.org(org).dataDir);
+        return contents.some(({ where, bytes }) => where.startsWith('body ') && isIn(bytes, forms));
+      };
+      // The vote starts before the last node has fetched the body.
+      await expect.poll(hasBody, { interval: 500, message: org }).toBe(true);
     }
     expect(filesWith(layout.orgsDir, forms)).not.toEqual([]);
   });

@@ -99,14 +99,16 @@ function shown(index: number): Promise<{ serial: string; issuerHash: string }> {
   });
 }
 
-/** The check of the failovers, plus the time of several probes. */
+/** The node answers, has had time to reach all its peers, and its failover has noticed it. */
 async function isHookReady(index: number): Promise<boolean> {
   const { layout, state: current } = world.playground;
   const port = current.nodes[index]?.ports.webhook ?? 0;
   const answer = await httpsGet(`https://127.0.0.1:${port}/readyz`, layout.webhookCaFile).catch(() => undefined);
   if (answer?.status !== 200) return false;
   await sleep(2_000);
-  return true;
+  // A node that has just started on a busy machine can be too slow for many probes in a row.
+  const lines = current.hooks.flatMap(({ logFile }) => readFileSync(logFile, 'utf8').split('\n'));
+  return lines.findLast((line) => line.includes(`"node":"127.0.0.1:${port}"`))?.includes('"ready":true') ?? false;
 }
 
 const nodeDir = (index: number): string => {
