@@ -5,7 +5,7 @@ import { INCLUSION_WINDOW_BLOCKS } from '../../src/modules/receipts/epoch.ts';
 import { storedHead } from '../../src/operate/backup/stored-head.ts';
 import { readGenesis } from '../../src/operate/genesis-command.ts';
 import { walCreatedKey } from '../../src/replica/signing/signing-fence.ts';
-import { openStore } from '../../src/db/index.ts';
+import { openStore, openStoreForReading } from '../../src/db/index.ts';
 import { numberKey } from '../../src/db/lmdb/key.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { runPlugin } from '../../tools/playground/run-plugin.ts';
@@ -27,11 +27,23 @@ async function start(one: FaultNode): Promise<void> {
   await one.ready();
 }
 
+/** A change is allowed when the consensus log has its block. A backup copies the database, which gets it later. */
+async function stored(one: FaultNode): Promise<void> {
+  const { height } = await one.reader.status();
+  await waitFor('the database has the last block', async () => {
+    const store = await openStoreForReading(one.files.dataDir);
+    const isStored = store.lastHeight() >= height;
+    await store.close();
+    return isStored || undefined;
+  });
+}
+
 beforeAll(async () => {
   committee = await Committee.found(1, { profile: 'single' });
   node = committee.node('alpha');
   await committee.start();
   await committee.mustChange('kept');
+  await stored(node);
   await plugin('trust', 'add', 'fault', '--genesis', node.files.genesis, '--ca-bundle', node.files.descriptor);
 });
 

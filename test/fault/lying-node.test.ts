@@ -29,6 +29,10 @@ afterAll(() => committee?.close());
 const decisionsOf = (log: readonly LogRecord[], name: string) =>
   log.filter((record) => record.name === name).map(({ by, decision }) => `${by} ${decision}`);
 
+/** A hook refuses at its deadline, also if its attestation is in no block yet. */
+const attested = (name: string, count: number): Promise<void> =>
+  expect.poll(async () => decisionsOf(await committee.node('alpha').reader.records(), name)).toHaveLength(count);
+
 describe('P1, P2: a node that lies about a change (witnessed)', () => {
   it('cannot admit it by answering "allowed" alone: the other hook refuses and nothing is admitted', async () => {
     await (await committee.rerun('delta', 'allows-everything')).ready();
@@ -37,6 +41,7 @@ describe('P1, P2: a node that lies about a change (witnessed)', () => {
     expect(liar).toMatchObject({ org: 'delta', isAllowed: true });
     expect(honest).toMatchObject({ org: 'alpha', isAllowed: false });
     expect(UNPAIRED).toContain(honest?.code);
+    await attested('alone', 1);
     const log = await expectOneLogWith(committee, changes);
     expect(decisionsOf(log, 'alone')).toEqual(['alpha WAITING']);
     await (await committee.rerun('delta')).ready();
@@ -53,6 +58,7 @@ describe('P1, P2: a node that lies about a change (witnessed)', () => {
       for (const { isAllowed, code } of answers) expect([isAllowed, UNPAIRED.includes(code)]).toEqual([false, true]);
     }
     changes.push(await committee.mustChange('honest-pair', ['alpha', 'gamma']));
+    for (const { name } of refused) await attested(name, 2);
     const log = await expectOneLogWith(committee, changes);
     expect(decisionsOf(log, 'path-left-out').sort()).toEqual(['alpha WAITING', 'delta WAITING']);
     expect(decisionsOf(log, 'user-forged').sort()).toEqual(['beta WAITING', 'gamma WAITING']);

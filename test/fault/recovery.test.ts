@@ -1,12 +1,14 @@
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { decodeWalRecord } from '../../src/codec/consensus-wal.ts';
+import { nodeDisk } from '../../src/db/wal/node-disk.ts';
+import { readLog } from '../../src/db/wal/replay.ts';
+import { BLOCK_BYTES_CAP } from '../../src/schema/limits.ts';
 import { expectOneLogWith } from './harness/checks.ts';
 import { Committee, type Change, type FaultNode } from './harness/committee.ts';
 import { Load } from './harness/load.ts';
 
 const BLOCKS_AWAY = 300;
-/** One tick of the core, plus the write. */
-const CERTIFICATE_WRITTEN_MS = 2_500;
 
 let committee: Committee;
 const changes: Change[] = [];
@@ -18,6 +20,15 @@ beforeAll(async () => {
 
 afterAll(() => committee?.close());
 
+/** Heights whose decision is in the consensus log of this node. */
+async function loggedDecisions({ files }: FaultNode): Promise<number[]> {
+  const { records } = await readLog(nodeDisk, join(files.dataDir, 'wal'));
+  return records.flatMap((bytes) => {
+    const { record } = decodeWalRecord(bytes, BLOCK_BYTES_CAP);
+    return record.kind === 'decision' ? [record.certificate.height] : [];
+  });
+}
+
 describe('P8: a block that is decided but not in the store', () => {
   it('is applied from the log at the next start, without a peer', async () => {
     const before = await committee.agreed();
@@ -28,11 +39,11 @@ describe('P8: a block that is decided but not in the store', () => {
     for (const name of ['first', 'second', 'third'])
       changes.push(await committee.mustChange(`hung-${name}`, ['alpha', 'gamma']));
     const { height, stateRoot } = await committee.agreed();
-    // The last decision is written within a second, even if no block follows.
-    await sleep(CERTIFICATE_WRITTEN_MS);
+    const delta = committee.node('delta');
+    // The last decision is written with the next tick, even if no block follows.
+    await expect.poll(() => loggedDecisions(delta), { interval: 250 }).toContain(height);
     await Promise.all(committee.nodes.map((node) => node.kill()));
 
-    const delta = committee.node('delta');
     expect((await delta.fsck()).height).toBe(before.height);
     await delta.start();
     await delta.answering();

@@ -60,7 +60,8 @@ async function expectSilence(first: number, last: number): Promise<void> {
   });
   const silent = (await delta.reader.signers(first)).slice(0, last - first + 1);
   expect(silent.flat()).not.toContain(DELTA);
-  expect((await delta.reader.status()).notReady).toEqual([]);
+  // The last change did not need delta, which may still be fetching its blocks.
+  await expect.poll(async () => (await delta.reader.status()).notReady).toEqual([]);
   await expectOneLogWith(committee, changes);
 }
 
