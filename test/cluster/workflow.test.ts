@@ -113,9 +113,10 @@ describe('an order of three companies in two clusters: examples/purchase-order',
     'an auditor who trusts none of them gets the same proven history from each',
     { timeout: TIMEOUT_MS },
     async () => {
-      await world.committee.decidedEverywhere();
       const history = ['audit', 'purchaseorders.trade.example/po-1', '--namespace=default', '--output=json'];
       for (const cluster of ['main', 'depot']) {
+        // The plugin refuses a node that lacks a block which an earlier command has seen.
+        await world.committee.decidedEverywhere();
         const told = await Promise.all(
           world.playground.state.nodes.map(({ ports }) =>
             world.playground.chain(null, [

@@ -29,6 +29,8 @@ async function approve(id: number): Promise<void> {
     const voted = await chain(voter, ['vote', String(id), '--approve', '--yes']);
     expect(voted).toMatchObject({ code: 0, stdout: `proposal/${id} voted\n` });
   }
+  // Votes decide only when enough nodes have fetched the bodies.
+  await world.committee.until(id, ({ state }) => state === 'APPROVED');
   await world.committee.decidedEverywhere();
 }
 

@@ -115,7 +115,8 @@ describe('a release proposed as a whole', () => {
       colour: { type: 'string' },
     });
     await admin(['create', '-f', '-'], gadgets);
-    await admin(['wait', '--for=condition=Established', 'crd/gadgets.acme.example']);
+    // `kubectl wait` fails while the conditions of a new CRD are null, and discovery lists the kind after they are set.
+    await expect.poll(() => playground.kubectl('admin', ['get', 'gadgets.acme.example'])).toMatchObject({ code: 0 });
     await admin(['create', '-f', '-'], list(...asAppliedBy('helm/web', former, NS)));
     // Somebody has changed it since then.
     const mesh = { spec: { template: { spec: { containers: [{ name: 'mesh', image: 'mesh' }] } } } };

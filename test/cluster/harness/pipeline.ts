@@ -62,6 +62,8 @@ export class Pipeline {
     beforeVotes?: () => Promise<void>,
   ): Promise<{ readonly id: number; readonly shown: string }> {
     const { committee } = this.#world;
+    // On a node that is behind, the proposal of an earlier refusal would pass for that of the script.
+    await committee.decidedEverywhere();
     const seen = new Set(await committee.liveProposals());
     const voters = committee.people.filter((one) => one !== this.person).slice(0, 2);
     const ids: number[] = [];

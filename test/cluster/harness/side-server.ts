@@ -42,6 +42,8 @@ export async function startSideServer(answer: (request: SideRequest) => SideAnsw
       outgoing.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
     });
   });
+  // The API server does not repeat a call whose connection is closed as idle at that moment.
+  server.keepAliveTimeout = 0;
   server.on('connection', (socket: Socket) => socket.unref());
   server.unref();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
