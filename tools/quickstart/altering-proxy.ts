@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
+import type { ClientRequest } from 'node:http';
 import { createServer, request, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
+
+const RETRY_MS = 200;
 
 export interface AlteringProxyOptions {
   /** API of the node that it stands for. */
@@ -41,21 +44,26 @@ export async function startAlteringProxy(options: AlteringProxyOptions): Promise
     { cert: readFileSync(options.certificateFile), key: readFileSync(options.keyFile) },
     (incoming, outgoing) => {
       const { url = '/', method = 'GET', headers } = incoming;
-      const forwarded = request(new URL(url, options.target), { method, headers, ca }, (answer) => {
-        const chunks: Buffer[] = [];
-        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-        answer.on('end', () => {
-          const text = Buffer.concat(chunks).toString('utf8');
-          const body = text.replaceAll(
-            /"leaf":"([A-Za-z0-9+/=]+)"/g,
-            (_, leaf: string) => `"leaf":"${alterLeaf(leaf)}"`,
-          );
-          const type = answer.headers['content-type'] ?? 'application/json';
-          outgoing.writeHead(answer.statusCode ?? 502, { 'content-type': type }).end(body);
-        });
-      });
-      forwarded.on('error', () => outgoing.destroy());
-      incoming.pipe(forwarded);
+      const forward = (): ClientRequest =>
+        request(new URL(url, options.target), { method, headers, ca }, (answer) => {
+          const chunks: Buffer[] = [];
+          answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+          answer.on('end', () => {
+            // A busy node may get its cosignatures too late. The client would then read from another node, and never see the lie.
+            if (url.startsWith('/v1/checkpoint') && answer.statusCode !== 200 && !outgoing.destroyed) {
+              setTimeout(() => forward().end(), RETRY_MS);
+              return;
+            }
+            const text = Buffer.concat(chunks).toString('utf8');
+            const body = text.replaceAll(
+              /"leaf":"([A-Za-z0-9+/=]+)"/g,
+              (_, leaf: string) => `"leaf":"${alterLeaf(leaf)}"`,
+            );
+            const type = answer.headers['content-type'] ?? 'application/json';
+            outgoing.writeHead(answer.statusCode ?? 502, { 'content-type': type }).end(body);
+          });
+        }).on('error', () => outgoing.destroy());
+      incoming.pipe(forward());
     },
   );
   await new Promise<void>((resolve, reject) => {

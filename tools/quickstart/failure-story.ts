@@ -54,9 +54,11 @@ async function applyUntilAdmitted(stage: Stage, name: string): Promise<void> {
   const deadline = performance.now() + GO_ON_WITHIN_MS;
   for (;;) {
     const line = `kubectl create configmap ${name} -n dev --from-literal=a=1 --context alice`;
+    // The time of sending counts: if one webhook fails, the other one waits 8 s for its attestation.
+    const isLast = performance.now() > deadline;
     const { code } = await stage.run(line, { code: [0, 1] });
     if (code === 0) return;
-    if (performance.now() > deadline) throw new StoryError(`${name} was not admitted within ${GO_ON_WITHIN_MS} ms`);
+    if (isLast) throw new StoryError(`${name} was not admitted within ${GO_ON_WITHIN_MS} ms`);
     await sleep(200);
   }
 }

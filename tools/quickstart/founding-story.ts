@@ -62,7 +62,7 @@ export async function foundingStep(stage: Stage, dir: string, say: (line: string
     stdout: [/healthy/, ...orgs.map((org) => new RegExp(org))],
   });
   const status = await stage.ask<{ health: string; nodes: readonly { ready: boolean }[] }>(
-    'kubectl chain status -o json',
+    'kubectl chain status --wait-for=healthy --timeout=60s -o json',
   );
   stage.expect(
     'four nodes are ready',
