@@ -25,16 +25,18 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
   });
   const root = mkdtempSync(join(tmpdir(), 'kubectl-chain-bench-'));
   if (values.counts) enableCounters(root);
-  const gates = (['witnessed', 'single'] as const)
+  // The commits of one gate run side by side.
+  const groups = (['witnessed', 'single'] as const)
     .filter((profile) => values.profile.includes(profile))
-    .flatMap((profile) => [false, true].map((receipts) => ({ profile, receipts })))
-    .flatMap((gate) => [...values.commit, undefined].map((commit) => ({ ...gate, commit })));
-  const starts = gates.map(
-    (gate): typeof startPeer =>
-      (dir, controlPlane) =>
-        startGate(dir, controlPlane, gate),
-  );
-  if (values.profile.includes('none')) starts.push(startWithoutWebhook);
+    .flatMap((profile) => [true, false].map((receipts) => ({ profile, receipts })))
+    .map((gate) =>
+      [...values.commit, undefined].map(
+        (commit): typeof startPeer =>
+          (dir, controlPlane) =>
+            startGate(dir, controlPlane, { ...gate, commit }),
+      ),
+    );
+  if (values.profile.includes('none')) groups.push([startWithoutWebhook]);
 
   for (const controlPlane of ['api', 'full'] as const) {
     const wanted = Object.entries(scenarios).filter(
@@ -48,11 +50,12 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
       return subject;
     };
     const peer = await startWarm(startPeer);
-    for (const start of starts) {
-      const subject = await startWarm(start);
+    for (const starts of groups) {
+      const subjects: Subject[] = [];
+      for (const start of starts) subjects.push(await startWarm(start));
       for (const [name, scenario] of wanted)
-        await compare(subject, peer, name, { ...scenario, rounds: Number(values.rounds ?? scenario.rounds) });
-      await subject.stop();
+        await compare(subjects, peer, name, { ...scenario, rounds: Number(values.rounds ?? scenario.rounds) });
+      for (const subject of subjects) await subject.stop();
     }
     await peer.stop();
   }
@@ -60,16 +63,15 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
   rmSync(root, { recursive: true });
 }
 
-/** Both take turns, so that whatever else happens on the machine hits both. Prints the medians of the rounds. */
-async function compare(subject: Subject, peer: Subject, name: string, scenario: Scenario): Promise<void> {
+/** All take turns, so that whatever else happens on the machine hits each. Prints the medians of the rounds. */
+async function compare(subjects: readonly Subject[], peer: Subject, name: string, scenario: Scenario): Promise<void> {
   const ofPeer: Values[] = [];
-  const ofSubject: Values[] = [];
+  const ofSubjects = new Map(subjects.map((subject): [Subject, Values[]] => [subject, []]));
   for (let round = 1; round <= scenario.rounds; round += 1) {
-    process.stderr.write(`${subject.name}: ${name}, round ${round}\n`);
+    process.stderr.write(`${name}, round ${round}\n`);
     ofPeer.push(await measure(peer, scenario));
-    ofSubject.push(await measure(subject, scenario));
+    for (const [subject, runs] of ofSubjects) runs.push(await measure(subject, scenario));
   }
-  const peerName = `${peer.name} beside ${subject.name}`;
   const printMedians = (of: string, runs: readonly Values[], peerRuns: readonly Values[]): void => {
     for (const [metric, { unit }] of Object.entries(runs[0] ?? {})) {
       const value = median(runs, metric);
@@ -78,8 +80,10 @@ async function compare(subject: Subject, peer: Subject, name: string, scenario: 
       print({ bench: 'admission', subject: of, metric: `${metric}, ${name}`, value, unit, ...ratioTo });
     }
   };
-  printMedians(peerName, ofPeer, []);
-  printMedians(subject.name, ofSubject, ofPeer);
+  for (const [subject, runs] of ofSubjects) {
+    printMedians(`${peer.name} beside ${subject.name}`, ofPeer, []);
+    printMedians(subject.name, runs, ofPeer);
+  }
 }
 
 let runCount = 0;
