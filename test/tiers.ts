@@ -43,12 +43,16 @@ const isLong = (file: string): boolean => LONG_FILES.includes(file);
 
 /**
  * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
- * five seconds, an answer of the record hook or a decision in the open zone within two, a decision on a review of 12 MiB within eight, the store's
- * signatures within four.
+ * five or ten seconds, an answer of the record hook or a decision in the open zone within two, a decision on a review of 12 MiB within eight, the store's
+ * signatures within four, the renewal of a leader's Lease within ten although the API server compiles match conditions.
  */
 export const EXCLUSIVE_FILES = [
-  ...['attribution', 'bypass', 'govern', 'mutations', 'store', 'zones'].map((name) => `test/cluster/${name}.test.ts`),
+  ...['attribution', 'bypass', 'govern', 'lying-observed', 'mutations', 'store', 'taken-names', 'zones'].map(
+    (name) => `test/cluster/${name}.test.ts`,
+  ),
   'test/cluster/histories/histories.test.ts',
+  'test/cluster/year/year.test.ts',
+  'test/fault/record-hook.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 
@@ -79,7 +83,7 @@ export const PARTS: Readonly<Record<'quick' | 'rest' | 'long', readonly Stage[]>
     ],
     // These wait for much of their time. The simulator has its own clock, so it can use that time.
     [
-      { tiers: ['cluster'], takes: isExclusive },
+      { tiers: ['cluster', 'fault'], takes: isExclusive },
       { tiers: ['sim'], takes: isSlow, isBackground: true },
     ],
     // A real node mostly waits for pods. The planted faults have the lowest priority.

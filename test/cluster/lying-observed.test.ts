@@ -11,8 +11,8 @@ import { withPlayground } from './harness/with-playground.ts';
 
 const NS = 'prod-shop';
 const TIMEOUT_MS = 180_000;
-/** An idle machine needs two or three seconds, but on a busy one a single observer may stall for ten. */
-const FOUND_WITHIN_MS = 60_000;
+/** An idle machine needs two or three seconds. */
+const FOUND_WITHIN_MS = 10_000;
 const LIAR = 0;
 const ALL = [0, 1, 2, 3];
 const HOOK = 0;
