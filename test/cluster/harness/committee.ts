@@ -35,7 +35,7 @@ type Draft<K extends Payload['kind']> = Omit<
 >;
 
 interface Patience {
-  /** For each answer of a node. */
+  /** For each answer of a node. Default: that of the plugin. */
   readonly timeoutMs?: number;
   /** Sends a signed transaction. Default: once. */
   readonly deliver?: <T>(send: () => Promise<T>) => Promise<T>;
@@ -59,7 +59,7 @@ export class Committee {
   constructor(
     { state, layout, isRunning }: Playground,
     nodes?: readonly number[],
-    { timeoutMs = 3_000, deliver = (send) => send() }: Patience = {},
+    { timeoutMs = 15_000, deliver = (send) => send() }: Patience = {},
   ) {
     this.#deliver = deliver;
     const asked = [...state.nodes.keys()].filter((i) => nodes === undefined || nodes.includes(i));

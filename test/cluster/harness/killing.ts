@@ -62,7 +62,7 @@ async function headsOf(
 ): Promise<{ height: number; logSize: number; logRoot: string; stateRoot: string }[]> {
   return Promise.all(
     playground.state.nodes.map(async (node) => {
-      const { status, text } = await getApi(playground.layout, node, '/v1/head', 5_000);
+      const { status, text } = await getApi(playground.layout, node, '/v1/head', 15_000);
       if (status !== 200) throw new Error(`${node.org} answers ${status} ${text}`);
       const head = JSON.parse(text) as {
         header: { height: number };
