@@ -213,7 +213,7 @@ test('with every object governed, no write of an honest API server is refused', 
     objectOf('v1', 'ConfigMap', 'held', { metadata: { finalizers: ['example.com/hold'] }, data: { a: '<&>' } }),
   ];
   await kubectl('apply --server-side -f -', ...objects);
-  await kubectl('wait --for=condition=Established crd/widgets.example.com');
+  await expect.poll(() => playground.kubectl('admin', ['get', 'widgets.example.com'])).toMatchObject({ code: 0 });
   await expect
     .poll(
       async () => (await asAdmin(playground, 'GET', '/api/v1/namespaces/busy/resourcequotas/quota'))['status'],

@@ -89,6 +89,17 @@ describe('propose --apply', () => {
     },
   );
 
+  test('applies a custom resource after its definition is established', LONG, async () => {
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }];
+    const definition = object('CustomResourceDefinition', 'dials.apply.example', {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      spec: { group: 'apply.example', scope: 'Namespaced', names: { plural: 'dials', kind: 'Dial' }, versions },
+    });
+    const dial = object('Dial', 'volume', { apiVersion: 'apply.example/v1' });
+    await approved('change', fileOf('dial', dial, definition, settings('dial', '1')));
+    expect(await stored('dials.apply.example/volume', '.kind')).toBe('Dial');
+  });
+
   test('continues after each step, without a second proposal or vote', LONG, async () => {
     const file = fileOf('steps', settings('first', '1'), settings('second', '1', { immutable: true }));
     const id = proposalIn((await propose('alice', 'change', file)).stdout);

@@ -3,6 +3,7 @@ import { canonicalText } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../chain/identity.ts';
 import { KubeApi } from '../../cluster/kube-api.ts';
 import type { ClusterRequests, PredictedRequest } from '../../prediction/canonical.ts';
@@ -16,11 +17,13 @@ import { planSteps, type Step } from './plan.ts';
 
 const POLL_MS = 1_000;
 const ATTEMPTS_MAX = 5;
+const ESTABLISHED_WAIT_MS = 30_000;
 /** Observers free an approval about 65 s after a request that stored nothing. */
 const HELD_POLL_MS = 10_000;
 const HELD_WAIT_MS = 180_000;
 /** Somebody else applies the same change, or the node of a webhook is a block behind. */
-const TRANSIENT = /\((AlreadyExists|Conflict|NotFound|GOVERNANCE_(APPROVAL_IN_USE|VOTES_MISSING|BODIES_MISSING))\)/;
+const TRANSIENT =
+  /\((AlreadyExists|Conflict|NotFound|GOVERNANCE_(APPROVAL_IN_USE|AUTHOR_UNKNOWN|VOTES_MISSING|BODIES_MISSING))\)/;
 
 /** The requests that were proposed in one cluster. */
 export interface Target extends ClusterRequests {
@@ -115,6 +118,12 @@ async function send(terminal: Terminal, kube: KubeApi, step: Step): Promise<void
     throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is still terminating` });
   const warnings = await kube.warnings([...manifest.command, '--filename=-'], canonicalText(manifest.object));
   terminal.stderr(warnings.map((line) => `${printable(line)}\n`).join(''));
-  if (isDefinition(request))
-    await kube.run(['wait', '--for=condition=Established', `customresourcedefinition/${name}`]);
+  if (isDefinition(request) && !(await pollUntil(terminal, ESTABLISHED_WAIT_MS, () => isEstablished(kube, path))))
+    throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is not established` });
+}
+
+/** Not by `kubectl wait`, which fails while the conditions of a new CustomResourceDefinition are null. */
+async function isEstablished(kube: KubeApi, path: string): Promise<boolean> {
+  const status = (await kube.get(path))?.['status'] as { readonly conditions?: JsonObject[] | null } | undefined;
+  return status?.conditions?.some((one) => one['type'] === 'Established' && one['status'] === 'True') === true;
 }
