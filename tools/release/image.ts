@@ -13,6 +13,7 @@ import { lmdbFiles, lmdbPackages, nativePackage } from './lmdb.ts';
 import type { Component } from './sbom.ts';
 import {
   bundledPackages,
+  ETCD_DEFINITIONS,
   filesOf,
   licenses,
   lockedPackage,
@@ -182,7 +183,7 @@ function application({ programs, arch, aside = '' }: ImageSource): Contents {
     ]),
     ...lmdbFiles(platforms, 'app', aside).filter(({ path }) => !path.endsWith('.musl.node')),
   ];
-  return { entries, components: [...bundled, ...lmdbPackages(platforms)].map(npmComponent) };
+  return { entries, components: [...[...bundled, ...lmdbPackages(platforms)].map(npmComponent), ETCD_DEFINITIONS] };
 }
 
 /** The image has no `env` that could search for node. */

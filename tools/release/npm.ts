@@ -9,6 +9,7 @@ import { lmdbFiles, lmdbPackages } from './lmdb.ts';
 import { PLATFORMS } from './plugin.ts';
 import {
   bundledPackages,
+  ETCD_DEFINITIONS,
   filesOf,
   licenses,
   lockedPackage,
@@ -44,6 +45,7 @@ export async function npmPackage(programs: string, aside: string): Promise<Artif
     content: await promisify(gzip)(tar(entries.map((entry) => ({ ...entry, path: `package/${entry.path}` })))),
     components: [
       ...[...bundled, ...lmdbPackages(NATIVE_PLATFORMS)].map(npmComponent),
+      ETCD_DEFINITIONS,
       ...NODE_PACKAGES.map(nodeComponent),
     ],
   };

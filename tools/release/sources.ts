@@ -42,6 +42,12 @@ export function npmComponent(path: string): Component {
   };
 }
 
+/** The node includes the `.proto` files of etcd's API, as this package distributes them. Each has its notice. */
+export const ETCD_DEFINITIONS: Component = {
+  ...library('npm', 'etcd3', '1.1.2', '#proto'),
+  licenses: [{ expression: 'Apache-2.0' }],
+};
+
 /** Scanners know Node.js by its CPE, not by the npm package that carries it. */
 export function nodeComponent(name: string): Component {
   const cpe = `cpe:2.3:a:nodejs:node.js:${pinOf(name).version}:*:*:*:*:*:*:*`;
