@@ -110,9 +110,13 @@ async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate):
 /** In a new session each time: a reader avoids a node that was unreachable. */
 function nodesNotReady(terminal: Terminal, options: GlobalOptions): Promise<string> {
   return withSession(terminal, options, async (session) => {
-    const silent = (await nodeStatuses(session)).filter(({ status }) => status?.['ready'] !== true);
-    if (silent.length === 0) await session.reader.head();
-    return silent.map(({ endpoint }) => endpoint).join(', ');
+    const nodes = await nodeStatuses(session);
+    const silent = nodes.filter(({ status }) => status?.['ready'] !== true);
+    if (silent.length > 0) return silent.map(({ endpoint }) => endpoint).join(', ');
+    await session.reader.head();
+    // A node is ready before it has reached its peers, and its webhook refuses governed changes until then.
+    const isolated = nodes.filter(({ status }) => status?.['quorumReachable'] !== true);
+    return isolated.map(({ endpoint }) => `the peers of ${endpoint}`).join(', ');
   }).catch((error: unknown) => {
     if (isUnavailable(error)) return 'a quorum of the nodes';
     throw error;

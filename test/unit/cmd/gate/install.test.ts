@@ -1,8 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { FakeTransport } from '../../client/fake-node.ts';
-import { cleanUp, keyFile, newWorld, pin, type World } from '../fake-terminal.ts';
+import { untilServed } from '../../../../cmd/kubectl-chain/gate/founded-gate.ts';
+import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
+import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';
 
 cleanUp();
@@ -57,6 +58,17 @@ beforeEach(() => {
 });
 
 describe('install', () => {
+  test('after init, waits for a node that is ready but has not reached a quorum', async () => {
+    const node = new FakeNode(made.chain);
+    let polls = 0;
+    node.status = () => ({ ...made.node.status(), quorumReachable: polls === 2 });
+    world.transport = new FakeTransport().add(endpoint, node);
+    world.onSleep = () => polls++;
+    const written = { out: '', err: '' };
+    await untilServed(terminalOf(world, written), {}, { namespace: 'chain', hook: [], webhookCa: '' });
+    expect([polls, written.err]).toEqual([2, `waiting for the peers of ${endpoint}\n`]);
+  });
+
   test('writes only missing objects and the gate, because no hook could review the others', async () => {
     const { out } = await world.run('install', ...hooks, '--webhook-ca', ca, '--dry-run', '-o=json');
     const { items } = JSON.parse(out) as { items: { kind: string; rules?: object[]; metadata: { name: string } }[] };
