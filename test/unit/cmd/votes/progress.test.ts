@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { refusedAnswer } from '../../../../webhook/messages.ts';
 import type { ChainOptions } from '../../state-machine/test-chain.ts';
-import { FakeTransport } from '../../client/fake-node.ts';
+import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { newChain, refused } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
 
@@ -17,7 +17,7 @@ function committee(require: object, options: ChainOptions = {}) {
   world.nowMs = () => made.chain.nowMs;
   pin(world, made.chain, [endpoint]);
   const as = (who: string, ...words: string[]) => world.run(...words, '--key', keyFile(world, who));
-  return { ...made, ...refused(made, 'v1', 'v2'), as };
+  return { ...made, ...refused(made, 'v1', 'v2'), as, world };
 }
 
 test('in one company, the vote, the refusal, the list and the review count and name people', async () => {
@@ -67,4 +67,15 @@ test.each([
   [['--apply', '--applied-by=helm/web'], '--apply applies with kubectl'],
 ])('propose change refuses %j', async (flags, problem) => {
   expect((await newWorld().run('propose', 'change', '-f', 'web.yaml', ...flags)).err).toContain(problem);
+});
+
+test('a vote finds a proposal that the first node does not have yet', async () => {
+  const { as, world, ...made } = committee({ approvals: 2 });
+  const behind = new FakeNode(committee({ approvals: 2 }).chain);
+  for (const org of ['beta', 'gamma']) behind.cosignedAgo.set(org, 3_600);
+  refused(made, 'v1', 'v3');
+  world.transport = new FakeTransport().add('https://behind.example', behind).add(endpoint, made.node);
+  pin(world, made.chain, ['https://behind.example', endpoint]);
+  expect(await as('ann of beta', 'approve', '2', '--yes')).toMatchObject({ code: 0 });
+  expect(made.chain.proposal(2).votes).toMatchObject([{ org: 'beta' }]);
 });
