@@ -22,7 +22,6 @@ import {
 } from './mutations/play.ts';
 import { recordedWrites, type RecordedWrite } from './mutations/recorded-log.ts';
 import type { Row } from './mutations/row.ts';
-import { CONCURRENCY } from './mutations/rows/concurrency.ts';
 import { SUITE_POLICY } from './mutations/suite-policy.ts';
 import { CHAPTERS, ROWS } from './mutations/table.ts';
 import { createNamespace } from './harness/objects.ts';
@@ -237,12 +236,11 @@ describe('the log is complete and correct', () => {
     const waiting = leaves.filter(({ result }) => result.decision === 'WAITING');
     expect(decided.map(({ result }) => result.witnesses.length)).toEqual(decided.map(() => 1));
     const paired = new Set<number>(decided.flatMap(({ result }) => result.witnesses));
-    // For identical simultaneous requests, one node may answer from the open proposal, while another still submits.
-    const raced = CONCURRENCY.map((row) => namespaceOf(row, true));
-    const alone = waiting.filter(
-      ({ index, attributes }) => !paired.has(index) && !raced.some((ns) => belongsTo(attributes, ns)),
+    // If a refused request comes again, one node may answer from the open proposal, while another one is behind and still submits.
+    const refused = new Set(
+      decided.flatMap(({ result, digest }) => (result.decision === 'REFUSED' ? [digest.diff] : [])),
     );
-    expect(alone).toEqual([]);
+    expect(waiting.filter(({ index, digest }) => !paired.has(index) && !refused.has(digest.diff))).toEqual([]);
   });
 
   test('every write that the API server executed is in the log, or matches an (actor, operation, resource) of the exclusions', () => {
