@@ -51,6 +51,7 @@ export const EXCLUSIVE_FILES = [
     (name) => `test/cluster/${name}.test.ts`,
   ),
   'test/cluster/histories/histories.test.ts',
+  'test/cluster/webhook-configuration.test.ts',
   'test/cluster/year/year.test.ts',
   'test/fault/record-hook.test.ts',
 ];
