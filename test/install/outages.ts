@@ -22,7 +22,7 @@ export const GOVERNED_CHANGE = 'kubectl set image deployment/web "*=unapproved" 
 const run = ({ people, operators }: Site, command: string) => people.run(operators[0], command);
 const must = ({ people, operators }: Site, command: string) => people.must(operators[0], command);
 
-async function untilOutput(site: Site, command: string, holds: (out: string) => boolean): Promise<void> {
+export async function untilOutput(site: Site, command: string, holds: (out: string) => boolean): Promise<void> {
   for (const untilMs = Date.now() + WAIT_MS; ; await sleep(1_000)) {
     const { out } = await run(site, command);
     if (holds(out)) return;
