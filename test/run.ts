@@ -22,7 +22,7 @@ const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
   cli: ['kube-apiserver', 'etcd', 'kubectl'],
   cluster: [
     ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
-    ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft'],
+    ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft', 'pod-requests'],
   ] as const,
   fault: ['etcd', 'etcdctl', 'etcd-history', 'cometbft', 'cometbft-test-peer'],
   install: ['cometbft-amd64', ...MACHINE_BINARIES],

@@ -103,7 +103,7 @@ export function filesOf({ tiers, takes = () => true }: Batch): readonly string[]
 
 /** These tests have no chain, found their own by the commands of the manual, or need earlier rules. */
 const withoutEngine =
-  /\/(?:tools\/.*|histories|kubeconfig|match-conditions|oidc|playground|quickstart|tutorial|upgrade|year|webhook-configuration|zone-conditions)\.test\.ts$/;
+  /\/(?:tools\/.*|histories|kubeconfig|match-conditions|oidc|playground|pod-requests|quickstart|tutorial|upgrade|year|webhook-configuration|zone-conditions)\.test\.ts$/;
 
 /** What `npm run test:cometbft` runs. */
 export const COMETBFT_FILES = filesOf({ tiers: ['cluster', 'cli'], takes: (file) => !withoutEngine.test(file) });

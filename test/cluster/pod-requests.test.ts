@@ -1,12 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Pod } from '../../../../src/kube/objects.ts';
-import { podRequests } from '../../../../src/observer/metering/pod-requests.ts';
-import { ensureBinaries } from '../../../../tools/control-plane/build.ts';
-
-/** With an empty cache, Go compiles the API types of Kubernetes first. */
-const BUILD_TIMEOUT_MS = 900_000;
+import type { Pod } from '../../src/kube/objects.ts';
+import { podRequests } from '../../src/observer/metering/pod-requests.ts';
+import { ensureBinaries } from '../../tools/control-plane/build.ts';
 
 /** No finer than a thousandth, to which the API server rounds each request. */
 const quantity = fc.oneof(
@@ -59,17 +56,13 @@ const pod = fc
     };
   });
 
-test(
-  "our formula agrees with Kubernetes' PodRequests on 1,000 generated Pods",
-  { timeout: BUILD_TIMEOUT_MS },
-  async () => {
-    const { 'pod-requests': program } = await ensureBinaries(['pod-requests']);
-    const pods = fc.sample(pod, 1_000);
-    const theirs = JSON.parse(execFileSync(program, { input: JSON.stringify(pods), encoding: 'utf8' })) as object[];
-    expect(theirs).toHaveLength(1_000);
-    for (const [i, one] of pods.entries()) {
-      const ours = Object.fromEntries([...podRequests(one)].map(([name, amount]) => [name, String(amount)]));
-      expect(ours, JSON.stringify(one)).toEqual(theirs[i]);
-    }
-  },
-);
+test("our formula agrees with Kubernetes' PodRequests on 1,000 generated Pods", async () => {
+  const { 'pod-requests': program } = await ensureBinaries(['pod-requests']);
+  const pods = fc.sample(pod, 1_000);
+  const theirs = JSON.parse(execFileSync(program, { input: JSON.stringify(pods), encoding: 'utf8' })) as object[];
+  expect(theirs).toHaveLength(1_000);
+  for (const [i, one] of pods.entries()) {
+    const ours = Object.fromEntries([...podRequests(one)].map(([name, amount]) => [name, String(amount)]));
+    expect(ours, JSON.stringify(one)).toEqual(theirs[i]);
+  }
+});
