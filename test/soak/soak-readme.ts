@@ -71,9 +71,7 @@ async function outage(site: Site): Promise<void> {
 async function bypass(site: Site, command: string, kind: string): Promise<number> {
   await site.people.must('alice', command);
   const startedMs = performance.now();
-  await untilOutput(site, 'kubectl chain audit --findings', (out) =>
-    out.split('\n').some((line) => line.includes(kind) && line.includes('CONFIRMED')),
-  );
+  await untilOutput(site, 'kubectl chain audit --findings', (out) => new RegExp(`FIND +${kind} `).test(out));
   return Math.round((performance.now() - startedMs) / 1_000);
 }
 
