@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Pod } from '../../src/kube/objects.ts';
-import { podRequests } from '../../src/observer/metering/pod-requests.ts';
-import { ensureBinaries } from '../../tools/control-plane/build.ts';
+import type { Pod } from '../../../src/kube/objects.ts';
+import { podRequests } from '../../../src/observer/metering/pod-requests.ts';
+import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 
 /** No finer than a thousandth, to which the API server rounds each request. */
 const quantity = fc.oneof(
