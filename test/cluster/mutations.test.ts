@@ -22,6 +22,7 @@ import {
 } from './mutations/play.ts';
 import { recordedWrites, type RecordedWrite } from './mutations/recorded-log.ts';
 import type { Row } from './mutations/row.ts';
+import { CONCURRENCY } from './mutations/rows/concurrency.ts';
 import { SUITE_POLICY } from './mutations/suite-policy.ts';
 import { CHAPTERS, ROWS } from './mutations/table.ts';
 import { createNamespace } from './harness/objects.ts';
@@ -240,7 +241,11 @@ describe('the log is complete and correct', () => {
     const refused = new Set(
       decided.flatMap(({ result, digest }) => (result.decision === 'REFUSED' ? [digest.diff] : [])),
     );
-    expect(waiting.filter(({ index, digest }) => !paired.has(index) && !refused.has(digest.diff))).toEqual([]);
+    // These rows send identical requests, and kubectl repeats a refused WebSocket connection with SPDY.
+    const raced = CONCURRENCY.map((row) => namespaceOf(row, true));
+    const isRepeated = ({ attributes, digest }: MutationLeaf): boolean =>
+      refused.has(digest.diff) && (attributes.operation === 'CONNECT' || raced.some((ns) => belongsTo(attributes, ns)));
+    expect(waiting.filter((leaf) => !paired.has(leaf.index) && !isRepeated(leaf))).toEqual([]);
   });
 
   test('every write that the API server executed is in the log, or matches an (actor, operation, resource) of the exclusions', () => {
