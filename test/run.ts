@@ -17,16 +17,16 @@ import { faults } from './mutants/faults.ts';
 import { COMETBFT_FILES, filesOf, PARTS, STORE_FILES, TIERS, type Batch, type Stage, type Tier } from './tiers.ts';
 
 const root = dirname(import.meta.dirname);
-/** Built before the first test of the tier, because a test that waits for a compiler would time out. */
-const binariesOf: { readonly [T in Tier]?: readonly BinaryName[] } = {
-  cli: ['kube-apiserver', 'etcd', 'kubectl'],
-  cluster: [
-    ...['kube-apiserver', 'etcd', 'kubectl', 'kube-controller-manager', 'kube-scheduler', 'kwok'],
-    ...['helm', 'helm4', 'argocd', 'flux', 'etcdctl', 'etcdutl', 'cometbft', 'pod-requests'],
-  ] as const,
-  fault: ['etcd', 'etcdctl', 'etcd-history', 'cometbft', 'cometbft-test-peer'],
-  install: ['cometbft-amd64', ...MACHINE_BINARIES],
-};
+/** What the files whose paths match need. It is built before their stage, because a test that waits for a compiler would time out. */
+const BINARIES: readonly (readonly [files: RegExp, names: readonly BinaryName[]])[] = [
+  [/^test\/(?:cli|cluster|install|tools)\//, ['kube-apiserver', 'etcd', 'kubectl']],
+  [/^test\/(?:cluster|install|tools)\//, ['kube-controller-manager', 'kube-scheduler', 'kwok', 'helm']],
+  [/^test\/cluster\//, ['etcdctl', 'etcdutl', 'cometbft', 'pod-requests']],
+  [/^test\/cluster\/peers\./, ['helm4', 'argocd', 'flux']],
+  [/^test\/fault\//, ['etcd', 'etcdctl', 'etcd-history', 'cometbft', 'cometbft-test-peer']],
+  [/^test\/fault\/etcd\/storage\./, ['storage-tests']],
+  [/^test\/install\/(?:chart|founding|release|store|trial)\./, ['cometbft-amd64', ...MACHINE_BINARIES]],
+];
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [
   ['types', 'tsc', ['-p', 'tsconfig.json']],
   ['types of the pure parts', 'tsc', ['-p', 'src/tsconfig.pure.json']],
@@ -171,18 +171,22 @@ function stagesOf([name, ...options]: readonly string[]): readonly Stage[] {
   return process.exit(1);
 }
 
-const binariesFor = (stage: Stage): readonly BinaryName[] =>
-  stage.flatMap((job) => (typeof job === 'string' ? [] : job.tiers.flatMap((tier) => binariesOf[tier] ?? [])));
+function binariesFor(stage: Stage): readonly BinaryName[] {
+  const files = stage.flatMap((job) => (typeof job === 'string' ? [] : filesOf(job)));
+  return BINARIES.flatMap(([pattern, names]) => (files.some((file) => pattern.test(file)) ? names : []));
+}
 
-const stages = stagesOf(process.argv.slice(2));
-let built: Promise<unknown> | undefined;
-for (const [i, stage] of stages.entries()) {
-  await (built ?? ensureBinaries(binariesFor(stage)));
-  // A build has the lowest priority, so the binaries of the next stage use the CPU time that this one leaves.
-  built = ensureBinaries(binariesFor(stages[i + 1] ?? []));
-  // Awaited above: a failed build must not end the tests that need none.
-  built.catch(() => {});
-  await Promise.all(stage.map(runJob));
+// A build has the lowest priority, so the binaries of later stages use the CPU time that earlier ones leave.
+let builds: Promise<unknown> = Promise.resolve();
+const stages = stagesOf(process.argv.slice(2)).map((jobs) => {
+  builds = builds.then(() => ensureBinaries(binariesFor(jobs)));
+  return { jobs, built: builds };
+});
+// Awaited below: a failed build must not end the tests that need none.
+builds.catch(() => {});
+for (const { jobs, built } of stages) {
+  await built;
+  await Promise.all(jobs.map(runJob));
 }
 for (const what of failures) console.log(`failed: ${what}`);
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);

@@ -15,11 +15,13 @@ export const TIERS = {
 
 export type Tier = keyof typeof TIERS;
 
+type Filter = (file: string) => boolean;
+
 /** One run of vitest. */
 export interface Batch {
   readonly tiers: readonly Tier[];
   /** Which of their files it takes. Default: all. */
-  readonly takes?: (file: string) => boolean;
+  readonly takes?: Filter;
   /** Arguments for vitest. */
   readonly options?: readonly string[];
   /** It gets only the processor time that nothing else needs. */
@@ -32,27 +34,39 @@ export type Stage = readonly (Batch | 'static checks' | 'planted faults')[];
 const isSlow = (file: string): boolean => file.endsWith('.slow.test.ts');
 const isQuick = (file: string): boolean => !isSlow(file);
 
-/** Each needs the whole machine for minutes. `npm run soak -- long` runs them, and so does `npm run test:all`. */
-export const LONG_FILES = [
-  'test/cluster/store-signers.test.ts',
-  'test/fault/etcd/storage.test.ts',
-  'test/install/chart.test.ts',
-  'test/install/release.test.ts',
-];
-const isLong = (file: string): boolean => LONG_FILES.includes(file);
+const inFolder = (folder: string, names: readonly string[]): readonly string[] =>
+  names.map((name) => `test/${folder}/${name}.test.ts`);
 
 /**
- * The first uses all processors, so that tests next to it would fail because of slowness. The others have limits of the product to keep: a finding within
- * five or ten seconds, an answer of the record hook or a decision in the open zone within two, a decision on a review of 12 MiB within eight, the store's
- * signatures within four, the renewal of a leader's Lease within ten although the API server compiles match conditions.
+ * What `.ci/run` leaves out to end within 70 minutes on two slow cores, where compiling Kubernetes takes a quarter of that. `npm run soak -- long` runs
+ * them, and so does `npm run test:all`.
  */
+export const LONG_FILES = [
+  // Optional features.
+  ...inFolder('cluster', ['cometbft', 'metering', 'releases', 'store', 'store-signers', 'store-transfer']),
+  ...inFolder('fault/cometbft', ['crashes', 'move']),
+  ...inFolder('fault/etcd', ['history', 'main-chain', 'server', 'storage']),
+  // They compile more: a kubelet, deployment tools, or a release.
+  ...inFolder('install', ['chart', 'founding', 'package', 'release', 'store', 'trial']),
+  'test/cluster/peers.test.ts',
+  // Scenarios of several minutes.
+  ...inFolder('cluster', ['attribution', 'histories/histories', 'mutations', 'operations', 'playground']),
+  ...inFolder('cluster', ['tutorial', 'workflow', 'year/year', 'zones']),
+];
+const isLong = (file: string): boolean => LONG_FILES.includes(file);
+const isShort = (file: string): boolean => !isLong(file);
+
+/** No other test with real processes runs beside one of these. */
 export const EXCLUSIVE_FILES = [
-  ...['attribution', 'bypass', 'govern', 'lying-observed', 'mutations', 'store', 'taken-names', 'zones'].map(
-    (name) => `test/cluster/${name}.test.ts`,
-  ),
-  'test/cluster/histories/histories.test.ts',
-  'test/cluster/webhook-configuration.test.ts',
-  'test/cluster/year/year.test.ts',
+  // They use all processors, so that tests next to them would fail because of slowness.
+  ...inFolder('cluster', ['attribution', 'store-signers']),
+  ...inFolder('install', ['chart', 'release']),
+  'test/fault/etcd/storage.test.ts',
+  // They have limits of the product to keep: a finding within five or ten seconds, an answer of the record hook or a decision in the open zone within
+  // two, a decision on a review of 12 MiB within eight, the store's signatures within four, the renewal of a leader's Lease within ten although the API
+  // server compiles match conditions.
+  ...inFolder('cluster', ['bypass', 'govern', 'histories/histories', 'lying-observed', 'mutations', 'store']),
+  ...inFolder('cluster', ['taken-names', 'webhook-configuration', 'year/year', 'zones']),
   'test/fault/record-hook.test.ts',
 ];
 const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
@@ -61,9 +75,18 @@ const isExclusive = (file: string): boolean => EXCLUSIVE_FILES.includes(file);
 export const isOnStore = process.env['PLAYGROUND_STORE'] === 'chain';
 
 /** What `npm run test:store` runs without etcd. The other files need an etcd, a cluster that works without a quorum, nodes in further clusters, or earlier rules. */
-export const STORE_FILES = ['approvals', 'mutations', 'peers', 'taken-names'].map(
-  (name) => `test/cluster/${name}.test.ts`,
-);
+export const STORE_FILES = inFolder('cluster', ['approvals', 'mutations', 'peers', 'taken-names']);
+
+/** Several files at a time, because tests with real processes often wait. */
+const together = (workers: number, tiers: readonly Tier[], takes: Filter): Batch => ({
+  tiers,
+  takes: (file) => takes(file) && !isExclusive(file),
+  options: ['--fileParallelism', `--maxWorkers=${workers}`],
+});
+const alone = (tiers: readonly Tier[], takes: Filter): Batch => ({
+  tiers,
+  takes: (file) => takes(file) && isExclusive(file),
+});
 
 /** `npm test` is the first part, `npm run test:rest` the second. Nothing in the first one needs Go. */
 export const PARTS: Readonly<Record<'quick' | 'rest' | 'long', readonly Stage[]>> = {
@@ -74,23 +97,19 @@ export const PARTS: Readonly<Record<'quick' | 'rest' | 'long', readonly Stage[]>
   ],
   rest: [
     [{ tiers: ['unit'], takes: isSlow }],
-    // Three files at a time, because tests with real processes often wait.
-    [
-      {
-        tiers: ['cluster', 'cli', 'fault'],
-        takes: (file) => !isExclusive(file) && !isLong(file),
-        options: ['--fileParallelism', '--maxWorkers=3'],
-      },
-    ],
+    // These need no Kubernetes, which is compiled while they wait.
+    [together(2, ['fault'], isShort)],
+    [together(3, ['cluster', 'cli'], isShort)],
     // These wait for much of their time. The simulator has its own clock, so it can use that time.
-    [
-      { tiers: ['cluster', 'fault'], takes: isExclusive },
-      { tiers: ['sim'], takes: isSlow, isBackground: true },
-    ],
-    // A real node mostly waits for pods. The planted faults have the lowest priority.
-    [{ tiers: ['install'], takes: (file) => !isLong(file), options: ['--fileParallelism'] }, 'planted faults'],
+    [alone(['cluster', 'fault'], isShort), { tiers: ['sim'], takes: isSlow, isBackground: true }],
+    [together(2, ['install'], isShort), 'planted faults'],
   ],
-  long: [[{ tiers: ['cluster', 'fault'], takes: isLong }], [{ tiers: ['install'], takes: isLong }]],
+  long: [
+    [together(3, ['cluster', 'fault'], isLong)],
+    [alone(['cluster', 'fault'], isLong)],
+    [together(2, ['install'], isLong)],
+    [alone(['install'], isLong)],
+  ],
 };
 
 /** Paths from the root of the repository. */

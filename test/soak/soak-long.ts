@@ -1,4 +1,4 @@
-/** The test files that need the whole machine for minutes pass. */
+/** The test files that `.ci/run` has no time for pass. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { LONG_FILES } from '../tiers.ts';
