@@ -19,13 +19,13 @@ import { COMETBFT_FILES, filesOf, PARTS, STORE_FILES, TIERS, type Batch, type St
 const root = dirname(import.meta.dirname);
 /** What the files whose paths match need. It is built before their stage, because a test that waits for a compiler would time out. */
 const BINARIES: readonly (readonly [files: RegExp, names: readonly BinaryName[]])[] = [
-  [/^test\/(?:cli|cluster|install|tools)\//, ['kube-apiserver', 'etcd', 'kubectl']],
-  [/^test\/(?:cluster|install|tools)\//, ['kube-controller-manager', 'kube-scheduler', 'kwok', 'helm']],
-  [/^test\/cluster\//, ['etcdctl', 'etcdutl', 'cometbft', 'pod-requests']],
+  [/^test\/(?:cli|cluster|tools)\//, ['kube-apiserver', 'etcd', 'kubectl']],
+  [/^test\/(?:cluster|tools)\//, ['kube-controller-manager', 'kube-scheduler', 'kwok', 'helm', 'pod-requests']],
   [/^test\/cluster\/peers\./, ['helm4', 'argocd', 'flux']],
-  [/^test\/fault\//, ['etcd', 'etcdctl', 'etcd-history', 'cometbft', 'cometbft-test-peer']],
-  [/^test\/fault\/etcd\/storage\./, ['storage-tests']],
-  [/^test\/install\/(?:chart|founding|release|store|trial)\./, ['cometbft-amd64', ...MACHINE_BINARIES]],
+  [/^test\/cluster\/store/, ['etcdctl', 'etcdutl']],
+  [/^test\/(?:cluster|fault)\/cometbft/, ['cometbft', 'cometbft-test-peer']],
+  [/^test\/fault\/etcd\//, ['etcd', 'etcdctl', 'etcd-history', 'storage-tests']],
+  [/^test\/install\//, ['cometbft-amd64', ...MACHINE_BINARIES]],
 ];
 const staticChecks: readonly (readonly [name: string, command: string, args: readonly string[]])[] = [
   ['types', 'tsc', ['-p', 'tsconfig.json']],

@@ -38,20 +38,20 @@ const inFolder = (folder: string, names: readonly string[]): readonly string[] =
   names.map((name) => `test/${folder}/${name}.test.ts`);
 
 /**
- * What `.ci/run` leaves out to end within 70 minutes on two slow cores, where compiling Kubernetes takes a quarter of that. `npm run soak -- long` runs
+ * What `.ci/run` leaves out to end well within 90 minutes on two slow cores, which must also compile Kubernetes. `npm run soak -- long` runs
  * them, and so does `npm run test:all`.
  */
 export const LONG_FILES = [
   // Optional features.
   ...inFolder('cluster', ['cometbft', 'metering', 'releases', 'store', 'store-signers', 'store-transfer']),
-  ...inFolder('fault/cometbft', ['crashes', 'move']),
-  ...inFolder('fault/etcd', ['history', 'main-chain', 'server', 'storage']),
-  // They compile more: a kubelet, deployment tools, or a release.
-  ...inFolder('install', ['chart', 'founding', 'package', 'release', 'store', 'trial']),
+  ...filesOf({ tiers: ['fault'], takes: (file) => /^test\/fault\/(?:broker|cometbft|etcd)\b/.test(file) }),
+  // Installation and deployment tools: they compile a kubelet, Argo CD, Flux and a release.
+  ...filesOf({ tiers: ['install'] }),
   'test/cluster/peers.test.ts',
-  // Scenarios of several minutes.
-  ...inFolder('cluster', ['attribution', 'histories/histories', 'mutations', 'operations', 'playground']),
-  ...inFolder('cluster', ['tutorial', 'workflow', 'year/year', 'zones']),
+  // Long scenarios.
+  ...inFolder('cluster', ['attribution', 'histories/histories', 'mirrors', 'mutations', 'operations', 'playground']),
+  ...inFolder('cluster', ['taken-names', 'tutorial', 'workflow', 'year/year', 'zones']),
+  ...inFolder('fault', ['notify', 'recovery', 'snapshot']),
 ];
 const isLong = (file: string): boolean => LONG_FILES.includes(file);
 const isShort = (file: string): boolean => !isLong(file);
@@ -102,7 +102,7 @@ export const PARTS: Readonly<Record<'quick' | 'rest' | 'long', readonly Stage[]>
     [together(3, ['cluster', 'cli'], isShort)],
     // These wait for much of their time. The simulator has its own clock, so it can use that time.
     [alone(['cluster', 'fault'], isShort), { tiers: ['sim'], takes: isSlow, isBackground: true }],
-    [together(2, ['install'], isShort), 'planted faults'],
+    ['planted faults'],
   ],
   long: [
     [together(3, ['cluster', 'fault'], isLong)],

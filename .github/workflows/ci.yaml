@@ -22,7 +22,7 @@ jobs:
     # The install tier starts a kubelet, which needs root and cgroup v1; hosted runners have v2. CONTRIBUTING.md describes the runner.
     if: github.event_name == 'push'
     runs-on: [self-hosted, linux, x64]
-    timeout-minutes: 180
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: { persist-credentials: false }
