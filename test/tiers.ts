@@ -59,7 +59,7 @@ const isShort = (file: string): boolean => !isLong(file);
 /** No other test with real processes runs beside one of these. */
 export const EXCLUSIVE_FILES = [
   // They use all processors, so that tests next to them would fail because of slowness.
-  ...inFolder('cluster', ['attribution', 'store-signers']),
+  ...inFolder('cluster', ['attribution', 'quickstart', 'store-signers']),
   ...inFolder('install', ['chart', 'release']),
   'test/fault/etcd/storage.test.ts',
   // They have limits of the product to keep: a finding within five or ten seconds, an answer of the record hook or a decision in the open zone within

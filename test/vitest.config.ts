@@ -27,7 +27,7 @@ const tier = (name: Tier, testTimeoutMs: number, options: Options = {}) => ({
 });
 
 /** Vitest starts large files first, because they take longest. These take long although they are small. */
-const longFiles = /\/(?:approvals|founding|nodes|operations|outage|peers|processes|quickstart|trial|year)\.test\.ts$/;
+const longFiles = /\/(?:approvals|founding|nodes|operations|outage|peers|processes|trial|year)\.test\.ts$/;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
