@@ -74,7 +74,7 @@ async function runPlantedFaults(): Promise<void> {
   console.log('\n== planted faults');
   let output = '';
   const main = join(root, 'test', 'mutants', 'main.ts');
-  const code = await run(process.execPath, [main], { isBackground: true, onOutput: (text) => (output += text) });
+  const code = await run(process.execPath, [main], { onOutput: (text) => (output += text) });
   const verdicts = output
     .split('\n')
     .flatMap((line) => (line === '' ? [] : [JSON.parse(line) as { fault: string; caught: boolean }]));

@@ -99,7 +99,7 @@ export const PARTS: Readonly<Record<'quick' | 'rest' | 'long', readonly Stage[]>
     [{ tiers: ['unit'], takes: isSlow }],
     // These need no Kubernetes, which is compiled while they wait.
     [together(2, ['fault'], isShort)],
-    [together(3, ['cluster', 'cli'], isShort)],
+    [together(2, ['cluster', 'cli'], isShort)],
     // These wait for much of their time. The simulator has its own clock, so it can use that time.
     [alone(['cluster', 'fault'], isShort), { tiers: ['sim'], takes: isSlow, isBackground: true }],
     ['planted faults'],
