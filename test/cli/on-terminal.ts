@@ -6,12 +6,14 @@ export interface OnTerminal {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The text to type after the program has shown a text. */
   readonly replies: Readonly<Record<string, string>>;
+  /** Gets all that the terminal has shown so far. */
+  readonly onShown?: ((shown: string) => void) | undefined;
 }
 
 /** Runs a program on its own terminal, which `script` (util-linux) creates. `shown` is everything that a person would see. */
 export function onTerminal(
   command: readonly string[],
-  { cwd, env, replies }: OnTerminal,
+  { cwd, env, replies, onShown }: OnTerminal,
 ): Promise<{ readonly code: number | null; readonly shown: string }> {
   const line = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
   const child = spawn('script', ['--quiet', '--return', '--command', line, '/dev/null'], {
@@ -23,6 +25,7 @@ export function onTerminal(
   let answered = 0;
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     shown += text;
+    onShown?.(shown);
     for (const [question, reply] of Object.entries(replies)) {
       const at = shown.indexOf(question, answered);
       if (at < 0) continue;
