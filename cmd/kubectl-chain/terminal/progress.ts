@@ -46,8 +46,9 @@ export class Progress {
       page: (...text) => this.#paused(() => terminal.page(...text)),
       readStdin: () => this.#paused(terminal.readStdin),
       sleep: (ms) => this.#during('waiting', () => terminal.sleep(ms)),
-      kubectl: async (args, stdin, hasCredentialPlugin) => {
-        const run = (): ReturnType<Terminal['kubectl']> => terminal.kubectl(args, stdin, hasCredentialPlugin);
+      kubectl: async (...request) => {
+        const [args, , hasCredentialPlugin] = request;
+        const run = (): ReturnType<Terminal['kubectl']> => terminal.kubectl(...request);
         this.#kubectlCalls += 1;
         // At its first run, a credential plugin may use the screen without our knowledge.
         if (hasCredentialPlugin && !this.#hasLoggedIn)

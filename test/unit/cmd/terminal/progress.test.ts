@@ -44,3 +44,9 @@ test.each<[string, (calls: ReturnType<Progress['watch']>) => unknown]>([
   vi.advanceTimersByTime(5_000);
   expect(screen).toBe('');
 });
+
+test('kubectl gets the whole request, with the files that carry a backup', () => {
+  const kubectl = vi.fn<Terminal['kubectl']>(never);
+  void progress.watch({ ...slow, kubectl }).kubectl(['exec'], 'input', false, { stdin: 7, stdout: 8 });
+  expect(kubectl).toHaveBeenCalledExactlyOnceWith(['exec'], 'input', false, { stdin: 7, stdout: 8 });
+});
