@@ -112,7 +112,7 @@ function addSections(file: string, sections: readonly (readonly [string, unknown
   if (missing.length > 0) writePrivately(file, document.toString());
 }
 
-function kubeconfigOf({ server, caData, tlsServerName, token }: NodeSecrets): object {
+export function kubeconfigOf({ server, caData, tlsServerName, token }: Omit<NodeSecrets, 'hookPath'>): object {
   const name = 'observer';
   const cluster = {
     server,

@@ -17,6 +17,7 @@ import { accept } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
 import { choosePeople, type PeopleOptions } from './people.ts';
 import { planTerms } from './plan-terms.ts';
+import { kubelet, type PodRuntime } from './pod-node.ts';
 import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
 
 export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
@@ -31,7 +32,12 @@ const COMPANY_VOTES = 2;
 
 const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
 
-export async function init(terminal: Terminal, orgs: readonly string[], given: InitOptions): Promise<void> {
+export async function init(
+  terminal: Terminal,
+  orgs: readonly string[],
+  given: InitOptions,
+  runtime = kubelet,
+): Promise<void> {
   const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
     throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
@@ -60,7 +66,7 @@ export async function init(terminal: Terminal, orgs: readonly string[], given: I
   if (org === undefined || orgs.length > 1)
     throw usage('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
   if (!hasPolicy) throw usage('give --govern NAMESPACE: the namespace in which changes need a second person');
-  return initCompany(terminal, org, options);
+  return initCompany(terminal, org, options, runtime);
 }
 
 const describeIdentity = ({ genesis, hash, fingerprint }: Invitation): string =>
@@ -90,7 +96,7 @@ When all nodes have started, you run:
 }
 
 /** All steps of a committee, for a committee of one. */
-async function initCompany(terminal: Terminal, org: string, given: Named): Promise<void> {
+async function initCompany(terminal: Terminal, org: string, given: Named, runtime: PodRuntime): Promise<void> {
   await checkCluster(terminal, given);
   terminal.stderr(
     `This starts one node as a pod in the namespace ${namespaceOf(given)}, lets the members' users port-forward there, and installs the gate.\n`,
@@ -102,14 +108,19 @@ async function initCompany(terminal: Terminal, org: string, given: Named): Promi
   };
   const terms = await planTerms(terminal, [plannedFounder(terminal, org, COMPANY_VOTES, options)], gatePlan, options);
   await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
-  const node = await prepareNode(terminal, org, { ...options, pod: true, votesRequired: String(COMPANY_VOTES) });
+  const node = await prepareNode(
+    terminal,
+    org,
+    { ...options, pod: true, votesRequired: String(COMPANY_VOTES) },
+    runtime,
+  );
   const requestFile = join(foundingFolder(homeFolder(terminal.env)), `${org}.request.json`);
   writePrivately(requestFile, requestOf(node));
   const file = invitationFile(options);
   writePublicly(file, await found(terminal, [readRequest(requestFile)], terms, options));
   const invitation = readInvitation(file);
   terminal.stderr(describeIdentity(invitation));
-  await accept(terminal, invitation, options);
+  await accept(terminal, invitation, options, runtime);
   terminal.stderr('waiting for the node, then installing the gate\n');
   const gate = { name: 'kubectl-chain', failurePolicy: 'Fail', profile: 'standard' };
   await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });

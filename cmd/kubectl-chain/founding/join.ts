@@ -20,7 +20,7 @@ import {
 import { configureHost, hostSecrets } from './host-node.ts';
 import { foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
 import { checkOwnMembership } from './own-membership.ts';
-import { configurePod, updateOnlyPod } from './pod-node.ts';
+import { kubelet, updateOnlyPod } from './pod-node.ts';
 import { withoutOutput } from './prepare.ts';
 import { describeInvitation } from './terms.ts';
 
@@ -48,7 +48,12 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
 }
 
 /** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */
-export async function accept(terminal: Terminal, invitation: Invitation, options: JoinOptions): Promise<string[]> {
+export async function accept(
+  terminal: Terminal,
+  invitation: Invitation,
+  options: JoinOptions,
+  runtime = kubelet,
+): Promise<string[]> {
   const home = homeFolder(terminal.env);
   const { hash, content } = invitation;
   const nodes = nodesToConfigure(home, invitation);
@@ -76,7 +81,7 @@ export async function accept(terminal: Terminal, invitation: Invitation, options
     } else {
       const context = options.context ?? settings.context;
       const kube = new KubeApi(terminal, context === '' ? options : { ...options, context });
-      await configurePod(terminal, kube, settings, duties, options);
+      await runtime.configure(terminal, kube, settings, duties, options);
       steps.push(`The pod of ${settings.org} starts. ${then} Next, watch it:\n  kubectl chain status\n`);
     }
     rememberNode(home, { ...node, settings, joined: hash });

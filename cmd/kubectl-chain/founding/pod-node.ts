@@ -20,6 +20,14 @@ interface PodFlags {
   readonly cometbft?: boolean;
 }
 
+/** The steps that need a kubelet. The playground has none, and runs the node as a local process. */
+export interface PodRuntime {
+  readonly prepare: typeof preparePod;
+  readonly configure: typeof configurePod;
+}
+
+export const kubelet: PodRuntime = { prepare: preparePod, configure: configurePod };
+
 export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
   const args = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
   await kube.run(args, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
@@ -31,7 +39,7 @@ export const namespaceManifest = (name: string): object => ({
   metadata: { name },
 });
 
-function preparedValues(settings: PodSettings): object {
+export function preparedValues(settings: PodSettings): object {
   const { org, host, port, votesRequired, hasCometbft } = settings;
   const ports = portsFrom(port);
   return {
@@ -51,7 +59,7 @@ function preparedValues(settings: PodSettings): object {
 }
 
 /** Starts the pod, which waits for its genesis, and returns its descriptor. */
-export async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettings): Promise<string> {
+async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettings): Promise<string> {
   const { org, namespace } = settings;
   const classes = ((await kube.get('/apis/storage.k8s.io/v1/storageclasses'))?.['items'] ?? []) as JsonObject[];
   checkStorageClass(classes, settings.storageClass);
@@ -107,7 +115,7 @@ function withFlags(values: NodeValues, { image, cometbft = values.engine.cometbf
 }
 
 /** Gives the pod its genesis. A pod that has it keeps its duties, which votes may have changed since. */
-export async function configurePod(
+async function configurePod(
   terminal: Terminal,
   kube: KubeApi,
   settings: PodSettings,

@@ -28,7 +28,7 @@ import {
   type PreparedNode,
 } from './layout.ts';
 import { grantedRoles, type RoleOptions } from './people.ts';
-import { preparePod } from './pod-node.ts';
+import { kubelet } from './pod-node.ts';
 
 export interface NodeOptions extends GlobalOptions, KeyOptions, RoleOptions {
   readonly me?: string;
@@ -73,7 +73,12 @@ export const requestOf = ({ settings, descriptor }: PreparedNode): string =>
   'dir' in settings ? hostRequest(settings, descriptor) : requestText(descriptor);
 
 /** A repetition keeps the keys. Until the node has joined, it corrects the address and the members. */
-export async function prepareNode(terminal: Terminal, org: string, options: PrepareOptions): Promise<PreparedNode> {
+export async function prepareNode(
+  terminal: Terminal,
+  org: string,
+  options: PrepareOptions,
+  runtime = kubelet,
+): Promise<PreparedNode> {
   checkedLabel('organisation', org);
   const home = homeFolder(terminal.env);
   const before = preparedNode(home, org);
@@ -112,7 +117,7 @@ export async function prepareNode(terminal: Terminal, org: string, options: Prep
       ...(storageClass !== undefined && { storageClass }),
       isOpenShift: await isOpenShift(kube),
     };
-    node = { settings, descriptor: await preparePod(terminal, kube, settings) };
+    node = { settings, descriptor: await runtime.prepare(terminal, kube, settings) };
   } else {
     const earlier = before !== undefined && 'dir' in before.settings ? before.settings.dir : org;
     const settings = { ...common, dir: resolve(options.dir ?? earlier) };

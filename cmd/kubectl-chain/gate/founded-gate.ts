@@ -103,7 +103,8 @@ async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate):
   const served = ((slices?.['items'] ?? []) as JsonObject[])
     .filter((slice) => ((slice['endpoints'] ?? []) as JsonObject[]).some(isReady))
     .map((slice) => textAt(slice, 'metadata', 'labels', 'kubernetes.io/service-name'));
-  const missing = hook.filter((text) => !served.some((service) => text.includes(`//${service}.`)));
+  const behindServices = hook.filter((text) => text.includes('.svc/'));
+  const missing = behindServices.filter((text) => !served.some((service) => text.includes(`//${service}.`)));
   return missing.map((text) => `the pods of webhook ${text.split('=')[0]}`).join(', ');
 }
 
