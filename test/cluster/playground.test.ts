@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { identify } from '../../tools/control-plane/process.ts';
 import { NODE, ROOT } from '../../tools/playground/paths.ts';
 import { runCommand, type CommandResult } from '../../tools/playground/run-command.ts';
@@ -23,7 +23,7 @@ interface Env {
     readonly configFile: string;
     readonly logFile: string;
   }[];
-  readonly members: readonly { readonly keyFile: string; readonly passphraseFile: string }[];
+  readonly members: readonly { readonly name: string; readonly keyFile: string; readonly passphraseFile: string }[];
   readonly controlPlane: readonly { readonly pid: number }[];
 }
 
@@ -46,17 +46,21 @@ function kubectl(...args: string[]): Promise<CommandResult> {
   return runCommand(program, args, { env: { KUBECONFIG: kubeconfig, KUBECTL_CHAIN_HOME: chainHome, PATH: path } });
 }
 
-afterAll(async () => {
+afterEach(async () => {
   await playground('down', '--dir', dir);
   rmSync(root, { recursive: true, force: true });
 }, TIMEOUT_MS);
 
-test(
-  'a playground starts in the background, accepts commands of other processes, stops, and continues',
+test.for([
+  { kind: '--company', other: '--orgs=1', members: ['alice', 'bob', 'carol'] },
+  { kind: '--orgs=1', other: '--company', members: ['alice'] },
+])(
+  'a playground with $kind starts in the background, accepts commands of other processes, stops, and continues',
   { timeout: TIMEOUT_MS },
-  async () => {
-    expect(await playground('up', '--dir', dir, '--orgs', '1')).toMatchObject({ code: 0 });
+  async ({ kind, other, members }) => {
+    expect(await playground('up', '--dir', dir, kind)).toMatchObject({ code: 0 });
     const first = env();
+    expect(first.members.map(({ name }) => name)).toEqual(members);
     expect(Object.keys(first)).toEqual([
       'version',
       'kubeconfig',
@@ -86,6 +90,7 @@ test(
       node.dataDir,
       node.configFile,
       node.logFile,
+      ...first.members.map(({ keyFile }) => keyFile),
     ];
     expect(files.filter((file) => !isAbsolute(file) || !existsSync(file))).toEqual([]);
     expect((await playground('status', '--dir', dir)).code).toBe(0);
@@ -97,7 +102,7 @@ test(
     expect(audit.stdout).toMatch(/CREATE.*seen.*ADMITTED/);
 
     // A second start is refused and does no harm.
-    const again = await playground('up', '--dir', dir, '--orgs', '1');
+    const again = await playground('up', '--dir', dir, kind);
     expect(again.code).toBe(1);
     expect(again.stderr).toContain('down --dir');
     expect(runs(node.pid)).toBe(true);
@@ -118,6 +123,7 @@ test(
     expect(pids.filter(runs)).toEqual([]);
     expect((await playground('down', '--dir', dir)).code).toBe(0);
 
+    expect((await playground('up', '--dir', dir, other)).stderr).toContain('a playground with other options');
     expect(await playground('up', '--dir', dir)).toMatchObject({ code: 0 });
     const still = await kubectl('chain', 'audit', 'configmap/seen', '-n', 'default');
     expect(still.stdout).toMatch(/CREATE.*seen.*ADMITTED/);
@@ -134,6 +140,7 @@ test('invalid options are reported, and nothing starts', { timeout: TIMEOUT_MS }
     [['up', '--dir', elsewhere, '--control-plane', 'all'], /--control-plane must be one of api, full/],
     [['up', '--dir', elsewhere, '--engine', 'raft'], /--engine must be one of embedded, cometbft/],
     [['up', '--dir', elsewhere, '--engine', 'cometbft', '--rules', '6'], /--engine cometbft needs --rules 7/],
+    [['up', '--dir', elsewhere, '--company', '--orgs', '4'], /--company cannot be combined with --orgs/],
     [['up'], /missing flag: --dir/],
     [['fly', '--dir', elsewhere], /unknown command "fly"/],
   ];

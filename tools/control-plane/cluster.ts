@@ -29,7 +29,7 @@ import { hasState, readState, writeState, type ClusterState, type ComponentState
 
 export type { Cluster } from './running.ts';
 
-interface ClusterUser {
+export interface ClusterUser {
   /** CN of the client certificate, and name of the context. */
   readonly name: string;
   /** O of the client certificate. */

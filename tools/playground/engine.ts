@@ -7,7 +7,7 @@ import type { PlaygroundLayout } from './layout.ts';
 import { getApi, waitForProgram } from './node-process.ts';
 import { faultsTolerated } from './organisations.ts';
 import { succeeded, type CommandResult } from './run-command.ts';
-import type { PlaygroundState } from './state.ts';
+import { membersOf, type PlaygroundState } from './state.ts';
 
 const WAIT_MS = 120_000;
 const POLL_INTERVAL_MS = 300;
@@ -38,7 +38,7 @@ export async function readEngine(playground: Voters): Promise<EngineJson> {
 
 /** The first person runs `kubectl chain propose` with these arguments, and a majority approves. Returns when it is executed. */
 export async function decide(playground: Voters, ...what: string[]): Promise<void> {
-  const people = playground.state.nodes.map(({ person }) => person);
+  const people = membersOf(playground.state).map(({ person }) => person);
   const [proposal = ''] = (await plugin(playground, people[0] ?? '', 'propose', ...what, '--yes')).split(' ');
   for (const person of people.slice(0, Math.floor(people.length / 2) + 1))
     await plugin(playground, person, 'vote', proposal, '--approve', '--yes');

@@ -4,7 +4,7 @@ import { hookUrl } from './hooks.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { UNBOUND_USER } from './organisations.ts';
 import { CLUSTER_NAME } from './paths.ts';
-import { storeOf, type PlaygroundState } from './state.ts';
+import { membersOf, storeOf, type PlaygroundState } from './state.ts';
 import { storeAddress } from './store.ts';
 
 /** Writes `env.json`, the interface for processes that use a playground but did not start it. Fields are only added. */
@@ -29,16 +29,19 @@ export function writeEnv(layout: PlaygroundLayout, cluster: Cluster, state: Play
       logFile,
       ...(enginePort !== undefined && { cometbftAddress: `127.0.0.1:${enginePort}` }),
     })),
-    members: state.nodes.map(({ org, person }) => ({
+    members: membersOf(state).map(({ org, person }) => ({
       name: person,
       org,
       keyFile: layout.org(org).memberKey(person),
       passphraseFile: layout.passphraseFile,
     })),
-    users: state.nodes.map(({ org, person }) => ({ name: person, org, kubeconfigContext: person })),
+    users: membersOf(state).map(({ org, person }) => ({ name: person, org, kubeconfigContext: person })),
     unboundUser: { name: UNBOUND_USER, kubeconfigContext: UNBOUND_USER },
     hooks: state.hooks.map((hook) => ({ orgs: hook.orgs, url: hookUrl(hook) })),
-    webhookUrls: state.nodes.map(({ org, ports }) => ({ org, url: `https://127.0.0.1:${ports.webhook}/admit` })),
+    webhookUrls: state.nodes.map(({ org, ports }) => ({
+      org,
+      url: hookUrl({ ...state.hooks.find(({ orgs }) => orgs.includes(org)), port: ports.webhook }),
+    })),
     etcd: cluster.etcd,
     ...(storeOf(state) === 'chain' && {
       storeEndpoints: state.nodes.map((node) => ({ org: node.org, ...storeAddress(layout, node) })),

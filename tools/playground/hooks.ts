@@ -16,8 +16,8 @@ export function failoverArguments(layout: PlaygroundLayout, hook: string): strin
   return [layout.chainNode, 'failover', '--config', layout.hookConfig(hook)];
 }
 
-export function hookUrl(hook: Pick<HookState, 'port'>): string {
-  return `https://127.0.0.1:${hook.port}/admit`;
+export function hookUrl({ port, pathSecret }: Pick<HookState, 'port' | 'pathSecret'>): string {
+  return `https://127.0.0.1:${port}/admit${pathSecret === undefined ? '' : `/${pathSecret}`}`;
 }
 
 /** The configurations of the failovers, and the authorities of the webhooks of the nodes, any of which may answer. */
@@ -57,10 +57,14 @@ function caOf(layout: PlaygroundLayout, { org }: NodeState): string {
 }
 
 /** Arguments of `kubectl` (which accepts no flag before the name of a plugin) that install the webhooks in the API server. */
-export function installArguments(layout: PlaygroundLayout, { hooks, controlPlane }: PlaygroundState): string[] {
+export function installArguments(
+  layout: PlaygroundLayout,
+  { hooks, controlPlane, isCompany }: PlaygroundState,
+): string[] {
   const urls = hooks.flatMap((hook) => ['--hook', `${hook.name}=${hookUrl(hook)}`]);
   // kwok acts for every kubelet under a name that no production cluster excludes from the gate.
   const agents = nodeAgents(controlPlane).flatMap((user) => ['--node-agent', user]);
+  if (isCompany) return ['chain', 'install', ...agents, '--yes'];
   return ['chain', 'install', ...urls, ...agents, '--webhook-ca', layout.webhookCaFile, '--mirrors', '--yes'];
 }
 

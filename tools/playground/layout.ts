@@ -45,6 +45,7 @@ export function playgroundLayout(dir: string) {
         config: join(folder, 'node.yaml'),
         dataDir: join(folder, 'data'),
         observerKubeconfig: join(folder, 'observer.kubeconfig'),
+        hookPath: join(folder, 'hook-path'),
         log: join(folder, 'node.log'),
       };
     },

@@ -1,4 +1,4 @@
-/** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain of several organisations, which keeps running. */
+/** `npm run playground -- COMMAND --dir D`: starts a real API server with a chain, which keeps running. */
 import { parseArgs } from 'node:util';
 import { APP_VERSION_NEWEST, EMBEDDED_VALIDATORS_MAX } from '../../src/ledger/index.ts';
 import { FAIL_CLOSED_MODES } from '../../src/types/chain.ts';
@@ -10,7 +10,8 @@ import { PROFILES, type Profile } from './organisations.ts';
 import { CONTROL_PLANES, ENGINES, isRunning, STORES, type ControlPlane } from './state.ts';
 
 const USAGE = `usage: npm run playground -- COMMAND --dir D
-  up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start everything and wait until it is ready
+  up      --company [--control-plane api|full]   start what \`kubectl chain init\` installs: three members, one node, shop governed
+  up      [--orgs 4] [--control-plane api|full] [--profile witnessed|single]   start several organisations, with a node each
           [--rules N] [--receipts]   found the chain on an older version of its rules, or with receipts
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
           [--engine embedded|cometbft]   cometbft: the members vote for the move, and each node runs one
@@ -28,6 +29,7 @@ class UsageError extends Error {}
 const OPTIONS = {
   dir: { type: 'string' },
   node: { type: 'string' },
+  company: { type: 'boolean' },
   orgs: { type: 'string' },
   profile: { type: 'string' },
   'control-plane': { type: 'string' },
@@ -39,6 +41,8 @@ const OPTIONS = {
   receipts: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 } as const;
+
+const COMMITTEE_FLAGS = ['orgs', 'profile', 'store', 'import', 'engine', 'fail-closed', 'rules', 'receipts'] as const;
 
 type Values = { [K in keyof typeof OPTIONS]?: string | boolean };
 
@@ -57,6 +61,11 @@ function wholeNumber(name: string, value: unknown, max: number): number {
 }
 
 async function up(dir: string, values: Values): Promise<void> {
+  const conflict = COMMITTEE_FLAGS.find((flag) => values[flag] !== undefined);
+  if (values.company === true && conflict !== undefined)
+    throw new UsageError(
+      `--company cannot be combined with --${conflict}: it takes the defaults of \`kubectl chain init\``,
+    );
   const profile = oneOf<Profile>('profile', values.profile, PROFILES);
   const controlPlane = oneOf<ControlPlane>('control-plane', values['control-plane'], CONTROL_PLANES);
   const store = oneOf('store', values.store, STORES);
@@ -84,6 +93,7 @@ async function up(dir: string, values: Values): Promise<void> {
     // The download is an older Kubernetes, and scripts rely on the playground's version.
     cluster: { mayDownload: findOnPath('go') === undefined },
     signal: interrupted.signal,
+    ...(values.company === true ? { company: {} } : {}),
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),
     ...(values.rules === undefined ? {} : { appVersion: wholeNumber('rules', values.rules, APP_VERSION_NEWEST) }),
     ...(values.receipts === true ? { receipts: true } : {}),

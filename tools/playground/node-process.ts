@@ -1,10 +1,9 @@
-import { openSync, fstatSync, closeSync, readSync, writeFileSync, readFileSync } from 'node:fs';
+import { openSync, fstatSync, closeSync, readSync, readFileSync } from 'node:fs';
 import { Agent, get } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stringify } from 'yaml';
 import { childrenOf, isAlive, startProcess, terminate, type ProcessIdentity } from '../control-plane/process.ts';
 import type { PlaygroundLayout } from './layout.ts';
-import { CLUSTER_NAME, NODE } from './paths.ts';
+import { NODE } from './paths.ts';
 import type { NodeState, ProgramState } from './state.ts';
 
 const POLL_INTERVAL_MS = 200;
@@ -12,40 +11,6 @@ const LOG_TAIL_BYTES = 3_000;
 
 export function nodeArguments(layout: PlaygroundLayout, org: string): string[] {
   return [layout.chainNode, 'start', '--config', layout.org(org).config];
-}
-
-/** node.yaml: everything of this node is below the directory of its organisation. */
-export function writeNodeConfig(
-  layout: PlaygroundLayout,
-  node: NodeState,
-  webhookClientCa: string,
-  nodeAgents: readonly string[],
-  auditLog: string | undefined,
-  canary?: object,
-  sections: { readonly store?: object | undefined; readonly engine?: object | undefined } = {},
-): void {
-  const { genesis, dataDir, nodeDir, observerKubeconfig, config } = layout.org(node.org);
-  const pair = (name: string) => ({ key: `${nodeDir}/tls/${name}.key`, certificate: `${nodeDir}/tls/${name}.crt` });
-  const { ports } = node;
-  const text = stringify({
-    apiVersion: 'kubectl-chain.dev/v1alpha1',
-    kind: 'NodeConfig',
-    org: node.org,
-    genesisFile: genesis,
-    dataDir,
-    keys: {
-      vote: `${nodeDir}/keys/vote.pem`,
-      tx: `${nodeDir}/keys/tx.pem`,
-      checkpoint: `${nodeDir}/keys/checkpoint.pem`,
-    },
-    peer: { listen: `127.0.0.1:${ports.peer}`, ...pair('peer') },
-    api: { listen: `127.0.0.1:${ports.api}`, ...pair('api') },
-    metrics: { listen: `127.0.0.1:${ports.metrics}` },
-    webhook: { listen: `127.0.0.1:${ports.webhook}`, ...pair('webhook'), clientCa: webhookClientCa, nodeAgents },
-    cluster: { name: CLUSTER_NAME, kubeconfig: observerKubeconfig, auditLog, ...(canary && { canary }) },
-    ...sections,
-  });
-  writeFileSync(config, text);
 }
 
 export function startProgram(program: ProgramState, detached: boolean): Promise<ProcessIdentity> {

@@ -27,8 +27,11 @@ export interface HookGroup {
   readonly orgs: readonly string[];
 }
 
-/** A user of the cluster with every right, who belongs to no organisation. */
+/** A user of the cluster who belongs to no organisation. */
 export const UNBOUND_USER = 'mallory';
+
+/** The company of the README. Its `person` runs `init`. */
+export const COMPANY = { name: 'acme', person: 'alice', colleagues: ['bob', 'carol'], governed: 'shop' } as const;
 
 export function organisations(count: number): readonly Organisation[] {
   if (!Number.isInteger(count) || count < 1 || count > VALIDATORS_MAX) {

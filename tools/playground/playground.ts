@@ -1,38 +1,41 @@
+import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
 import type { FailClosed } from '../../src/types/chain.ts';
 import type { EngineName } from '../../src/types/chain.ts';
 import { ensureBinaries } from '../control-plane/build.ts';
-import { attachCluster, startCluster, type Cluster, type ClusterOptions } from '../control-plane/cluster.ts';
+import {
+  attachCluster,
+  startCluster,
+  type Cluster,
+  type ClusterOptions,
+  type ClusterUser,
+} from '../control-plane/cluster.ts';
 import { withLock } from '../control-plane/lock.ts';
 import { isAlive, sendSignal, terminate, waitUntilGone } from '../control-plane/process.ts';
 import { GO_ENVIRONMENT } from '../control-plane/running.ts';
+import { COMPANY_USERS, createShop, runInit, type InitFlags } from './company.ts';
 import { engineSection, moveTo } from './engine.ts';
 import { writeEnv } from './env.ts';
 import { makeGenesis, makeKeys, runGenesisCommands, runKeyCommands, writePassphrase, writePlan } from './founding.ts';
 import { addFakeNodes, nodeAgents, waitUntilDeployed } from './full-control-plane.ts';
 import { failoverArguments, installHooks, waitUntilHooked, writeHookConfig, writeHookFiles } from './hooks.ts';
 import { playgroundLayout, type PlaygroundLayout } from './layout.ts';
-import {
-  endWithChildren,
-  getApi,
-  httpsGet,
-  nodeArguments,
-  startProgram,
-  waitForProgram,
-  writeNodeConfig,
-} from './node-process.ts';
+import { committeeValues, writeNodeConfig } from './node-config.ts';
+import { endWithChildren, getApi, httpsGet, nodeArguments, startProgram, waitForProgram } from './node-process.ts';
 import { OBSERVERS_GROUP, observerUser, writeObserverKubeconfigs } from './observers.ts';
 import {
+  COMPANY,
   hookGroups,
   organisations,
   profileDefault,
   UNBOUND_USER,
+  type HookGroup,
   type Organisation,
   type Profile,
 } from './organisations.ts';
-import { linkPrograms, pinChain, writeLaunchers } from './plugin.ts';
+import { linkPrograms, pinChain, writeApiAuthorities, writeLaunchers } from './plugin.ts';
 import { PortReservation } from './ports.ts';
 import { runCommand, type CommandOptions, type CommandResult, type Runner } from './run-command.ts';
 import { runPlugin, type PluginOptions } from './run-plugin.ts';
@@ -40,6 +43,7 @@ import {
   engineOf,
   hasState,
   isRunning,
+  membersOf,
   readState,
   storeOf,
   updateState,
@@ -57,6 +61,8 @@ import { setUpStore, storeAddress, storePlan, storeSection, waitForStore } from 
 export interface PlaygroundOptions {
   /** The directory for everything. It is created if it does not exist. */
   readonly dir: string;
+  /** One company, as `init` installs it with these additional flags. Only `CompanyOptions` apply to it. */
+  readonly company?: InitFlags;
   /** Their number, or who they are, sorted by name. Default: 4. */
   readonly orgs?: number | readonly Organisation[];
   /** Default: witnessed if there are at least four organisations. */
@@ -104,6 +110,22 @@ export interface PlaygroundOptions {
   readonly signal?: AbortSignal;
 }
 
+/** `init` decides the rest. */
+export type CompanyOptions = Pick<
+  PlaygroundOptions,
+  | 'dir'
+  | 'company'
+  | 'controlPlane'
+  | 'cluster'
+  | 'beforeInstall'
+  | 'detached'
+  | 'onProgress'
+  | 'canary'
+  | 'steady'
+  | 'staticGuard'
+  | 'signal'
+>;
+
 export interface StartOptions {
   /** False: returns as soon as the process exists. Default: true. */
   readonly isReady?: boolean;
@@ -111,7 +133,7 @@ export interface StartOptions {
   readonly program?: readonly string[];
 }
 
-/** A real API server with a chain of several organisations in front of it. All paths are absolute. */
+/** A real API server with a chain in front of it. All paths are absolute. */
 export interface Playground {
   readonly dir: string;
   readonly layout: PlaygroundLayout;
@@ -120,7 +142,7 @@ export interface Playground {
   readonly state: PlaygroundState;
   /** kubectl as a user of the cluster (or `admin`), with the plugin in its PATH. */
   readonly kubectl: (user: string, args: readonly string[], options?: CommandOptions) => Promise<CommandResult>;
-  /** The plugin in this process, see run-plugin.ts. With a member: with the key of that member. */
+  /** The plugin in this process, see run-plugin.ts. With a member: with that member's key, and in a company also as that user. */
   readonly chain: (
     member: string | null,
     args: readonly string[],
@@ -199,7 +221,7 @@ async function start(layout: PlaygroundLayout, options: PlaygroundOptions): Prom
   if (state?.ready === true && cluster !== undefined) return startAgain(layout, cluster, state, options);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await found(layout, options);
+      return await (options.company ? foundCompany : foundCommittee)(layout, options);
     } catch (error) {
       // Another process may take a port between its release and the start of its server. Then everything starts again on other ports.
       const isTaken =
@@ -223,7 +245,62 @@ export async function stopPlayground(dir: string): Promise<void> {
   await stopEverything(layout, await attachCluster(layout.clusterDir).catch(() => undefined));
 }
 
-async function found(layout: PlaygroundLayout, options: PlaygroundOptions): Promise<Playground> {
+async function foundCompany(layout: PlaygroundLayout, options: CompanyOptions): Promise<Playground> {
+  const { onProgress: say = () => {}, detached = false, controlPlane = 'api' } = options;
+  const profile = 'single';
+  reset(layout);
+  const ports = new PortReservation();
+  let cluster: Cluster | undefined;
+  try {
+    const [node] = await planNodes(layout, [COMPANY], ports, false, false);
+    const [hook] = await planHooks(layout, hookGroups([COMPANY], profile), ports);
+    assert(node && hook);
+    await linkPrograms(layout);
+    say('starting etcd and kube-apiserver');
+    cluster = await startControlPlane(layout, options, { users: COMPANY_USERS });
+    const playground = handle(layout, cluster);
+    writeLaunchers(layout, cluster);
+    await addFakeNodes(cluster, controlPlane);
+    await createShop(cluster);
+    await options.beforeInstall?.(playground);
+    options.signal?.throwIfAborted();
+    say(`running kubectl chain init ${COMPANY.name}`);
+    await runInit(playground, {
+      flags: options.company ?? {},
+      encryptsKeys: detached,
+      node,
+      hook,
+      nodeAgents: nodeAgents(controlPlane),
+      canary: options.canary,
+      start: async (chain) => {
+        const state: PlaygroundState = {
+          version: 1,
+          ready: false,
+          isCompany: true,
+          detached,
+          profile,
+          controlPlane,
+          ...chain,
+        };
+        writeState(layout, state);
+        writeHookFiles(layout, state.hooks, state.nodes, options.steady);
+        writeApiAuthorities(layout, state);
+        await startPrograms(playground, ports, options);
+      },
+    });
+    await playground.waitUntilHooked();
+    await waitUntilDeployed(cluster, controlPlane);
+    await markReady(playground);
+    return playground;
+  } catch (error) {
+    await stopEverything(layout, cluster);
+    throw error;
+  } finally {
+    await ports.releaseAll();
+  }
+}
+
+async function foundCommittee(layout: PlaygroundLayout, options: PlaygroundOptions): Promise<Playground> {
   const { playground: early, starting } = await foundChain(layout, options, true);
   const { controlPlane } = early.state;
   try {
@@ -261,12 +338,7 @@ async function foundChain(
   const groups = hookGroups(orgs, profile);
   const store = options.store === 'chain' ? storePlan(options) : undefined;
   const cometbft = options.engine === 'cometbft' ? await cometbftProgram(options) : undefined;
-  clear(layout);
-  for (const dir of [layout.dir, layout.orgsDir, layout.hooksDir, layout.staticDir])
-    mkdirSync(dir, { recursive: true, mode: 0o700 });
-
-  writePassphrase(layout);
-
+  reset(layout);
   const ports = new PortReservation();
   let cluster: Cluster | undefined;
   const storeServes = Promise.withResolvers<void>();
@@ -274,21 +346,14 @@ async function foundChain(
   try {
     const nodes = await planNodes(layout, orgs, ports, store !== undefined, cometbft !== undefined);
     const [first] = nodes;
-    const hookPorts = await ports.take(groups.length);
-    const hooks = groups.map((group, i): HookState => {
-      const port = hookPorts[i] ?? 0;
-      return { ...group, port, args: failoverArguments(layout, group.name), logFile: layout.hookLog(group.name) };
-    });
+    const hooks = await planHooks(layout, groups, ports);
     say(`generating the keys of ${orgs.length} organisations${store ? '' : '; starting etcd and kube-apiserver'}`);
     const configured = Promise.withResolvers<Cluster>();
-    const starting = startControlPlane(layout, orgs, hooks, {
-      detached,
-      controlPlane,
-      say,
-      staticGuard: options.staticGuard ?? false,
-      signal: options.signal,
-      more: options.cluster ?? {},
-      externalEtcd: store && first && { address: storeAddress(layout, first), ready: () => storeServes.promise },
+    const starting = startControlPlane(layout, options, {
+      users: committeeUsers(orgs),
+      webhookHosts: hooks.map(({ port }) => `127.0.0.1:${port}`),
+      ...(store &&
+        first && { externalEtcd: { address: storeAddress(layout, first), ready: () => storeServes.promise } }),
       onConfigured: (files) => {
         writeObserverKubeconfigs(layout, files, orgs);
         configured.resolve(files);
@@ -334,9 +399,10 @@ async function foundChain(
     };
     writeState(layout, state);
     for (const node of nodes) {
-      const { webhookClientCaFile } = cluster;
       const auditLog = options.hasAuditLog === false ? undefined : cluster.auditLog;
-      writeNodeConfig(layout, node, webhookClientCaFile, nodeAgents(controlPlane), auditLog, options.canary, {
+      writeNodeConfig(layout, node, committeeValues(node), {
+        webhook: { pathSecretFile: null, clientCa: cluster.webhookClientCaFile, nodeAgents: nodeAgents(controlPlane) },
+        cluster: { auditLog, canary: options.canary },
         store: store && storeSection(layout, node, nodes, options.importFile),
         engine: cometbft === undefined ? undefined : engineSection(cometbft, node.enginePort ?? 0),
       });
@@ -374,7 +440,8 @@ async function startAgain(
   const store = storeOf(state);
   const isSame = orgs === state.nodes.length && profile === state.profile && controlPlane === state.controlPlane;
   const engine = engineOf(state);
-  if (!isSame || (options.store ?? store) !== store || (options.engine ?? engine) !== engine) {
+  const isOtherKind = state.isCompany ? options.orgs !== undefined : options.company !== undefined;
+  if (!isSame || isOtherKind || (options.store ?? store) !== store || (options.engine ?? engine) !== engine) {
     throw new Error(
       `${layout.dir} contains a playground with other options: start it without options, or delete the folder`,
     );
@@ -427,49 +494,53 @@ async function planNodes(
   return nodes;
 }
 
+async function planHooks(
+  layout: PlaygroundLayout,
+  groups: readonly HookGroup[],
+  ports: PortReservation,
+): Promise<HookState[]> {
+  const taken = await ports.take(groups.length);
+  return groups.map((group, i) => ({
+    ...group,
+    port: taken[i] ?? 0,
+    args: failoverArguments(layout, group.name),
+    logFile: layout.hookLog(group.name),
+  }));
+}
+
+const committeeUsers = (orgs: readonly Organisation[]): readonly ClusterUser[] => [
+  // Each has every right that RBAC can give: only the chain refuses changes.
+  ...orgs.map(({ name, person }) => ({ name: person, groups: [name], role: 'cluster-admin' })),
+  { name: UNBOUND_USER, groups: [], role: 'cluster-admin' },
+  ...orgs.map(({ name }) => ({ name: observerUser(name), groups: [OBSERVERS_GROUP] })),
+];
+
 function startControlPlane(
   layout: PlaygroundLayout,
-  orgs: readonly Organisation[],
-  hooks: readonly HookState[],
-  options: {
-    readonly detached: boolean;
-    readonly controlPlane: ControlPlane;
-    readonly say: (line: string) => void;
-    readonly staticGuard: boolean;
-    readonly signal: AbortSignal | undefined;
-    readonly more: NonNullable<PlaygroundOptions['cluster']>;
-    readonly externalEtcd: ClusterOptions['externalEtcd'];
-    readonly onConfigured: (cluster: Cluster) => void;
-  },
+  options: PlaygroundOptions,
+  forChain: Pick<ClusterOptions, 'users' | 'webhookHosts' | 'externalEtcd' | 'onConfigured'>,
 ): Promise<Cluster> {
-  const { externalEtcd, more } = options;
+  const { cluster: more = {}, detached = false, onProgress = () => {}, signal } = options;
+  const { externalEtcd, users = [] } = forChain;
   return startCluster({
+    ...forChain,
     dir: layout.clusterDir,
-    detached: options.detached,
-    onProgress: options.say,
-    onConfigured: options.onConfigured,
-    signal: options.signal,
-    ...(externalEtcd && { externalEtcd }),
+    detached,
+    onProgress,
+    signal,
     extraApiServerArgs: [...(externalEtcd ? [JSON_STORAGE] : []), ...(more.extraApiServerArgs ?? [])],
     components: options.controlPlane === 'full' ? ['controller-manager', 'scheduler', 'kwok'] : (more.components ?? []),
     extraControllerArgs: more.extraControllerArgs ?? [],
     release: more.release,
     mayDownload: more.mayDownload,
     leaderElection: more.leaderElection,
-    webhookHosts: hooks.map(({ port }) => `127.0.0.1:${port}`),
     ...(options.staticGuard
       ? {
           staticManifests: { webhooksDir: layout.staticDir },
           featureGates: { ManifestBasedAdmissionControlConfig: true },
         }
       : {}),
-    users: [
-      // Each has every right that RBAC can give: only the chain refuses changes.
-      ...orgs.map(({ name, person }) => ({ name: person, groups: [name], role: 'cluster-admin' })),
-      { name: UNBOUND_USER, groups: [], role: 'cluster-admin' },
-      ...orgs.map(({ name }) => ({ name: observerUser(name), groups: [OBSERVERS_GROUP] })),
-      ...(more.users ?? []),
-    ],
+    users: [...users, ...(more.users ?? [])],
   });
 }
 
@@ -480,7 +551,7 @@ async function startPrograms(
 ): Promise<void> {
   const { layout } = playground;
   const { nodes, hooks } = playground.state;
-  say(`starting ${nodes.length} nodes`);
+  say(nodes.length === 1 ? 'starting the node' : `starting ${nodes.length} nodes`);
   for (const [i, node] of nodes.entries()) {
     signal?.throwIfAborted();
     await ports.release(...Object.values(node.ports), ...Object.values(node.storePorts ?? {}), node.enginePort ?? 0);
@@ -513,12 +584,14 @@ async function markReady({ layout, cluster }: Playground): Promise<void> {
   writeEnv(layout, cluster, await updateState(layout, (state) => ({ ...state, ready: true })));
 }
 
-/** Only files of a playground, so that other files in the directory are kept. */
-function clear(layout: PlaygroundLayout): void {
+/** Prepares the directory for a new playground. Files that belong to no playground are kept. */
+function reset(layout: PlaygroundLayout): void {
   const { envFile, stateFile, clusterDir, staticDir, orgsDir, hooksDir, chainHome, binDir } = layout;
   for (const path of [envFile, stateFile, clusterDir, staticDir, orgsDir, hooksDir, chainHome, binDir]) {
     rmSync(path, { recursive: true, force: true });
   }
+  for (const dir of [layout.dir, orgsDir, hooksDir, staticDir]) mkdirSync(dir, { recursive: true, mode: 0o700 });
+  writePassphrase(layout);
 }
 
 /** Only known processes, each identified by its pid and start time. */
@@ -608,11 +681,12 @@ function handle(layout: PlaygroundLayout, cluster: Cluster): Playground {
       return runCommand(cluster.kubectl, all, withEnv(options));
     },
     chain: (member, args, options = {}) => {
-      const node = readState(layout).nodes.find(({ person }) => person === member);
-      if (member !== null && node === undefined) throw new Error(`member ${member} does not exist`);
-      const files = node === undefined ? undefined : layout.org(node.org);
-      const key = files === undefined || member === null ? [] : ['--key', files.memberKey(member)];
-      return runPlugin([...args, ...key], { ...options, env: { ...pluginEnv, ...options.env } });
+      const state = readState(layout);
+      const found = membersOf(state).find(({ person }) => person === member);
+      if (member !== null && found === undefined) throw new Error(`member ${member} does not exist`);
+      const key = found ? ['--key', layout.org(found.org).memberKey(found.person)] : [];
+      const user = found && state.isCompany ? [`--context=${found.person}`] : [];
+      return runPlugin([...user, ...args, ...key], { ...options, env: { ...pluginEnv, ...options.env } });
     },
     kill: (index) => end(index, 'SIGKILL'),
     stopNode: (index) => end(index, 'SIGTERM'),

@@ -5,7 +5,7 @@ import type { PlaygroundLayout } from './layout.ts';
 import { NODE } from './paths.ts';
 import { shippedPrograms } from './programs.ts';
 import { mustRunPlugin } from './run-plugin.ts';
-import type { PlaygroundState } from './state.ts';
+import type { Member, PlaygroundState } from './state.ts';
 
 /** The binaries in their released form. */
 export async function linkPrograms(layout: PlaygroundLayout): Promise<void> {
@@ -31,10 +31,7 @@ export function writeLaunchers(layout: PlaygroundLayout, cluster: Pick<Cluster, 
  * the authorities of the APIs of the nodes.
  */
 export async function pinChain(layout: PlaygroundLayout, cluster: Cluster, state: PlaygroundState): Promise<void> {
-  const authorities = state.nodes.map(({ org }) =>
-    readFileSync(`${layout.org(org).nodeDir}/tls/api-ca.crt`, 'utf8').trimEnd(),
-  );
-  writeFileSync(layout.apiCaFile, `${authorities.join('\n')}\n`);
+  writeApiAuthorities(layout, state);
   const [first] = state.nodes;
   if (first === undefined) throw new Error('no organisation');
   const contexts = [cluster.adminContext, ...cluster.users.map(({ name }) => name)];
@@ -46,11 +43,21 @@ export async function pinChain(layout: PlaygroundLayout, cluster: Cluster, state
     ...contexts.flatMap((context) => ['--kube-context', context]),
   ];
   await mustRunPlugin(args, { env: { KUBECTL_CHAIN_HOME: layout.chainHome } });
+  linkKeys(layout, state.nodes);
+}
 
-  // One person acts for all members here, and may use `--key bob`.
+export function writeApiAuthorities(layout: PlaygroundLayout, { nodes }: PlaygroundState): void {
+  const authorities = nodes.map(({ org }) =>
+    readFileSync(`${layout.org(org).nodeDir}/tls/api-ca.crt`, 'utf8').trimEnd(),
+  );
+  writeFileSync(layout.apiCaFile, `${authorities.join('\n')}\n`);
+}
+
+/** One person acts for all members here, and may use `--key bob`. */
+export function linkKeys(layout: PlaygroundLayout, members: readonly Member[]): void {
   const keys = join(layout.chainHome, 'keys');
   mkdirSync(keys, { recursive: true, mode: 0o700 });
-  for (const { org, person } of state.nodes) {
+  for (const { org, person } of members) {
     for (const file of [layout.org(org).memberKey(person), layout.org(org).memberDescriptor(person)]) {
       symlinkSync(file, join(keys, basename(file)));
     }

@@ -1,10 +1,31 @@
 import { main } from '../../cmd/kubectl-chain/main.ts';
 import { machine } from '../../cmd/kubectl-chain/node-terminal.ts';
+import type { Terminal } from '../../cmd/kubectl-chain/terminal/terminal.ts';
 import { decodeText } from '../../src/files/text.ts';
 import { succeeded, TIMEOUT_MS_DEFAULT, type CommandOptions, type CommandResult } from './run-command.ts';
 
 /** The environment is only that of `env`: nothing of this process, and so nothing of the user who runs the tests. */
 export type PluginOptions = Omit<CommandOptions, 'cwd'> & Required<Pick<CommandOptions, 'env'>>;
+
+/** What the plugin sees when a script runs it. */
+export function pipedTerminal(
+  env: Terminal['env'],
+  stdout: Terminal['stdout'],
+  stderr: Terminal['stderr'],
+  stdin = '',
+): Terminal {
+  return {
+    ...machine(env, stderr),
+    stdout,
+    stderr,
+    isInteractive: false,
+    isStdoutTerminal: false,
+    rows: 24,
+    page: () => Promise.resolve(false),
+    readStdin: async () => decodeText(Buffer.from(stdin)),
+    ask: (question) => Promise.reject(new Error(`there is no terminal to answer: ${question}`)),
+  };
+}
 
 /**
  * One run of the plugin in this process, with the result that its binary gives without a terminal. To start the binary takes most of the time of a
@@ -20,21 +41,7 @@ export async function runPlugin(
     output[stream] += text;
     output.shown += text;
   };
-  const stderr = writeTo('stderr');
-  const run = main(
-    {
-      ...machine(env, stderr),
-      stdout: writeTo('stdout'),
-      stderr,
-      isInteractive: false,
-      isStdoutTerminal: false,
-      rows: 24,
-      page: () => Promise.resolve(false),
-      readStdin: async () => decodeText(Buffer.from(stdin)),
-      ask: (question) => Promise.reject(new Error(`there is no terminal to answer: ${question}`)),
-    },
-    args,
-  );
+  const run = main(pipedTerminal(env, writeTo('stdout'), writeTo('stderr'), stdin), args);
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<null>((resolve) => {
     timer = setTimeout(() => resolve(null), timeoutMs);

@@ -4,7 +4,7 @@ import { writeFileAtomically } from '../control-plane/files.ts';
 import { withLock } from '../control-plane/lock.ts';
 import { isAlive, type ProcessIdentity } from '../control-plane/process.ts';
 import type { PlaygroundLayout } from './layout.ts';
-import type { HookGroup, Profile } from './organisations.ts';
+import { COMPANY, type HookGroup, type Profile } from './organisations.ts';
 
 export interface ProgramState {
   readonly args: readonly string[];
@@ -12,9 +12,13 @@ export interface ProgramState {
   readonly process?: ProcessIdentity;
 }
 
-export interface NodeState extends ProgramState {
+export interface Member {
   readonly org: string;
+  /** Also the name of a user of the cluster, and of its kube context. */
   readonly person: string;
+}
+
+export interface NodeState extends ProgramState, Member {
   readonly ports: { readonly peer: number; readonly api: number; readonly metrics: number; readonly webhook: number };
   /** Only if the chain takes the place of etcd. */
   readonly storePorts?: { readonly api: number; readonly peer: number };
@@ -24,6 +28,8 @@ export interface NodeState extends ProgramState {
 
 export interface HookState extends ProgramState, HookGroup {
   readonly port: number;
+  /** The secret end of its URL. Without one, the API server presents a client certificate. */
+  readonly pathSecret?: string;
 }
 
 export const CONTROL_PLANES = ['api', 'full'] as const;
@@ -40,6 +46,8 @@ export interface PlaygroundState {
   /** False until `up` has succeeded. */
   readonly ready: boolean;
   readonly detached: boolean;
+  /** `init` created it. */
+  readonly isCompany?: true;
   readonly profile: Profile;
   readonly controlPlane: ControlPlane;
   readonly chainName: string;
@@ -76,6 +84,11 @@ export function updateState(
 
 export function isRunning(program: ProgramState | undefined): boolean {
   return program?.process !== undefined && isAlive(program.process);
+}
+
+export function membersOf({ nodes, isCompany }: Pick<PlaygroundState, 'nodes' | 'isCompany'>): readonly Member[] {
+  const colleagues = isCompany ? COMPANY.colleagues.map((person) => ({ org: COMPANY.name, person })) : [];
+  return [...nodes, ...colleagues];
 }
 
 export function storeOf({ nodes }: Pick<PlaygroundState, 'nodes'>): Store {

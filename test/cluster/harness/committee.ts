@@ -18,6 +18,7 @@ import type { ChangeState, ChangeUse, Proposal, BallotChoice } from '../../../sr
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { Payload, TxResult } from '../../../src/types/transaction.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
+import { membersOf } from '../../../tools/playground/state.ts';
 
 const LIFE_MS = 60_000;
 const POLL_INTERVAL_MS = 100;
@@ -66,7 +67,7 @@ export class Committee {
     this.#runs = (endpoint) => isRunning(asked[endpoint] ?? -1);
     this.#chain = state.genesisHash as Hash;
     this.#members = new Map(
-      state.nodes.map(({ org, person }) => {
+      membersOf(state).map(({ org, person }) => {
         const signer = decodePrivateKeyPem(readFileSync(layout.org(org).memberKey(person), 'utf8'), null);
         return [person, { org: org as OrgId, signer }];
       }),

@@ -4,7 +4,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import type { ClusterId, OrgId } from '../../../src/types/brand.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
-import { startPlayground, type Playground, type PlaygroundOptions } from '../../../tools/playground/playground.ts';
+import {
+  startPlayground,
+  type CompanyOptions,
+  type Playground,
+  type PlaygroundOptions,
+} from '../../../tools/playground/playground.ts';
 import { isOnStore } from '../../tiers.ts';
 import { Committee } from './committee.ts';
 
@@ -30,6 +35,14 @@ export interface World {
   readonly committee: Committee;
 }
 
+/** The README's installation, for all tests of a file: alice, bob and carol of acme, two of whom must sign in `shop`. It has no variants. */
+export function withCompany(
+  options: Omit<CompanyOptions, 'dir'> = {},
+  prepare?: (world: World) => Promise<void>,
+): World {
+  return withPlayground({ company: {}, ...options }, prepare);
+}
+
 /** One playground for all tests of a file, deleted at the end. `prepare` runs once, before the first test. */
 export function withPlayground(
   options: Omit<PlaygroundOptions, 'dir'> = {},
@@ -42,7 +55,7 @@ export function withPlayground(
     dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-cluster-'));
     const playground = await startPlayground({ ...variant, ...options, dir });
     world = { playground, committee: new Committee(playground) };
-    if (isOnStore) await world.committee.decide([bindAdmin(playground)]);
+    if (isOnStore && !options.company) await world.committee.decide([bindAdmin(playground)]);
     await prepare(world);
   }, START_TIMEOUT_MS);
 

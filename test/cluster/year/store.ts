@@ -10,8 +10,8 @@ import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { freePorts } from '../../../tools/control-plane/ports.ts';
 import { terminate } from '../../../tools/control-plane/process.ts';
 import { makeKeys } from '../../../tools/playground/founding.ts';
-import { nodeAgents } from '../../../tools/playground/full-control-plane.ts';
-import { nodeArguments, startProgram, writeNodeConfig } from '../../../tools/playground/node-process.ts';
+import { committeeValues, writeNodeConfig } from '../../../tools/playground/node-config.ts';
+import { nodeArguments, startProgram } from '../../../tools/playground/node-process.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import type { NodeState } from '../../../tools/playground/state.ts';
 import { setUpStore, storeAddress, storeSection, waitForStore } from '../../../tools/playground/store.ts';
@@ -95,11 +95,13 @@ async function prepareJoiner({ playground }: Year): Promise<NodeState> {
   await makeKeys(layout, joiner);
   copyFileSync(founder.genesis, files.genesis);
   copyFileSync(founder.observerKubeconfig, files.observerKubeconfig);
-  const agents = nodeAgents(state.controlPlane);
-  writeNodeConfig(layout, joiner, cluster.webhookClientCaFile, agents, cluster.auditLog, undefined, storeOf(joiner));
-  // The joiner only observes: it belongs to no hook.
-  const joining = { ...parse(readFileSync(files.config, 'utf8')), joining: true, webhook: undefined };
-  writeFileSync(files.config, stringify(joining));
+  writeNodeConfig(layout, joiner, committeeValues(joiner), {
+    joining: true,
+    // The joiner only observes: it belongs to no hook.
+    webhook: null,
+    cluster: { auditLog: cluster.auditLog },
+    ...storeOf(joiner),
+  });
   await setUpStore(layout, joiner);
   for (const [index, node] of state.nodes.entries()) {
     const { config } = layout.org(node.org);

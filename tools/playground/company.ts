@@ -1,0 +1,171 @@
+/** The README's installation. `init` itself makes it; this file does only what Kubernetes would do for the node's pod. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { clientAccess } from '../../cmd/kubectl-chain/cluster/client-access.ts';
+import type { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
+import { hookPath } from '../../cmd/kubectl-chain/founding/cluster-side.ts';
+import { kubeconfigOf } from '../../cmd/kubectl-chain/founding/host-node.ts';
+import { init, type InitOptions } from '../../cmd/kubectl-chain/founding/init.ts';
+import { dutyValues, type PodSettings } from '../../cmd/kubectl-chain/founding/layout.ts';
+import {
+  applyAll,
+  namespaceManifest,
+  preparedValues,
+  type PodRuntime,
+} from '../../cmd/kubectl-chain/founding/pod-node.ts';
+import { rememberGate } from '../../cmd/kubectl-chain/gate/founded-gate.ts';
+import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
+import { nodeObjects, nodeService } from '../../cmd/kubectl-chain/node/objects/all.ts';
+import { valuesWith } from '../../cmd/kubectl-chain/node/values.ts';
+import { utf8Decode, utf8Encode } from '../../src/codec/index.ts';
+import { nativeBackend } from '../../src/crypto/index.ts';
+import { loadGenesis } from '../../src/ledger/index.ts';
+import { keygenOnce } from '../../src/operate/keygen-once.ts';
+import type { OrgId } from '../../src/types/brand.ts';
+import type { Cluster, ClusterUser } from '../control-plane/cluster.ts';
+import { hookUrl } from './hooks.ts';
+import type { PlaygroundLayout } from './layout.ts';
+import { writeNodeConfig } from './node-config.ts';
+import { COMPANY, UNBOUND_USER } from './organisations.ts';
+import { linkKeys } from './plugin.ts';
+import { pipedTerminal } from './run-plugin.ts';
+import { membersOf, type HookState, type NodeState, type PlaygroundState } from './state.ts';
+
+export type InitFlags = Pick<InitOptions, 'onCall' | 'mayFreeze' | 'govern' | 'mode' | 'exempt' | 'failClosed'>;
+
+/** What `init` needs of a playground. */
+interface Site {
+  readonly layout: PlaygroundLayout;
+  readonly cluster: Cluster;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+interface CompanyPlan {
+  readonly flags: InitFlags;
+  /** The members' keys get the passphrase of the playground. */
+  readonly encryptsKeys: boolean;
+  readonly node: NodeState;
+  readonly hook: HookState;
+  readonly nodeAgents: readonly string[];
+  readonly canary: object | undefined;
+  /** Starts the node, and the failover that takes the place of the webhook's Service. */
+  readonly start: (chain: Pick<PlaygroundState, 'chainName' | 'genesisHash' | 'nodes' | 'hooks'>) => Promise<void>;
+}
+
+/** No kubelet renews the token. */
+const TOKEN_LIFETIME_HOURS = 10 * 365 * 24;
+const EDITORS = [...COMPANY.colleagues, UNBOUND_USER];
+
+export const COMPANY_USERS: readonly ClusterUser[] = [
+  { name: COMPANY.person, groups: [], role: 'cluster-admin' },
+  ...EDITORS.map((name) => ({ name, groups: [] })),
+];
+
+export async function createShop({ request, grantRole }: Cluster): Promise<void> {
+  const namespace = COMPANY.governed;
+  const { status, text } = await request('/api/v1/namespaces', { method: 'POST', body: namespaceManifest(namespace) });
+  if (status !== 201) throw new Error(`namespace ${namespace}: ${status} ${text}`);
+  await Promise.all(EDITORS.map((user) => grantRole({ user, role: 'edit', namespace })));
+}
+
+/** Generates the members' keys, and runs `init` as Alice. It leaves its invitation in the directory of the playground. */
+export async function runInit(site: Site, plan: CompanyPlan): Promise<void> {
+  const { layout, env } = site;
+  const files = layout.org(COMPANY.name);
+  const members = membersOf({ nodes: [plan.node], isCompany: true });
+  const passphrase = plan.encryptsKeys ? readFileSync(layout.passphraseFile, 'utf8').trim() : null;
+  for (const { org, person } of members)
+    writeMemberKey(files.memberKey(person), { name: person, org, roles: ['member'] }, passphrase);
+  linkKeys(layout, members);
+
+  const options = {
+    context: COMPANY.person,
+    me: COMPANY.person,
+    member: COMPANY.colleagues.map(files.memberDescriptor),
+    kubeUser: COMPANY.colleagues.map((name) => `${name}=${name}`),
+    govern: [COMPANY.governed],
+    dir: layout.dir,
+    yes: true,
+    // `init` passes this on to `install`.
+    nodeAgent: plan.nodeAgents,
+    ...plan.flags,
+  };
+  const discard = (): void => {};
+  const terminal = pipedTerminal({ ...env, HOME: layout.dir }, discard, discard);
+  await init(terminal, [COMPANY.name], options, localProcess(site, plan));
+}
+
+function localProcess({ layout, cluster }: Site, { node, hook, nodeAgents, canary, start }: CompanyPlan): PodRuntime {
+  const files = layout.org(node.org);
+  return {
+    async prepare(_terminal, kube, settings) {
+      const { org: name, namespace } = settings;
+      const values = valuesWith(preparedValues(settings));
+      await applyAll(kube, [namespaceManifest(namespace), nodeService({ name, namespace, values })]);
+      return generateNodeKeys(layout, node, settings);
+    },
+
+    async configure(_terminal, kube, settings, duties) {
+      const { org: name, namespace } = settings;
+      const { genesis, hash } = loadGenesis(utf8Encode(duties.genesis), nativeBackend);
+      const values = valuesWith(preparedValues(settings), dutyValues(duties));
+      const objects = nodeObjects({ name, namespace, values }).filter(({ kind }) => kind !== 'StatefulSet');
+      // `init` grants this access only if the node has the address of a Service.
+      const users = genesis.bindings.map(({ user }) => user);
+      await applyAll(kube, [...objects, ...clientAccess(namespace, users)]);
+
+      const served = { ...hook, pathSecret: await hookPath(kube, namespace, hook.name) };
+      writeFileSync(files.genesis, duties.genesis);
+      writeFileSync(files.hookPath, served.pathSecret, { mode: 0o600 });
+      writeFileSync(files.observerKubeconfig, await serviceAccountKubeconfig(kube, cluster, settings), { mode: 0o600 });
+      writeNodeConfig(layout, node, values, { webhook: { nodeAgents }, cluster: { canary } });
+      await start({ chainName: genesis.chainName, genesisHash: hash, nodes: [node], hooks: [served] });
+
+      // Without a cluster network, the API server cannot reach the webhook's Service.
+      const webhookCa = readFileSync(layout.webhookCaFile, 'utf8');
+      rememberGate(layout.chainHome, hash, { namespace, hook: [`${hook.name}=${hookUrl(served)}`], webhookCa });
+    },
+  };
+}
+
+/** The work of the pod's init container. Returns the node's descriptor. */
+async function generateNodeKeys(
+  layout: PlaygroundLayout,
+  { ports }: NodeState,
+  { org, members, votesRequired }: PodSettings,
+): Promise<string> {
+  const { dir, nodeDir } = layout.org(org);
+  const memberFiles = members.map((descriptor, i) => {
+    const file = join(dir, `member-${i}.json`);
+    writeFileSync(file, descriptor);
+    return file;
+  });
+  const descriptor = await keygenOnce({
+    org: org as OrgId,
+    dir: nodeDir,
+    peerAddress: `127.0.0.1:${ports.peer}`,
+    apiUrl: `https://127.0.0.1:${ports.api}`,
+    hosts: ['localhost'],
+    memberFiles,
+    votesRequired,
+    passphrase: null,
+  });
+  return descriptor.trim();
+}
+
+async function serviceAccountKubeconfig(
+  kube: KubeApi,
+  { apiServerUrl, caFile }: Cluster,
+  { org, namespace }: PodSettings,
+): Promise<string> {
+  const token = await kube.run([
+    'create',
+    'token',
+    org,
+    `--namespace=${namespace}`,
+    `--duration=${TOKEN_LIFETIME_HOURS}h`,
+  ]);
+  const caData = readFileSync(caFile, 'base64');
+  return stringify(kubeconfigOf({ server: apiServerUrl, caData, tlsServerName: '', token: utf8Decode(token).trim() }));
+}
