@@ -68,12 +68,13 @@ async function ask(question: string, isSecret: boolean): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   const { Writable } = await import('node:stream');
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
-  process.stderr.write(question);
   const lines = createInterface({
     input: process.stdin,
     output: isSecret ? silent : process.stderr,
     terminal: isSecret,
   });
+  // Only now is the echo off: a password manager types as soon as it sees the question.
+  process.stderr.write(question);
   try {
     return await new Promise((resolve, reject) => {
       lines.once('line', resolve);
