@@ -30,6 +30,14 @@ export async function expectOpens(state: StoredState): Promise<void> {
   expect(await listed(state, 'policies')).toMatchObject(state.expected('policies'));
 }
 
+/** No webhook runs here, so a gate with an open zone must report a gap, and nothing else. */
+export async function expectHealthy(state: StoredState): Promise<void> {
+  if (state.genesis.clusters.some(({ failClosed }) => failClosed === 'governed')) {
+    const reasons = [expect.stringContaining('has a gap since')];
+    await expect.poll(() => status(state), WAIT).toMatchObject({ health: 'degraded', reasons });
+  } else await state.output('status', '--wait-for=healthy', '--timeout=60s');
+}
+
 /** The bundle that the release exported into this directory still verifies. */
 export async function expectVerifies(state: StoredState, bundle: string): Promise<void> {
   const dir = join(state.folder, bundle);
@@ -37,15 +45,16 @@ export async function expectVerifies(state: StoredState, bundle: string): Promis
   expect(await state.output('verify', `--bundle=${dir}`, ...pinned, '-o=jsonpath={.outcome}'), bundle).toBe('MATCH');
 }
 
-/** The committee decides under the rules of the release, votes for the newest ones, and decides under those, with receipts. */
+/** The committee decides under the rules of the release, votes for the newest ones if it lacks them, and decides under those, with receipts. */
 export async function expectUpgrades(state: StoredState): Promise<void> {
   const file = join(state.folder, 'policy.yaml');
   writeFileSync(file, POLICY);
   await decide(state, 'policy', '-f', file);
 
+  const { appVersion } = await status(state);
   // That version always has receipts, and no upgrade takes them away.
-  const hadReceipts = (await status(state)).appVersion === SINCE_VERSION.epochs;
-  await decide(state, 'upgrade');
+  const hadReceipts = appVersion === SINCE_VERSION.epochs || state.genesis.params.receipts === true;
+  if (appVersion < APP_VERSION_NEWEST) await decide(state, 'upgrade');
   expect((await status(state)).appVersion).toBe(APP_VERSION_NEWEST);
   expect(await state.output('params')).toMatch(new RegExp(`receipts +${hadReceipts}`));
   if (!hadReceipts) await decide(state, 'receipts');

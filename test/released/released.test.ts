@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { expectOpens, expectUpgrades, expectVerifies } from './checks.ts';
+import { expectHealthy, expectOpens, expectUpgrades, expectVerifies } from './checks.ts';
 import { StoredState } from './state.ts';
 import { nodeSurface, pluginSurface, type Surface } from './surface.ts';
 
@@ -10,6 +10,7 @@ const RELEASES: Readonly<Record<string, readonly string[]>> = {
   ea7cba1: [],
   '94f669a': ['evidence'],
   '2611a59': ['approvals', 'period', 'statement'],
+  f18d2348: ['approvals', 'period'],
 };
 
 let now: Readonly<Record<string, Surface>>;
@@ -36,9 +37,9 @@ describe.each(Object.entries(RELEASES))('P9: with what release %s left', (releas
   test('the committee continues, votes for later rules, and everything recorded is read as it was', () =>
     StoredState.use(release, async (state) => {
       await expectOpens(state);
-      await state.output('status', '--wait-for=healthy', '--timeout=60s');
+      await expectHealthy(state);
       for (const bundle of bundles) await expectVerifies(state, bundle);
       await expectUpgrades(state);
-      await state.output('status', '--wait-for=healthy', '--timeout=60s');
+      await expectHealthy(state);
     }));
 });

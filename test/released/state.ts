@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress } from 'node:zlib';
+import type { Genesis } from '../../src/types/chain.ts';
 import { withLock } from '../../tools/control-plane/lock.ts';
 import { createAuthority, issue } from '../../tools/control-plane/pki.ts';
 import { NodeRun } from '../fault/harness/node-run.ts';
@@ -39,6 +40,10 @@ export class StoredState {
   /** Configuration files of the nodes. */
   get configs(): readonly string[] {
     return globSync(join(this.folder, 'orgs/*/node.yaml')).sort();
+  }
+
+  get genesis(): Genesis {
+    return JSON.parse(readFileSync(join(this.folder, 'orgs/alpha/genesis.json'), 'utf8')) as Genesis;
   }
 
   async start(): Promise<void> {

@@ -19,8 +19,11 @@ function objectsIn(dump: string): Record<string, object> {
 }
 
 // The nodes name a cluster that nobody observes here, so this chain is never `healthy`.
-test('P9: the store of release 2611a59 has every object as it was, and takes writes under the newest rules', () =>
-  StoredState.use('2611a59-store', async (state) => {
+test.each([
+  ['2611a59', 207],
+  ['f18d2348', 214],
+])('P9: the store of %s has its %i objects as they were, and takes writes under the newest rules', (release, count) =>
+  StoredState.use(`${release}-store`, async (state) => {
     const configs = state.configs.map((file) => readNodeConfig(file));
     // Certificates expire, but a stored state must work forever.
     for (const file of globSync(join(state.folder, 'orgs/*/node/tls/*etcd*'))) rmSync(file);
@@ -39,11 +42,12 @@ test('P9: the store of release 2611a59 has every object as it was, and takes wri
       code: 0,
     });
     const expected = objectsIn(join(state.folder, 'expected-store.jsonl'));
-    expect(Object.keys(expected)).toHaveLength(207);
+    expect(Object.keys(expected)).toHaveLength(count);
     expect(objectsIn(dump)).toMatchObject(expected);
 
     await expectUpgrades(state);
     const value = Buffer.from('yes');
     await clients[0]?.call('Put', { key, value });
     await expectAllRead({ value });
-  }));
+  }),
+);

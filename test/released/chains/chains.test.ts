@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/app-version.ts';
 import { configChangeSchema, transactionFormats } from '../../../src/ledger/payload-schemas.ts';
+import { FROZEN } from './frozen.ts';
 import { readRecording } from './recording.ts';
-import { replay } from './replay.ts';
+import { replay, type Replayed } from './replay.ts';
 
 function knownKinds(): readonly string[] {
   if (!(configChangeSchema instanceof z.ZodDiscriminatedUnion)) throw new Error('the schema is no union by `type`');
@@ -13,6 +14,10 @@ function knownKinds(): readonly string[] {
     ...options.map(({ shape }) => `configuration ${shape.type.value}`),
   ];
 }
+
+/** The newest version may be a released one, and a replay takes seconds. */
+const replays: Record<number, Replayed> = {};
+const replayOf = (version: number): Replayed => (replays[version] ??= replay(readRecording(`version-${version}`)));
 
 describe('P9: recorded blocks execute to their app hashes', () => {
   test('under the released versions 1 to 6', () => {
@@ -29,14 +34,13 @@ describe('P9: recorded blocks execute to their app hashes', () => {
     });
   });
 
-  test('under the released version 7', () => {
-    const { lastBlockId, used } = replay(readRecording('version-7'));
-    expect(lastBlockId).toBe('85d9e33f3b5b95a6f7f019612ec440c0f255fc657a1091e73c389dec27da35e8');
-    expect(used.get(7)?.size).toBe(55);
+  test.each(FROZEN)('under the released version $version', ({ version, lastBlockId, kinds }) => {
+    expect(replayOf(version).lastBlockId).toBe(lastBlockId);
+    expect(replayOf(version).used.get(version)?.size).toBe(kinds);
   });
 
   test('under the newest version, with every kind of transaction and of configuration change', () => {
-    const used = replay(readRecording('newest')).used.get(APP_VERSION_NEWEST) ?? [];
+    const used = replayOf(APP_VERSION_NEWEST).used.get(APP_VERSION_NEWEST) ?? [];
     expect([...used].sort(), 'add a scene, then `npm run record-chain`').toEqual(knownKinds().toSorted());
   });
 

@@ -1,6 +1,7 @@
 /** `npm run record-chain`: records the chain of the newest rules anew. */
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../src/ledger/app-version.ts';
 import { hashOf, sha256 } from '../../unit/state-machine/test-chain.ts';
+import { FROZEN } from './frozen.ts';
 import { DAY_MS, EDGE, node, Recorder, versionOf } from './recorder.ts';
 import { writeRecording } from './recording.ts';
 import { CHANGES } from './scenes/changes.ts';
@@ -60,6 +61,10 @@ function newest(): Recorder {
   return chain;
 }
 
+if (FROZEN.some(({ version }) => version === APP_VERSION_NEWEST)) {
+  console.error(`version ${APP_VERSION_NEWEST} of the rules is frozen: raise APP_VERSION_NEWEST for a new rule`);
+  process.exit(1);
+}
 const { genesis, recorded } = newest();
-writeRecording('newest', { genesis, blocks: recorded });
-console.log(`newest: ${recorded.length} blocks`);
+writeRecording(`version-${APP_VERSION_NEWEST}`, { genesis, blocks: recorded });
+console.log(`version ${APP_VERSION_NEWEST}: ${recorded.length} blocks`);

@@ -1,0 +1,5 @@
+/** Released versions with a recording of their own: its last block, and how many kinds have an effect in it. Never change an entry. */
+export const FROZEN = [
+  { version: 7, lastBlockId: '85d9e33f3b5b95a6f7f019612ec440c0f255fc657a1091e73c389dec27da35e8', kinds: 55 },
+  { version: 8, lastBlockId: '30bf947d880217b719efa7a340fa23313eb4674774e060339f450a03c62e77ea', kinds: 65 },
+];
