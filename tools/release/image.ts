@@ -64,8 +64,8 @@ export interface Image {
   readonly blobs: readonly Entry[];
 }
 
+/** Needs Linux, whose C libraries the image takes. */
 export async function makeImage(source: ImageSource): Promise<Image> {
-  if (process.platform !== 'linux') throw new Error('images can be built only on Linux');
   // Nodes that have the previous release only fetch the second layer.
   const layers = await Promise.all([system(source), application(source)].map(layerOf));
   return imageOf(source.version, source.version, source.arch === 'x64' ? 'amd64' : source.arch, layers);

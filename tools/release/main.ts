@@ -8,7 +8,7 @@ import { version } from '../../src/version.ts';
 import { chartArchive } from './chart.ts';
 import { imageArchive, imageIndexArchive, makeImage, withCometbft, type Image } from './image.ts';
 import { npmPackage } from './npm.ts';
-import { readOptions, type Options, type Part } from './options.ts';
+import { needsLinux, readOptions, type Options, type Part } from './options.ts';
 import { krewManifest, pluginArchive, PLATFORMS, type PublishedArchive } from './plugin.ts';
 import { sbom, type ReleaseFile } from './sbom.ts';
 import type { Artifact } from './sources.ts';
@@ -60,6 +60,7 @@ async function writePlugin({ programs, aside, baseUrl, write }: Build): Promise<
 
 /** A whole release skips the images that need a missing Linux, apt-get or Go. An image that `--only` names is never skipped. */
 async function writeImages({ programs, aside, only, arch, wants, write }: Build): Promise<void> {
+  if (process.platform !== 'linux') return console.warn(`skipping the images: ${needsLinux()}`);
   const skip =
     (what: string) =>
     (error: unknown): Image[] => {
@@ -68,9 +69,8 @@ async function writeImages({ programs, aside, only, arch, wants, write }: Build)
       return [];
     };
   const make = async (arch: string): Promise<Image[]> => [await makeImage({ programs, version, arch, aside })];
-  const first = make(arch === 'amd64' ? 'x64' : (arch ?? process.arch));
-  const images = await (process.platform === 'linux' ? first : first.catch(skip('the images')));
-  if (only === undefined && images.length > 0) {
+  const images = await make(arch === 'amd64' ? 'x64' : (arch ?? process.arch));
+  if (only === undefined) {
     const other = process.arch === 'x64' ? 'arm64' : 'x64';
     images.push(...(await make(other).catch(skip(`the image for ${other}`))));
   }
