@@ -23,6 +23,11 @@ const retryElsewhere = new Set<string>([
   'API_TOO_FAST',
 ]);
 
+/** A hedged request also goes to the next node after this time without an answer. */
+const hedgeMs = 1_000;
+/** If some node has answered, the last ones get this long: more than a node waits for its read barrier. */
+const stragglerMs = 4_000;
+
 /** Chooses the nodes to ask and their order, and handles nodes that refuse, are silent, or are dishonest. */
 export class EndpointPool {
   #all: readonly string[];
@@ -66,10 +71,47 @@ export class EndpointPool {
     return this.firstValid(async (endpoint) => check(await this.get(endpoint, path), endpoint));
   }
 
+  /** The same for a request on which a node may wait: a slow or hanging one does not hold up the next. */
+  askHedged<T>(path: string, check: (answer: Answer, endpoint: string) => Promise<T>): Promise<T> {
+    const answers = new Map<string, Promise<Answer>>();
+    const read = async (endpoint: string): Promise<T> =>
+      check(await (answers.get(endpoint) as Promise<Answer>), endpoint);
+    return this.firstValid(read, this.#hedge(path, answers));
+  }
+
+  /** Puts its requests into `answers`, and yields each endpoint when its request has ended. */
+  async *#hedge(path: string, answers: Map<string, Promise<Answer>>): AsyncGenerator<string> {
+    const unasked = [...this.#endpoints];
+    const pending = new Map<string, Promise<string>>();
+    let isAnyReachable = false;
+    const send = async (endpoint: string): Promise<string> => {
+      const answer = this.get(endpoint, path);
+      answers.set(endpoint, answer);
+      if (!isChainError(await answer.catch((error: unknown) => error), 'CLIENT_UNREACHABLE')) isAnyReachable = true;
+      return endpoint;
+    };
+    try {
+      while (unasked.length + pending.size > 0) {
+        const next = unasked.shift();
+        if (next !== undefined) pending.set(next, send(next));
+        const ended = await firstWithin(unasked.length > 0 ? hedgeMs : stragglerMs, pending.values());
+        if (ended !== undefined) {
+          pending.delete(ended);
+          yield ended;
+        } else if (unasked.length === 0 && isAnyReachable) return;
+      }
+    } finally {
+      for (const endpoint of pending.keys()) this.#askLast(endpoint);
+    }
+  }
+
   /** Tries one node after the other until `read` succeeds. */
-  async firstValid<T>(read: (endpoint: string) => Promise<T>): Promise<T> {
+  async firstValid<T>(
+    read: (endpoint: string) => Promise<T>,
+    endpoints: Iterable<string> | AsyncIterable<string> = this.#endpoints,
+  ): Promise<T> {
     const failures: ChainError[] = [];
-    for (const endpoint of this.#endpoints) {
+    for await (const endpoint of endpoints) {
       try {
         const value = await read(endpoint);
         this.#prefer(endpoint);
@@ -115,8 +157,7 @@ export class EndpointPool {
   async get(endpoint: string, path: string): Promise<Answer> {
     const answer = await this.#transport.get(endpoint, path).catch((error: unknown) => {
       // A node that hangs costs the whole timeout, so it is asked last from now on.
-      if (isChainError(error, 'CLIENT_UNREACHABLE'))
-        this.#endpoints = [...this.#endpoints.filter((other) => other !== endpoint), endpoint];
+      if (isChainError(error, 'CLIENT_UNREACHABLE')) this.#askLast(endpoint);
       throw error;
     });
     return accepted(answer);
@@ -178,7 +219,18 @@ export class EndpointPool {
     throw this.#verdict(errors);
   }
 
+  #askLast(endpoint: string): void {
+    this.#endpoints = [...this.#endpoints.filter((other) => other !== endpoint), endpoint];
+  }
+
   #prefer(endpoint: string): void {
     this.#endpoints = [endpoint, ...this.#endpoints.filter((other) => other !== endpoint)];
   }
+}
+
+/** Undefined if none resolves in time. */
+function firstWithin<T>(limitMs: number, promises: Iterable<Promise<T>>): Promise<T | undefined> {
+  const timeout = Promise.withResolvers<undefined>();
+  const timer = setTimeout(() => timeout.resolve(undefined), limitMs);
+  return Promise.race([...promises, timeout.promise]).finally(() => clearTimeout(timer));
 }

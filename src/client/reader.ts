@@ -40,6 +40,8 @@ export interface Freshness {
   readonly timeMs: number | null;
   readonly isFresh: boolean;
   readonly reason: string;
+  /** No node is reachable, or the chain has no block: there is no state to confirm. */
+  readonly hasNoState?: boolean;
 }
 
 export interface NodeAnswer {
@@ -127,15 +129,15 @@ export class ChainReader extends LogReader {
   }
 
   /**
-   * Whether a quorum confirms that this tree is the newest one: q cosignatures younger than `maxAgeMs`. The verified head contains that tree, so
-   * later reads are at least as new, or refused. If a node shows only an old confirmation, this asks the next one: a single node must not be able to
-   * hide what came since.
+   * The read barrier. A node answers when it has everything that was acknowledged before the call, with q cosignatures of its tree, which must be
+   * younger than `maxAgeMs`. The verified head contains that tree, so later reads are at least as new, or refused. If a node shows only an old
+   * confirmation, this asks the next one: a single node must not be able to hide what came since.
    */
   async freshness(): Promise<Freshness> {
     const { genesis, hash } = await this.genesis();
     const notFresh: (Freshness & { readonly timeMs: number })[] = [];
     try {
-      return await this.pool.ask('/v1/checkpoint?fresh=1', async (answer, endpoint) => {
+      return await this.pool.askHedged('/v1/checkpoint?fresh=1', async (answer, endpoint) => {
         const note = utf8Decode(answer.body);
         const head = await this.heads.verified(jsonOf(await this.pool.get(endpoint, '/v1/head')), endpoint);
         // Of the set to which the log belongs. The tree size in the note is checked with the note.
@@ -155,7 +157,8 @@ export class ChainReader extends LogReader {
     } catch (error) {
       if (!isChainError(error)) throw error;
       const [newest] = notFresh.toSorted((a, b) => b.timeMs - a.timeMs);
-      return newest ?? { timeMs: null, isFresh: false, reason: error.message };
+      const hasNoState = error.code === 'CLIENT_UNREACHABLE' || isRefusal(error, 'API_EMPTY_CHAIN');
+      return newest ?? { timeMs: null, isFresh: false, reason: error.message, hasNoState };
     }
   }
 

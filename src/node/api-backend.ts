@@ -47,6 +47,8 @@ import type { Submitter } from '../replica/pool/submitter.ts';
 
 /** How long a client that submits a transaction waits for its decision. */
 const submitWaitMs = 10_000;
+/** How long a reader waits for this node to catch up. */
+const readWaitMs = 3_000;
 /** A draft that is never proposed is deleted after this time. */
 const draftLifeMs = 3_600_000;
 
@@ -64,6 +66,8 @@ interface Deps {
   readonly status: () => NodeStatus;
   /** Why no transaction can be decided now, or null. */
   readonly notReadyReason: () => ChainError | null;
+  /** Resolves to true when every block that was decided before the call is applied here, and to false if nobody knows after this time. */
+  readonly readBarrier: (limitMs: number) => Promise<boolean>;
   /** Resolves to true when every change that any webhook allowed before the call is in the log, and to false if nobody knows. */
   readonly allowedAreRecorded: () => Promise<boolean>;
   /** SHA-256 of the certificates that callers of the API saw. */
@@ -301,6 +305,8 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   async canonicalize(envelope: Uint8Array): ReturnType<ApiBackend['canonicalize']> {
+    // Only the member's own node can answer, and the session may have passed its barrier at another one.
+    await this.#deps.readBarrier(readWaitMs);
     this.#checkLong(envelope);
     const { org, content } = openRequest(envelope, 'canonicalize-request', this.#trust());
     const { clusterKeys, bodies, reader } = this.#deps;
@@ -326,18 +332,25 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   async settled(): Promise<void> {
-    await this.#allowedAreRecorded();
-  }
-
-  /** Without a quorum nobody can say so, and nobody waits for it. */
-  async #allowedAreRecorded(): Promise<boolean> {
     const { allowedAreRecorded, notReadyReason } = this.#deps;
-    return notReadyReason() !== null || allowedAreRecorded();
+    // Without a quorum nobody can say so, and nobody waits for it.
+    if (notReadyReason() === null) await allowedAreRecorded();
   }
 
   async checkpoint(fresh: boolean): Promise<string> {
-    if (fresh && !(await this.#allowedAreRecorded())) throw notSettled();
+    if (fresh) await this.#requireCurrent();
     return this.#deps.checkpoints.note(fresh);
+  }
+
+  /** Validators also cosign a tree that they have outgrown, so their signatures alone do not show that it is the newest. */
+  async #requireCurrent(): Promise<void> {
+    const { readBarrier, allowedAreRecorded, notReadyReason } = this.#deps;
+    if (!(await readBarrier(readWaitMs)))
+      throw (
+        notReadyReason() ??
+        new ChainError('NODE_NOT_READY', { reason: 'no quorum confirms that it has the newest block' })
+      );
+    if (!(await allowedAreRecorded())) throw notSettled();
   }
 
   #checkLong(envelope: Uint8Array): void {

@@ -39,6 +39,7 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
   });
   const now = (): number => Date.now();
   const warn = (message: string, details: object): void => log.warn(details, message);
+  const readBarrier = (limitMs: number): Promise<boolean> => host.readBarrier(limitMs);
   const putBody: PutBody = (hash, bytes, command) => {
     const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
     return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster)), nodesOfCluster(cluster)], undefined, sealed);
@@ -46,10 +47,11 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
   const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
     reader: app,
     clusterKey: () => clusterKeys.get(cluster),
+    readBarrier,
     knownRefusals: new KnownRefusals({
       reader: app,
-      settled: (limitMs) => host.settled(limitMs),
-      isBehind: () => host.catchingUpTo !== null,
+      readBarrier,
+      now,
       putBody,
       hasCommand: (hash) => bodies.sealed(hash) !== undefined,
       refusedAgain,

@@ -192,6 +192,7 @@ export class ChainNode {
           store: this.#store?.status() ?? null,
         }),
       notReadyReason: () => host.notReadyReason(),
+      readBarrier: (limitMs) => host.readBarrier(limitMs),
       allowedAreRecorded: () => host.allowedAreRecorded(),
       apiCertificates: () => this.#api.certificates,
       now,

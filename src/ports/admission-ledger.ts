@@ -110,6 +110,8 @@ export interface AdmissionLedger {
     deadlineMs: number,
     command?: Json,
   ): Promise<AdmissionOutcome>;
+  /** Resolves to true when every block that was decided before the call is applied here, and to false if nobody knows after this time. */
+  readBarrier(limitMs: number): Promise<boolean>;
   /** Dry run: only reads committed state, records nothing. */
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */

@@ -185,6 +185,6 @@ export interface ApiBackend {
   archived(proposals: readonly number[]): readonly { readonly archived: Uint8Array; readonly leaf: LeafProof }[];
   /** Resolves when the log of this node has every change that was allowed before the call, and soon if nobody can say so. */
   settled(): Promise<void>;
-  /** Signed note of the current tree. If `fresh`, the cosignatures of a quorum are made now. */
+  /** Signed note of the current tree. If `fresh`, the tree has everything that was acknowledged before the call, and a quorum cosigns it now. */
   checkpoint(fresh: boolean): Promise<string>;
 }

@@ -22,6 +22,7 @@ import { Submitter } from './pool/submitter.ts';
 import { TransactionGossip } from './pool/transaction-gossip.ts';
 import type { ReceiptCompleteness } from './receipts/completeness.ts';
 import { UncommittedReceipts } from './receipts/uncommitted-receipts.ts';
+import { ReadIndex } from './read-index.ts';
 import { Receipts } from './receipts/receipts.ts';
 import { fenceKey, SigningFence, decodeFence } from './signing/signing-fence.ts';
 import { CatchingUp } from './snapshot/catching-up.ts';
@@ -64,6 +65,7 @@ export class ReplicaComponents {
   readonly signatures: Signatures;
   readonly store: Store;
   readonly receipts: Receipts;
+  readonly readIndex: ReadIndex;
   readonly #options: HostOptions;
   readonly #world: HostWorld;
 
@@ -86,6 +88,12 @@ export class ReplicaComponents {
     this.catchingUp = this.#createCatchingUp();
     this.fence = this.#createFence();
     this.receipts = this.#createReceipts(opened);
+    this.readIndex = this.#createReadIndex();
+  }
+
+  /** Why this node may have signed more than it knows of; empty if it knows. */
+  get lostHistoryReason(): string {
+    return this.haltState.duplicateSigner || (this.fence?.reason ?? '');
   }
 
   /** Why this node signs nothing more, in readable form; null while it may sign. */
@@ -304,6 +312,16 @@ export class ReplicaComponents {
       },
       fatal,
       now: () => performance.now(),
+    });
+  }
+
+  #createReadIndex(): ReadIndex {
+    const { app, mesh, engine } = this;
+    return new ReadIndex({
+      self: this.#options.self.id,
+      app,
+      network: mesh,
+      reached: () => (this.lostHistoryReason === '' ? Math.max(app.info().height, engine.precommittedHeight) : null),
     });
   }
 

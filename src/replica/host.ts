@@ -43,7 +43,6 @@ export class ConsensusHost {
   readonly #components: ReplicaComponents;
   readonly #clock = new ClockCheck();
   readonly #queueTime = new QueueTime();
-  readonly #settling = new Set<() => void>();
   #housekeeping: NodeJS.Timeout | undefined;
   #peers = '';
 
@@ -150,7 +149,7 @@ export class ConsensusHost {
     for (const { hash } of executed.txs) gossip.forget(hash);
     this.submitter.onCommitted(executed);
     this.#components.receipts.onCommitted(executed);
-    for (const done of [...this.#settling]) done();
+    this.#components.readIndex.onCommitted();
     this.#options.metrics.height.set(header.height);
     this.#options.metrics.logSize.set(executed.state.logSize);
     this.#options.onCommitted(executed);
@@ -163,6 +162,7 @@ export class ConsensusHost {
     fence?.stop();
     gossip.stop();
     this.#components.receipts.stop();
+    this.#components.readIndex.stop();
     engine.stop();
     await catchingUp.stop();
     await signatures.close();
@@ -200,8 +200,7 @@ export class ConsensusHost {
 
   /** Why this node may have signed more than it knows of; empty if it knows. */
   get lostHistoryReason(): string {
-    const { haltState, fence } = this.#components;
-    return haltState.duplicateSigner || (fence?.reason ?? '');
+    return this.#components.lostHistoryReason;
   }
 
   /** Why this node signs nothing more until an operator acts; null if nothing is wrong. */
@@ -222,18 +221,9 @@ export class ConsensusHost {
     return this.#components.engine.round;
   }
 
-  /** Resolves when the current height is decided here, immediately on an idle chain, and after `limitMs` at the latest. */
-  settled(limitMs: number): Promise<void> {
-    if (this.#components.engine.isIdle) return Promise.resolve();
-    return new Promise((resolve) => {
-      const done = (): void => {
-        clearTimeout(timer);
-        this.#settling.delete(done);
-        resolve();
-      };
-      const timer = setTimeout(done, limitMs);
-      this.#settling.add(done);
-    });
+  /** Resolves to true when every block that was decided before the call is applied here; to false after `limitMs`, or at once if this node is not ready. */
+  async readBarrier(limitMs: number): Promise<boolean> {
+    return this.notReadyReason() === null && this.#components.readIndex.wait(limitMs);
   }
 
   /**

@@ -8,6 +8,7 @@ import { serveRange } from './blocks/sync.ts';
 import type { Ordering } from './ordering/ordering.ts';
 import type { HostOptions } from './host-options.ts';
 import type { TransactionGossip } from './pool/transaction-gossip.ts';
+import type { ReadIndex } from './read-index.ts';
 import type { Receipts } from './receipts/receipts.ts';
 import { encodeProgress } from './signing/signing-fence.ts';
 import type { SnapshotServer } from './snapshot/snapshot-server.ts';
@@ -20,6 +21,7 @@ interface Receivers {
   readonly gossip: TransactionGossip;
   readonly snapshots: SnapshotServer;
   readonly receipts: Receipts;
+  readonly readIndex: ReadIndex;
 }
 
 /** Passes what peers send to the part that handles it. */
@@ -57,7 +59,7 @@ export class PeerRouter implements PeerHandlers {
   }
 
   async onRequest(from: ValidatorId, method: string, bytes: Uint8Array): Promise<Uint8Array> {
-    const { app, store, engine, snapshots, receipts } = this.#to;
+    const { app, store, engine, snapshots, receipts, readIndex } = this.#to;
     switch (method) {
       case 'blocks':
         return serveRange(store, bytes);
@@ -67,6 +69,8 @@ export class PeerRouter implements PeerHandlers {
         return snapshots.serveBuckets(bytes);
       case 'progress':
         return encodeProgress(store.certificate(app.info().height));
+      case 'read-index':
+        return readIndex.serve();
       case 'settled':
         return receipts.serve();
       default:

@@ -1,9 +1,12 @@
 import { readFileSync } from 'node:fs';
-import type { ClientRequest } from 'node:http';
 import { createServer, request, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { httpsTransport } from '../../src/client/transport.ts';
 
 const RETRY_MS = 200;
+const TIMEOUT_MS = 30_000;
+const CHECKPOINT = '/v1/checkpoint?fresh=1';
 
 export interface AlteringProxyOptions {
   /** API of the node that it stands for. */
@@ -27,6 +30,8 @@ export interface AlteringProxy {
 /** A node that serves changed records: it forwards every answer, but replaces text in records. */
 export async function startAlteringProxy(options: AlteringProxyOptions): Promise<AlteringProxy> {
   const ca = readFileSync(options.caFile);
+  // A busy node gets its cosignatures late. The client would then read from another node, and never see the lie.
+  const checkpoint = await checkpointOf(options.target, ca.toString());
   let altered = 0;
 
   const alterLeaf = (leaf: string): string => {
@@ -44,26 +49,21 @@ export async function startAlteringProxy(options: AlteringProxyOptions): Promise
     { cert: readFileSync(options.certificateFile), key: readFileSync(options.keyFile) },
     (incoming, outgoing) => {
       const { url = '/', method = 'GET', headers } = incoming;
-      const forward = (): ClientRequest =>
-        request(new URL(url, options.target), { method, headers, ca }, (answer) => {
-          const chunks: Buffer[] = [];
-          answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-          answer.on('end', () => {
-            // A busy node may get its cosignatures too late. The client would then read from another node, and never see the lie.
-            if (url.startsWith('/v1/checkpoint') && answer.statusCode !== 200 && !outgoing.destroyed) {
-              setTimeout(() => forward().end(), RETRY_MS);
-              return;
-            }
-            const text = Buffer.concat(chunks).toString('utf8');
-            const body = text.replaceAll(
-              /"leaf":"([A-Za-z0-9+/=]+)"/g,
-              (_, leaf: string) => `"leaf":"${alterLeaf(leaf)}"`,
-            );
-            const type = answer.headers['content-type'] ?? 'application/json';
-            outgoing.writeHead(answer.statusCode ?? 502, { 'content-type': type }).end(body);
-          });
-        }).on('error', () => outgoing.destroy());
-      incoming.pipe(forward());
+      if (url === CHECKPOINT) return void outgoing.end(checkpoint);
+      const forwarded = request(new URL(url, options.target), { method, headers, ca }, (answer) => {
+        const chunks: Buffer[] = [];
+        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+        answer.on('end', () => {
+          const text = Buffer.concat(chunks).toString('utf8');
+          const body = text.replaceAll(
+            /"leaf":"([A-Za-z0-9+/=]+)"/g,
+            (_, leaf: string) => `"leaf":"${alterLeaf(leaf)}"`,
+          );
+          const type = answer.headers['content-type'] ?? 'application/json';
+          outgoing.writeHead(answer.statusCode ?? 502, { 'content-type': type }).end(body);
+        });
+      }).on('error', () => outgoing.destroy());
+      incoming.pipe(forwarded);
     },
   );
   await new Promise<void>((resolve, reject) => {
@@ -80,4 +80,17 @@ export async function startAlteringProxy(options: AlteringProxyOptions): Promise
         server.closeAllConnections();
       }),
   };
+}
+
+async function checkpointOf(target: string, caBundle: string): Promise<Uint8Array> {
+  const transport = httpsTransport({ caBundle, timeoutMs: TIMEOUT_MS });
+  try {
+    for (const untilMs = performance.now() + TIMEOUT_MS; performance.now() < untilMs; await sleep(RETRY_MS)) {
+      const { status, body } = await transport.get(target, CHECKPOINT);
+      if (status === 200) return body;
+    }
+    throw new Error(`${target} gets no checkpoint from a quorum`);
+  } finally {
+    transport.close();
+  }
 }

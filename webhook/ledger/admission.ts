@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { AdmissionLedger, AdmissionOutcome, NearApproval } from '../../src/ports/admission-ledger.ts';
 import type { Application } from '../../src/ports/application.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
@@ -12,6 +13,7 @@ import type { TicketService } from './tickets.ts';
 interface Deps {
   readonly reader: Pick<LedgerReader, 'evaluate' | 'warnedBy'> & Pick<Application, 'info'>;
   readonly clusterKey: AdmissionLedger['clusterKey'];
+  readonly readBarrier: AdmissionLedger['readBarrier'];
   /** The stages of a change, in their order. */
   readonly quorum: QuorumCheck;
   readonly knownRefusals: KnownRefusals;
@@ -31,6 +33,7 @@ export function createAdmissionLedger(deps: Deps): AdmissionLedger {
     evaluate: (change) => deps.reader.evaluate(change),
     warnedBy: (attributes) => deps.reader.warnedBy(attributes),
     clusterKey: deps.clusterKey,
+    readBarrier: deps.readBarrier,
     appVersion: () => deps.reader.info().appVersion,
     ...(tickets && { ticketAnswer: (user, use) => tickets.answer(user, use) }),
     async decide(attestation, body, deadlineMs, command) {
@@ -66,9 +69,22 @@ async function decide(deps: Deps, change: ReviewedChange): Promise<AdmissionOutc
     if (await shedder.wouldTimeOut(change)) return { kind: 'overloaded', code: 'ADMISSION_QUEUE_LONG' };
     // Only voters read command lines, and nobody votes on an admitted change.
     const submitted = { ...change, command: needsVotes ? command : undefined };
-    return await mutations.submit(submitted, { ...rules, isMatched: kind !== 'unmatched' }, () => (isSent = true));
+    const outcome = await mutations.submit(
+      submitted,
+      { ...rules, isMatched: kind !== 'unmatched' },
+      () => (isSent = true),
+    );
+    if (kind !== 'unmatched' || !hasMissedPolicy(deps, change, outcome)) return outcome;
+    // The chain takes one attestation of a node for each uid.
+    return await decide(deps, { ...change, attestation: { ...attestation, admissionUid: randomUUID() } });
   } finally {
     // If no validator can have the transaction, there is no record, and the refusal does not count for the user.
     if (!isSent) refund();
   }
+}
+
+/** A change that no policy matches skips the read barrier. If this node lacked the block of a new policy, the chain lets its attestation expire. */
+function hasMissedPolicy({ reader, now }: Deps, change: ReviewedChange, outcome: AdmissionOutcome): boolean {
+  const isExpired = outcome.kind === 'unavailable' && outcome.code === 'OUTCOME_TOO_LATE';
+  return isExpired && now() < change.deadlineMs && reader.evaluate(change.attestation).kind !== 'unmatched';
 }

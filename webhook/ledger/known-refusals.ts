@@ -1,21 +1,19 @@
-import type { AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
+import type { AdmissionLedger, AdmissionOutcome } from '../../src/ports/admission-ledger.ts';
 import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import type { Hash } from '../../src/types/brand.ts';
-import type { PutBody, ReviewedChange } from './mutation-submitter.ts';
+import { timeLeftMs, type PutBody, type ReviewedChange } from './mutation-submitter.ts';
 import { brakedOutcome } from './outcome.ts';
 
-/** A height takes some ten milliseconds. A chain that has stopped must not delay a refusal. */
-const settleMs = 500;
+/** A request waits for the read barrier for this share of its time; the rest is for a decision of the chain. */
+const waitShare = 0.5;
 
 interface Deps {
   readonly reader: Pick<
     LedgerReader,
-    'refusedOpenProposal' | 'brakeOn' | 'countsOf' | 'approvedFor' | 'previousProposal'
+    'evaluate' | 'refusedOpenProposal' | 'brakeOn' | 'countsOf' | 'approvedFor' | 'previousProposal'
   >;
-  /** Resolves when this node has decided the current height, or after this time. */
-  readonly settled: (limitMs: number) => Promise<void>;
-  /** True while other nodes have decided blocks that this node does not have yet. */
-  readonly isBehind: () => boolean;
+  readonly readBarrier: AdmissionLedger['readBarrier'];
+  readonly now: () => number;
   readonly putBody: PutBody;
   readonly hasCommand: (body: Hash) => boolean;
   /** Counts another refusal for this open proposal. */
@@ -34,13 +32,13 @@ export class KnownRefusals {
   }
 
   /** Undefined if the chain must decide. */
-  async outcomeOf({ attestation, body, command }: ReviewedChange): Promise<AdmissionOutcome | undefined> {
-    const { reader, settled, isBehind, putBody, hasCommand, refusedAgain } = this.#deps;
-    if (reader.refusedOpenProposal(attestation) === null && reader.brakeOn(attestation) === null) return undefined;
-    // The current block may contain the vote that approves the change, and the voter may know that already.
-    await settled(settleMs);
-    // The votes may be in the missing blocks.
-    if (isBehind()) return undefined;
+  async outcomeOf(change: ReviewedChange): Promise<AdmissionOutcome | undefined> {
+    const { reader, readBarrier, now, putBody, hasCommand, refusedAgain } = this.#deps;
+    const { attestation, body, command } = change;
+    if (reader.evaluate(attestation).kind === 'unmatched') return undefined;
+    // A missing block may have the deciding vote. Or it has the proposal: then the other webhooks refuse from their state, and an attestation of this
+    // node would wait for theirs in vain.
+    if (!(await readBarrier(timeLeftMs(change, now()) * waitShare))) return undefined;
     const brake = reader.brakeOn(attestation);
     if (brake !== null) return brakedOutcome(brake, null, null);
     const open = reader.refusedOpenProposal(attestation);

@@ -1,13 +1,24 @@
+import type { AttestedChange } from '../../src/change/index.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
+import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
+import type { Answer } from '../answer.ts';
 import { brakeText, commandsOf, plural, warningsOf } from '../messages.ts';
 import type { Step } from './step.ts';
+
+/** Only a warning depends on the read barrier, so an outage must not hold a dry run up for long. */
+const WAIT_MAX_MS = 1_000;
 
 /**
  * Evaluates, records nothing and allows: kubectl diff, Flux and Argo CD make a dry run before they apply, and would stop at a refusal. A warning
  * shows the result that the real request would have.
  */
-export const dryRun: Step = ({ review: { change } }, { ledger }) => {
+export const dryRun: Step = ({ review: { change }, deadlineMs }, { ledger }) => {
   if (change === undefined || !change.dryRun) return undefined;
+  const limitMs = Math.min(WAIT_MAX_MS, (deadlineMs - Date.now()) / 2);
+  return ledger.readBarrier(limitMs).then(() => predictedAnswer(change, ledger));
+};
+
+function predictedAnswer(change: AttestedChange, ledger: AdmissionLedger): Answer {
   const { attributes } = change.attestation;
   const evaluation = ledger.evaluate(change.attestation);
   const warned = warningsOf(attributes, ledger.warnedBy(attributes));
@@ -67,4 +78,4 @@ export const dryRun: Step = ({ review: { change } }, { ledger }) => {
       };
     }
   }
-};
+}

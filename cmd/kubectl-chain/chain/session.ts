@@ -1,6 +1,6 @@
 import { caBundleIn } from '../../../src/client/descriptor.ts';
 import { fileLastSeen, type LastSeenStore } from '../../../src/client/last-seen.ts';
-import { ChainReader } from '../../../src/client/reader.ts';
+import { ChainReader, type Freshness } from '../../../src/client/reader.ts';
 import { utf8Encode } from '../../../src/codec/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { A_DURATION, parseDurationFlag } from '../../../src/files/duration.ts';
@@ -42,6 +42,8 @@ export interface Session {
   readonly context: KubeContext;
   readonly reader: ChainReader;
   readonly published: PublishedNodes;
+  /** The read barrier of this command. Only the first call asks the nodes. */
+  readonly freshness: () => Promise<Freshness>;
 }
 
 /**
@@ -88,7 +90,9 @@ export async function openSession(
     nowMs: terminal.nowMs,
     maxAgeMs: durationOption('--max-age', options.maxAge, maxAgeDefaultMs),
   });
-  return { terminal, options, home, config, chain, context, reader, published };
+  let barrier: Promise<Freshness> | undefined;
+  const freshness = (): Promise<Freshness> => (barrier ??= reader.freshness());
+  return { terminal, options, home, config, chain, context, reader, published, freshness };
 }
 
 /** Takes the addresses of the validators from the newest head that was verified. With --endpoint, only those nodes are asked. */
@@ -102,8 +106,25 @@ export async function followCommittee({ reader, published, options, chain }: Ses
   if (options.endpoint === undefined) reader.useEndpoints(published.endpoints(chain.endpoints));
 }
 
-/** Runs `body` with a session, and always warns about dishonest nodes at the end. */
-export async function withSession<T>(
+/** Runs `body` after the read barrier: it sees everything that was acknowledged before, to anybody. If no quorum confirms that, the user is told. */
+export function withSession<T>(
+  terminal: Terminal,
+  options: GlobalOptions,
+  body: (session: Session) => Promise<T>,
+): Promise<T> {
+  return withUnconfirmedSession(terminal, options, async (session) => {
+    const { isFresh, reason, hasNoState = false } = await session.freshness();
+    if (isFresh || hasNoState) return body(session);
+    terminal.stderr(`note: cannot confirm that this is the newest state: ${printable(reason)}\n`);
+    return body(session).catch((error: unknown) => {
+      if (!isChainError(error, 'CLI_NOT_FOUND')) throw error;
+      throw new ChainError('CLI_NOT_FOUND', { ...error.payload, isUnconfirmed: true }, { cause: error });
+    });
+  });
+}
+
+/** Without the barrier, for a command that does not depend on the state of the chain. Always warns about dishonest nodes at the end. */
+export async function withUnconfirmedSession<T>(
   terminal: Terminal,
   options: GlobalOptions,
   body: (session: Session) => Promise<T>,
@@ -121,7 +142,7 @@ export async function withSession<T>(
   }
 }
 
-/** The same for read-only commands: first asks a quorum for the newest state, and prints a note if it cannot confirm it. */
+/** `withSession` for commands that list or show, to which a chain without a block is an empty list. */
 export function withReadSession<T>(
   terminal: Terminal,
   options: GlobalOptions,
@@ -129,13 +150,12 @@ export function withReadSession<T>(
 ): Promise<T | undefined> {
   return withSession(terminal, options, async (session) => {
     const { reader } = session;
-    const { isFresh, reason } = await reader.freshness();
+    const { isFresh } = await session.freshness();
     // If the state is the newest, the chain has a block.
     if (!isFresh && (await reader.head()) === undefined) {
       terminal.stderr('note: the chain has no block yet\nNo resources found\n');
       return undefined;
     }
-    if (!isFresh) terminal.stderr(`note: cannot confirm that this is the newest state: ${printable(reason)}\n`);
     await followCommittee(session);
     return body(session, isFresh);
   });

@@ -15,7 +15,7 @@ import type { OrgId } from '../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { identityOf, organisations } from '../chain/identity.ts';
-import { clusterOf, durationOption, withSession } from '../chain/session.ts';
+import { clusterOf, durationOption, withUnconfirmedSession } from '../chain/session.ts';
 import { signingKey, type SigningKey } from '../chain/signing-key.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { scopesOf } from '../cluster/scope.ts';
@@ -81,7 +81,7 @@ export async function useTicket(
   terminal: Terminal,
   options: SigningOptions & { readonly namespace?: string },
 ): Promise<void> {
-  await withSession(terminal, options, async ({ home, config, chain }) => {
+  await withUnconfirmedSession(terminal, options, async ({ home, config, chain }) => {
     const kube = new KubeApi(terminal, options);
     const ask = async (name: string): Promise<readonly TicketReply[]> => {
       const where = options.namespace === undefined ? [] : [`--namespace=${options.namespace}`];

@@ -35,13 +35,13 @@ const PRIVATE = { mode: 0o600 };
 
 /** Writes every leaf of a period, the votes on its records, and what its account needs beside them. Drafts wait on the disk, so that memory does not grow with the period. Returns the flags with which to verify it. */
 export async function exportPeriod(
-  { terminal, reader, chain }: Session,
+  { terminal, reader, chain, freshness }: Session,
   options: PeriodOptions & { readonly out: string; readonly output?: string },
 ): Promise<string> {
   const { out } = options;
   const progress = new Progress(terminal);
   const asked = periodOf(options, terminal.nowMs());
-  const { timeMs: confirmedMs } = await reader.freshness();
+  const { timeMs: confirmedMs } = await freshness();
   const head = await reader.head();
   if (head === undefined) throw new ChainError('CLI_USAGE', { problem: 'the chain has no block yet' });
   const untilMs = Math.min(asked.untilMs ?? Number.POSITIVE_INFINITY, Math.max(confirmedMs ?? 0, head.header.timeMs));

@@ -28,21 +28,20 @@ export function ifReachable<T>(
  * their log has another record there.
  */
 export async function currentAmendment(
-  { reader }: Session,
+  { reader, freshness }: Session,
   { index, transaction }: ProvenRecord,
   atMs: number,
 ): Promise<Proven['values'] | undefined> {
   const [leaf] = await reader.leaves([index]);
   if (leaf?.decoded.kind !== 'transaction' || Buffer.compare(leaf.decoded.tx, transaction.bytes) !== 0)
     throw wrong(BUNDLE.record, 'the log of the nodes has another record there');
-  const { isFresh } = await reader.freshness();
+  const { isFresh } = await freshness();
   const { head, values } = await reader.state([amendmentKey(index)]);
   const isAmended = values.get(amendmentKey(index)) !== undefined;
   return (isFresh || isAmended) && head.header.timeMs >= atMs ? values : undefined;
 }
 
 export async function retractedIn({ reader }: Session, { first, last }: Period): Promise<readonly number[]> {
-  await reader.freshness();
   const amended = documentOf<number[]>((await reader.state([AMENDED_KEY])).values, AMENDED_KEY) ?? [];
   const exported = amended.filter((index) => index >= first.index && index <= last.index);
   return [...(await amendmentsOf(reader, exported))].flatMap(([index, { action }]) =>

@@ -98,8 +98,11 @@ export function withAmendment(found: Verification, amendment: Amendment | undefi
 }
 
 /** Since when, and by whom. */
-export async function verifyFile({ reader }: Session, { name, sha256 }: NotarisedFile): Promise<Verification> {
-  const { isFresh, reason: problem } = await reader.freshness();
+export async function verifyFile(
+  { reader, freshness }: Session,
+  { name, sha256 }: NotarisedFile,
+): Promise<Verification> {
+  const { isFresh, reason: problem } = await freshness();
   const { head, values } = await reader.state([fileKey(sha256)]);
   const notarised = notarisedIn(values, sha256);
   const result = (outcome: Verification['outcome'], record: number | null, reason: string): Verification => ({

@@ -127,7 +127,7 @@ async function verificationOf(
 }
 
 async function verifyOne(session: Session, index: number, subject: string): Promise<Verification> {
-  const { isFresh, reason } = await session.reader.freshness();
+  const { isFresh, reason } = await session.freshness();
   const record = await recordByIndex(session, index);
   await checkSignature(session, record);
   const { tree } = record;
@@ -181,7 +181,7 @@ async function verifyLive(
   subject: string,
   options: VerifyOptions,
 ): Promise<Verification> {
-  const { isFresh, reason } = await session.reader.freshness();
+  const { isFresh, reason } = await session.freshness();
   if (!isFresh) return { subject, outcome: 'STALE', record: null, reason };
   const object = await objectNamed(session, words, options);
   let verified = await verifyObject(session, object, subject, options);

@@ -8,7 +8,6 @@ import { Decisions } from '../report/decisions.ts';
 import { RETRY_MS } from '../report/object-history.ts';
 import { NodeSource } from '../report/source/node-source.ts';
 import { poll } from '../terminal/poll.ts';
-import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { FeedFolder, lockFolder } from './feed-folder.ts';
 import { isAfter, parseCursor, type Cursor, type Line } from './lines.ts';
@@ -107,8 +106,6 @@ async function stream(
     position = at;
     await followCommittee(session);
   };
-  const { isFresh, reason } = await reader.freshness();
-  if (!isFresh) terminal.stderr(`note: cannot confirm that this is the newest state: ${printable(reason)}\n`);
   if (follow !== true) return catchUp();
   const tryRead = tolerantReader(session);
   return poll<never>(terminal, FOLLOW_EVERY_MS, async () => {

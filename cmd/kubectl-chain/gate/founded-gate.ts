@@ -9,7 +9,7 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import { nodeStatuses } from '../chain/committee-nodes.ts';
 import { acceptedFile, nodeDescriptors } from '../chain/node-descriptors.ts';
 import { isUnavailable } from '../chain/tolerant-reader.ts';
-import { withSession, type Session } from '../chain/session.ts';
+import { withUnconfirmedSession, type Session } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { readIfExists, writePrivately } from '../terminal/home.ts';
@@ -110,7 +110,7 @@ async function hooksWithoutPod(kube: KubeApi, { namespace, hook }: FoundedGate):
 
 /** In a new session each time: a reader avoids a node that was unreachable. */
 function nodesNotReady(terminal: Terminal, options: GlobalOptions): Promise<string> {
-  return withSession(terminal, options, async (session) => {
+  return withUnconfirmedSession(terminal, options, async (session) => {
     const nodes = await nodeStatuses(session);
     const silent = nodes.filter(({ status }) => status?.['ready'] !== true);
     if (silent.length > 0) return silent.map(({ endpoint }) => endpoint).join(', ');

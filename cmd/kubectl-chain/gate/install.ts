@@ -1,5 +1,5 @@
 import { guardManifests, staticGuardManifest } from '../../../src/change/index.ts';
-import { withSession, type Session } from '../chain/session.ts';
+import { withSession, withUnconfirmedSession, type Session } from '../chain/session.ts';
 import { describePlatform } from '../cluster-records/choose-platform.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
@@ -34,7 +34,7 @@ export async function install(terminal: Terminal, options: InstallOptions): Prom
   const isDryRun = options.dryRun === true;
   const founded =
     options.hook === undefined
-      ? await withSession(terminal, options, async ({ home, chain }) => foundedGate(home, chain.genesisHash))
+      ? await withUnconfirmedSession(terminal, options, async ({ home, chain }) => foundedGate(home, chain.genesisHash))
       : undefined;
   if (founded !== undefined && !isDryRun && (await installedGates(kube)).length === 0)
     await untilServed(terminal, options, founded);

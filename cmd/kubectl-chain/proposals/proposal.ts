@@ -47,8 +47,6 @@ export interface LoadedProposal {
 export async function loadProposal(reader: ChainReader, id: number, inFull = true): Promise<LoadedProposal> {
   const [loaded] = await loadProposals(reader, [id], inFull);
   if (loaded !== undefined) return loaded;
-  // The node may be behind the one that refused the change, and named this proposal.
-  await reader.freshness();
   const { last } = await proposalIds(reader);
   if (id > last) throw new ChainError('CLI_NOT_FOUND', { what: `proposal/${id}` });
   // It may have been opened between the two reads.

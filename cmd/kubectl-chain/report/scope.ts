@@ -51,7 +51,7 @@ export async function scopeOf(
   const asked = periodOf(options, nowMs);
   checkNamespace(options.namespace);
   const { genesis } = await reader.genesis();
-  const { isFresh, timeMs: confirmedMs } = await reader.freshness();
+  const { isFresh, timeMs: confirmedMs } = await session.freshness();
   if ((await reader.head()) === undefined) throw usage('the chain has no block yet, so there is nothing to report');
   // This request waits for changes that the node has just admitted.
   const { head: newest } = await reader.records({ limit: '1' });

@@ -37,9 +37,9 @@ async function nodeVersions(
   terminal: Terminal,
   options: GlobalOptions,
 ): Promise<readonly { readonly endpoint: string; readonly org: string; readonly version: string }[]> {
-  const { withSession } = await import('../chain/session.ts');
+  const { withUnconfirmedSession } = await import('../chain/session.ts');
   const { nodeStatuses } = await import('../chain/committee-nodes.ts');
-  return withSession(terminal, options, async (session) => {
+  return withUnconfirmedSession(terminal, options, async (session) => {
     const text = (value: unknown): string => (typeof value === 'string' ? value : '');
     return (await nodeStatuses(session)).map(({ endpoint, status }) => ({
       endpoint,

@@ -81,13 +81,14 @@ const emptyChain: Proven = {
 
 /** What the state at a verified head shows. Only `reports` and `missing` are the word of the nodes. */
 export async function provenPart(
-  { reader }: Session,
+  session: Session,
   validators: readonly Validator[],
   { reports, missing }: { readonly reports: readonly ClusterReport[]; readonly missing: readonly string[] },
   nowMs: number,
 ): Promise<Proven> {
+  const { reader } = session;
   if ((await reader.head()) === undefined) return emptyChain;
-  const freshness = await reader.freshness();
+  const freshness = await session.freshness();
   const { head, values } = await reader.state([
     LIVE_PROPOSALS_KEY,
     KEY.clusters,

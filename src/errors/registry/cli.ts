@@ -15,9 +15,9 @@ export const cliErrors = {
       `cannot confirm that every node supports version ${p.version} of the chain rules: ${p.behind.map(({ org, reason }) => `${org} ${reason}`).join(', ')}`,
     'Ask these organisations to upgrade, and add their endpoints with `kubectl chain trust add`. To continue without one, use --without ORG: its node then stops until it is upgraded. For an earlier version, use --to VERSION.',
   ),
-  CLI_NOT_FOUND: entry<{ what: string }>(
+  CLI_NOT_FOUND: entry<{ what: string; isUnconfirmed?: boolean }>(
     404,
-    (p) => `${p.what} was not found`,
+    (p) => `${p.what} was not found${p.isUnconfirmed === true ? ' (unconfirmed: the node may be behind)' : ''}`,
     'List what exists: `kubectl chain audit`, `kubectl chain proposals`.',
   ),
   CLI_NOT_ARCHIVED: entry<{ proposal: number }>(

@@ -150,10 +150,11 @@ export class CometEngine implements ExternalEngine {
     return this.#halted;
   }
 
-  get isIdle(): boolean {
-    const { app, mempool } = this.#context;
+  /** CometBFT does not tell its precommits, so a proposal that it has shown to this node counts as one. */
+  get precommittedHeight(): number {
+    const { height, comet } = this.#context.app.info();
     const proposedHeight = this.#supervisor.child?.proposedHeight ?? 0;
-    return mempool.neededInMs > 0 && proposedHeight < (app.info().comet?.height ?? 0);
+    return comet !== undefined && proposedHeight >= comet.height ? height + 1 : height;
   }
 
   /** A short restart of CometBFT does not count: receipts do not depend on it, and its turns to propose come again. */

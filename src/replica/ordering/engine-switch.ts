@@ -20,7 +20,7 @@ export interface SwitchContext extends Omit<OrderingContext, 'ordersHeight'> {
 }
 
 type Shared = 'start' | 'transactionsAvailable' | 'blockApplied' | 'showsFork';
-type SharedState = 'halted' | 'isIdle' | 'isFenced' | 'fenceReason' | 'round' | 'proposer';
+type SharedState = 'halted' | 'precommittedHeight' | 'isFenced' | 'fenceReason' | 'round' | 'proposer';
 
 /** An engine in another process, with its own network and its own log, for one period of the chain. */
 export interface ExternalEngine extends Pick<Ordering, Shared | SharedState> {
@@ -145,13 +145,8 @@ export class EngineSwitch implements Ordering {
     this.#embedded.onPeerDown(peer);
   }
 
-  get isIdle(): boolean {
-    return this.#current?.isIdle ?? true;
-  }
-
-  /** CometBFT does not tell, but it is never more than one height ahead of the ledger. */
   get precommittedHeight(): number {
-    return this.#isEmbedded ? this.#embedded.precommittedHeight : this.#context.app.info().height + 1;
+    return this.#current?.precommittedHeight ?? 0;
   }
 
   get isFenced(): boolean {

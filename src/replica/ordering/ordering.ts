@@ -53,8 +53,6 @@ export interface Ordering {
   onPeerUp(peer: ValidatorId): void;
   onPeerDown(peer: ValidatorId): void;
 
-  /** False while a height is being decided, as far as this node has heard. */
-  readonly isIdle: boolean;
   /** The highest height at which this node has precommitted a block, also before a restart. It may be lower once that height is applied. */
   readonly precommittedHeight: number;
   /** Whether this node signs nothing at its next height. */

@@ -111,10 +111,6 @@ export class Engine implements Ordering {
     return this.#set[proposerOf(current.config.height, current.round, current.config.validators)]?.id ?? null;
   }
 
-  get isIdle(): boolean {
-    return this.#deps.state.current?.step === 'idle' && this.#deps.mempool.neededInMs > 0;
-  }
-
   get precommittedHeight(): number {
     // A precommit for a block is always written with a lock, and a lock lasts until its height ends.
     const { current, replay } = this.#deps.state;

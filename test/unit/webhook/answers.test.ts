@@ -446,6 +446,16 @@ describe('a dry run', () => {
     return built;
   };
 
+  it('sees a vote that the node did not have yet', async () => {
+    const answer = await ask(dry(), ({ ledger }) => {
+      vi.spyOn(ledger, 'readBarrier').mockImplementationOnce(async () => {
+        ledger.evaluation = await Promise.resolve({ kind: 'approved', proposal: 7 } as const);
+        return true;
+      });
+    });
+    expect(answer).toMatchObject({ warnings: [expect.stringContaining('is approved by proposal/7')] });
+  });
+
   it('is allowed and recorded nowhere', async () => {
     expect(await ask(dry())).toEqual({
       uid: dry()['request'].uid,

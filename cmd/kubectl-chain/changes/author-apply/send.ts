@@ -21,7 +21,7 @@ const ESTABLISHED_WAIT_MS = 30_000;
 /** Observers free an approval about 65 s after a request that stored nothing. */
 const HELD_POLL_MS = 10_000;
 const HELD_WAIT_MS = 180_000;
-/** Somebody else applies the same change, or the node of a webhook is a block behind. */
+/** Somebody else applies the same change, or the node of a webhook has an earlier release and is a block behind. */
 const TRANSIENT =
   /\((AlreadyExists|Conflict|NotFound|GOVERNANCE_(APPROVAL_IN_USE|AUTHOR_UNKNOWN|VOTES_MISSING|BODIES_MISSING))\)/;
 

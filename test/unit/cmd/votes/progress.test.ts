@@ -79,3 +79,12 @@ test('a vote finds a proposal that the first node does not have yet', async () =
   expect(await as('ann of beta', 'approve', '2', '--yes')).toMatchObject({ code: 0 });
   expect(made.chain.proposal(2).votes).toMatchObject([{ org: 'beta' }]);
 });
+
+test('without a quorum, reads work, and "not found" says that it is unconfirmed', async () => {
+  const { as, node } = committee({ approvals: 2 });
+  expect((await as('ann of beta', 'approve', '2', '--yes')).err).not.toContain('confirm');
+  for (const org of ['beta', 'gamma']) node.cosignedAgo.set(org, 3_600);
+  expect((await as('ann of beta', 'approve', '2', '--yes')).err).toContain('proposal/2 was not found (unconfirmed');
+  const { code, err } = await as('ann of beta', 'whoami');
+  expect([code, err]).toEqual([0, expect.stringContaining('cannot confirm that this is the newest state')]);
+});

@@ -37,7 +37,7 @@ function ledger(outcome: SubmitOutcome, more: Partial<Deps> = {}, open: Proposal
     approvedFor: () => null,
     previousProposal: () => null,
     leaseOf: () => null,
-    evaluate: () => ({ kind: 'unmatched' as const }),
+    evaluate: () => ({ kind: open === null ? 'unmatched' : 'needs-votes' }),
     epoch: () => null,
   };
   const deps = {
@@ -50,9 +50,8 @@ function ledger(outcome: SubmitOutcome, more: Partial<Deps> = {}, open: Proposal
     clusterKey: () => undefined,
     putBody: () => Promise.resolve(),
     notReadyReason: () => null,
-    settled: () => Promise.resolve(),
     waitUntilReady: () => Promise.resolve(),
-    isBehind: () => false,
+    readBarrier: () => Promise.resolve(true),
     queuedMs: () => null,
     allowedAreRecorded: () => Promise.resolve(true),
     witnessed: () => Promise.resolve(false),
@@ -114,17 +113,15 @@ describe('P8: the answer to a review matches its outcome', () => {
       countsOf: () => [],
       approvedFor: () => null,
       epoch: () => null,
-      evaluate: () => ({ kind: 'unmatched' }),
+      evaluate: () => ({ kind: state.voted ? 'approved' : 'needs-votes' }),
     };
-    const settled = async (): Promise<void> => {
-      state.voted = true;
-    };
-    const more = { reader, settled } as unknown as Partial<Deps>;
+    const readBarrier = async (): Promise<boolean> => (state.voted = true);
+    const more = { reader, readBarrier } as unknown as Partial<Deps>;
     expect(await ledger(committed('ADMITTED', 'OK'), more).decide()).toMatchObject({ kind: 'admitted' });
   });
 
   it('not refused for missing votes by a node that is behind: they may be in the blocks that it lacks', async () => {
-    const lagging = ledger(committed('ADMITTED', 'OK'), { isBehind: () => true }, { id: 3 } as Proposal);
+    const lagging = ledger(committed('ADMITTED', 'OK'), { readBarrier: async () => false }, { id: 3 } as Proposal);
     expect(await lagging.decide()).toMatchObject({ kind: 'admitted' });
   });
 

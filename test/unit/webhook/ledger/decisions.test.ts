@@ -29,9 +29,8 @@ function hookOf(chain: TestChain, more: Partial<Deps> = {}, outcome?: SubmitOutc
     putBody: done,
     bodyOrgs: () => [],
     notReadyReason: () => null,
-    settled: done,
     waitUntilReady: done,
-    isBehind: () => false,
+    readBarrier: () => Promise.resolve(true),
     queuedMs: () => null,
     allowedAreRecorded: () => Promise.resolve(true),
     witnessed: () => Promise.resolve(false),
@@ -68,7 +67,7 @@ test.each([
   const chain = newChain();
   applied(chain, governed);
   engageBrake(chain, 'delta');
-  expect(await hookOf(chain, { isBehind: () => isBehind }).decide(governed)).toMatchObject({
+  expect(await hookOf(chain, { readBarrier: async () => !isBehind }).decide(governed)).toMatchObject({
     code: 'GOVERNANCE_BRAKE',
     leaf,
   });
