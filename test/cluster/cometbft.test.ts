@@ -27,7 +27,7 @@ const cometbftOf = (node: number): ProcessIdentity[] =>
 
 /** As proven from the genesis. */
 async function engineOfHead(): Promise<string> {
-  await world.committee.decidedEverywhere();
+  await world.committee.reader.freshness();
   return (await world.committee.head()).certificate.comet === undefined ? 'embedded' : 'cometbft';
 }
 
@@ -55,14 +55,11 @@ async function approveAndExport(name: string): Promise<readonly string[]> {
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('needs 2 more') });
   const id = proposalIn(refused.stderr);
   await committee.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
-  await committee.decidedEverywhere();
   for (const person of ['bob', 'carol'])
     expect(await playground.chain(person, ['vote', String(id), '--approve', '--yes'])).toMatchObject({ code: 0 });
   await committee.until(id, ({ state }) => state === 'APPROVED');
-  await committee.decidedEverywhere();
   expect(await create()).toMatchObject({ code: 0 });
   await committee.until(id, ({ changes }) => changes[0]?.state === 'EXECUTED');
-  await committee.decidedEverywhere();
 
   const audit = ['audit', `configmap/${name}`, '-n=prod-shop', '--decision=ADMITTED', '-o=jsonpath={.items[0].index}'];
   const index = (await playground.chain(null, audit)).stdout.trim();

@@ -56,7 +56,6 @@ async function voteOnCluster(fields: Partial<ClusterRecord>): Promise<void> {
   const record = (await stateOf<ClusterRecord>(world.committee.reader, clusterKey(CLUSTER_NAME)))!;
   const replaces = versionHash(nativeBackend.sha256, record);
   await world.committee.decide([{ type: 'cluster-put', cluster: { ...record, ...fields }, replaces }]);
-  await world.committee.decidedEverywhere();
 }
 
 function proposePolicyFor(name: string, ...flags: readonly string[]): Promise<string> {
@@ -121,7 +120,6 @@ test('after a vote for two zones, it waits for the votes on the Role, then moves
   expect([held.code, held.stderr]).toEqual([1, expect.stringContaining('When these changes have their votes')]);
   expect(await snapshot()).toEqual(before);
   await committee.approve(Number(/proposal\/(\d+)/.exec(held.stderr)?.[1]), ['bob', 'carol']);
-  await committee.decidedEverywhere();
   await must('install');
   // An open entry admits if its node needs more than three seconds.
   await expect.poll(async () => (await openCanary()).message).toContain('"a.open.gate.kubectl-chain.dev" denied');
@@ -150,7 +148,6 @@ test('concurrent proposals widen the zone and install keeps it, but the recovery
   expect(await proposePolicyFor('mail', '--as=nobody')).toMatch(/was not widened: .*Forbidden[^]*must run `kubectl chain install`/);
   const all = ['shop', 'bank', 'mail', 'kube-system', 'dev'];
   expect(await closedAmong(...all)).toEqual(['shop', 'bank']);
-  await world.committee.decidedEverywhere();
   await must('install');
   expect(await closedAmong(...all)).toEqual(['shop', 'bank', 'mail']);
 }); // prettier-ignore

@@ -237,15 +237,14 @@ describe('the log is complete and correct', () => {
     const waiting = leaves.filter(({ result }) => result.decision === 'WAITING');
     expect(decided.map(({ result }) => result.witnesses.length)).toEqual(decided.map(() => 1));
     const paired = new Set<number>(decided.flatMap(({ result }) => result.witnesses));
-    // If a refused request comes again, one node may answer from the open proposal, while another one is behind and still submits.
+    // For identical simultaneous requests, one node may answer from the open proposal, while another still submits.
     const refused = new Set(
       decided.flatMap(({ result, digest }) => (result.decision === 'REFUSED' ? [digest.diff] : [])),
     );
-    // These rows send identical requests, and kubectl repeats a refused WebSocket connection with SPDY.
     const raced = CONCURRENCY.map((row) => namespaceOf(row, true));
-    const isRepeated = ({ attributes, digest }: MutationLeaf): boolean =>
-      refused.has(digest.diff) && (attributes.operation === 'CONNECT' || raced.some((ns) => belongsTo(attributes, ns)));
-    expect(waiting.filter((leaf) => !paired.has(leaf.index) && !isRepeated(leaf))).toEqual([]);
+    const isRaced = ({ attributes, digest }: MutationLeaf): boolean =>
+      refused.has(digest.diff) && raced.some((ns) => belongsTo(attributes, ns));
+    expect(waiting.filter((leaf) => !paired.has(leaf.index) && !isRaced(leaf))).toEqual([]);
   });
 
   test('every write that the API server executed is in the log, or matches an (actor, operation, resource) of the exclusions', () => {

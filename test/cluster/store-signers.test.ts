@@ -62,7 +62,6 @@ const world = withPlayground(
       (await stateOf<ExpectedHooks>(committee.reader, expectedHooksKey(CLUSTER_NAME)))?.hooks.length;
     await vi.waitFor(async () => expect(await expected()).toBe(3), WAIT);
     await review('configmaps', null, mapOf('late', 'admitted'));
-    await committee.decidedEverywhere();
     lateFromMs = Date.now() + 65_000;
   },
 );

@@ -193,9 +193,7 @@ test("break-glass through another organisation's API server is refused with the 
   await putOnCall(committee);
   const open = ['breakglass', 'open', 'configmap', '-n', 'prod-shop', '--incident=INC-7', '--uses=1', '--yes'];
   expect(await playground.chain('alice', open)).toMatchObject({ code: 0 });
-  await committee.decidedEverywhere();
   expect(await createAtSecond('repair', 'alice')).toMatch(/break-glass of alice.*through an API server of alpha/);
-  await committee.decidedEverywhere();
   expect(await chainStatus()).toMatchObject({ breakGlass: [{ usesLeft: 1 }], ratifications: [] });
   expect(await createConfigMap(playground, 'alice', 'prod-shop', 'repair')).toMatchObject({ status: 201 });
   expect(await createConfigMap(playground, 'alice', 'prod-shop', 'more')).toMatchObject({ status: 403 });

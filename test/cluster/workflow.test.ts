@@ -32,12 +32,8 @@ describe('an order of three companies in two clusters: examples/purchase-order',
     const stdin = edit(readFileSync(join(EXAMPLE, file), 'utf8'));
     return kubectl(company, ['apply', '--filename=-'], { env: clusters[cluster] ?? {}, stdin });
   };
-  const vote = async (company: Company, id: number): Promise<CommandResult> => {
-    await world.committee.decidedEverywhere();
-    const voted = await world.playground.chain(PEOPLE[company], ['vote', String(id), '--approve', '--yes']);
-    await world.committee.decidedEverywhere();
-    return voted;
-  };
+  const vote = (company: Company, id: number): Promise<CommandResult> =>
+    world.playground.chain(PEOPLE[company], ['vote', String(id), '--approve', '--yes']);
   const phase = async (cluster: string): Promise<string> =>
     (
       await kubectl('admin', ['get', 'purchaseorders/po-1', '-o=jsonpath={.spec.phase}'], {
@@ -115,8 +111,6 @@ describe('an order of three companies in two clusters: examples/purchase-order',
     async () => {
       const history = ['audit', 'purchaseorders.trade.example/po-1', '--namespace=default', '--output=json'];
       for (const cluster of ['main', 'depot']) {
-        // The plugin refuses a node that lacks a block which an earlier command has seen.
-        await world.committee.decidedEverywhere();
         const told = await Promise.all(
           world.playground.state.nodes.map(({ ports }) =>
             world.playground.chain(null, [
@@ -160,7 +154,6 @@ test('hooks and plugin evaluate a condition by the rules in force', { timeout: T
   });
   expect(proposed, proposed.stderr).toMatchObject({ code: 0 });
   await committee.approve(proposalIn(proposed.stdout), ['alice', 'bob'], 'EXECUTED');
-  await committee.decidedEverywhere();
 
   const offer = (price: string): object => ({
     apiVersion: 'v1',

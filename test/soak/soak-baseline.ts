@@ -77,10 +77,7 @@ async function progressOf(
 ): Promise<BaselineProgress> {
   for (const endMs = performance.now() + WAIT_MS; ; await sleep(500)) {
     const progress = await stateOf<BaselineProgress>(committee.reader, baselineKey(CLUSTER_NAME, { policy, proposal }));
-    if (progress !== undefined && holds(progress)) {
-      await committee.decidedEverywhere();
-      return progress;
-    }
+    if (progress !== undefined && holds(progress)) return progress;
     assert.ok(performance.now() < endMs, `the baseline of ${policy} stays ${JSON.stringify(progress)}`);
   }
 }
@@ -93,7 +90,6 @@ async function rollBack(playground: Playground, committee: Committee): Promise<v
   await kubectl(playground, release);
   await kubectl(playground, 'rollout status deployment/web -n shop');
   await kubectl(playground, 'rollout undo deployment/web -n shop');
-  await committee.decidedEverywhere();
   assert.match(await chain(playground, 'verify deployment/web -n shop'), /MATCH.*as adopted .*rolled back/);
   assert.match(await kubectl(playground, 'chain policies shop'), /\d+ objects adopted/);
   assert.match(await kubectl(playground, 'chain audit -n shop --decision ADOPTED'), /web .*ADOPTED/);

@@ -31,7 +31,6 @@ async function approve(id: number): Promise<void> {
   }
   // Votes decide only when enough nodes have fetched the bodies.
   await world.committee.until(id, ({ state }) => state === 'APPROVED');
-  await world.committee.decidedEverywhere();
 }
 
 async function propose(args: readonly string[], stdin?: string): Promise<number> {
@@ -181,7 +180,6 @@ describe('a proposal for many objects', () => {
         data: { data: 'a-name-and-an-address' },
       });
       expect(created.status, created.message).toBe(201);
-      await committee.decidedEverywhere();
       const audit = await playground.chain(null, [
         'audit',
         '--context=alice',

@@ -163,7 +163,6 @@ describe('P1 exact approval', () => {
     const claimed = await committee.submit<'claim'>('alice', { kind: 'claim', proposal: id, sequence: 1, claim: true });
     expect(claimed.decision).toBe('DONE');
     await committee.until(id, ({ state }) => state === 'APPROVED');
-    await committee.decidedEverywhere();
     expect((await createConfigMap(playground, 'mallory', NS, 'unclaimed')).status).toBe(201);
   });
 

@@ -26,7 +26,6 @@ test(
     for (const change of changes) {
       await committee.approve(proposalOf(await change()), ['bob', 'carol']);
       expect(await change()).toMatchObject({ message: '' });
-      await committee.decidedEverywhere();
     }
 
     const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-exported-'));

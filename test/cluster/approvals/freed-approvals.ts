@@ -42,7 +42,6 @@ describe('P1 observers report a change that was stopped after its admission', { 
   test('a change refused after its admission frees its approval', async () => {
     const { committee } = world;
     const { id } = await stopChange();
-    await committee.decidedEverywhere();
     const freed = await committee.until(id, ({ changes }) => changes[0]?.state === 'READY', TIMEOUT_MS);
     expect(freed).toMatchObject({ reserved: [], executed: 0, uncertain: 0 });
     await removeQuota(QUOTA_NS);

@@ -129,7 +129,6 @@ describe('P1 a change can be stopped after its admission', () => {
     const { committee } = world;
     const { id, answer } = await stopChange();
     expect([answer.status, answer.message]).toEqual([403, expect.stringContaining('exceeded quota')]);
-    await committee.decidedEverywhere();
     const { changes } = await committee.proposal(id);
     expect(changes.map(({ state }) => state)).toEqual(['RESERVED']);
   });

@@ -51,7 +51,6 @@ describe('a baseline', () => {
         (await stateOf<BaselineProgress>(committee.reader, baselineKey(CLUSTER_NAME, { policy: NS, proposal })))
           ?.observers ?? [];
       await expect.poll(observers, WAIT).toHaveLength(4);
-      await committee.decidedEverywhere();
       expect(await chain('show', `proposal/${proposal}`)).toMatch(/\d+ objects at revision \d+/);
 
       await pipeline.passes(
@@ -60,7 +59,6 @@ describe('a baseline', () => {
       await committee.approve(proposal, ['alice', 'bob', 'carol'], 'EXECUTED');
       await playground.installHooks();
       await expect.poll(async () => (await observers()).filter(hasFinished).length, WAIT).toBeGreaterThan(2);
-      await committee.decidedEverywhere();
       expect(await chain('verify', 'secret/web', '-n', NS)).toContain(`the record, as adopted when policy ${NS} began`);
       for (const name of ['edited', 'later'])
         expect(await chain('verify', `configmap/${name}`, '-n', NS)).not.toContain('as adopted');
@@ -78,7 +76,6 @@ describe('a baseline', () => {
       await pipeline.passes(`helm rollback web 1 -n ${NS}`);
       expect(await pipeline.passes(state)).toBe('web:1 1');
 
-      await committee.decidedEverywhere();
       expect(await chain('verify', 'configmap/web-1', '-n', NS)).toContain(`rolled back from proposal/${id}`);
       expect(await chain('audit', '-n', NS, '--decision', 'ADOPTED')).toContain('web-1');
       expect(

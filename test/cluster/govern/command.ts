@@ -25,7 +25,6 @@ async function decide(flags: string): Promise<string> {
   const { stdout, stderr } = await propose(`${NAMESPACE} ${flags} --yes -o=jsonpath={.proposal}`);
   expect(stdout, stderr).toMatch(/^\d+$/);
   await world.committee.approve(Number(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');
-  await world.committee.decidedEverywhere();
   return stderr;
 }
 
@@ -45,7 +44,6 @@ describe('propose govern', () => {
 
   test('names a misspelt namespace, counts objects, and offers exemptions and covers', async () => {
     await expect.poll(() => patchAsSyncer('1'), { timeout: 60_000 }).toBe(200);
-    await world.committee.decidedEverywhere();
     const { stderr } = await propose(`${NAMESPACE} makret --cover=rbac --dry-run`);
     expect(stderr).toContain('the namespace makret does not exist (did you mean market?)');
     expect(stderr).toMatch(/namespace market: found \d+ objects .*RoleBinding 2.*Secret 1/);

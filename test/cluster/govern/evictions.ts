@@ -142,7 +142,6 @@ describe('an eviction in a governed namespace', { timeout: 300_000 }, () => {
         objects.map(({ name, reason, by }) => [name, reason, by.length > 1]),
       );
     await expect.poll(found, WAIT).toEqual([['bare', 'deleted', true]]);
-    await committee.decidedEverywhere();
     const [finding] = await openFindings(committee.reader);
     const { stdout } = await playground.chain('alice', ['propose', 'ratify', `finding/${finding?.id}`, '--yes']);
     await committee.approve(proposalIn(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');

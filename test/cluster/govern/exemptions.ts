@@ -103,7 +103,6 @@ describe('exemptions', { timeout: 300_000 }, () => {
     ]);
     await vi.waitUntil(async () => (await send('manager', { path: pathTo('pods') })) === '', eventually);
     expect(await send('manager', create('pods', { name: 'db-1', ...ownedBy('Database') }, POD))).toBe('');
-    await committee.decidedEverywhere();
   }, 300_000);
 
   afterAll(() => client.close());
@@ -125,7 +124,6 @@ describe('exemptions', { timeout: 300_000 }, () => {
     for (const account of ACCOUNTS) {
       const refusal = await send(account, CONTROLLERS[account](ownedBy).needs[0]);
       const [, pasted = refusal] = /kubectl chain propose exemption (.*)/.exec(refusal) ?? [];
-      await committee.decidedEverywhere();
       votes.push({ refused: proposalIn(refusal), exemption: await propose(...pasted.split(' ')) });
     }
     const { stderr: review } = await plugin('bob', 'vote', String(votes[1]?.exemption), '--approve', '--dry-run');
@@ -140,7 +138,6 @@ describe('exemptions', { timeout: 300_000 }, () => {
     await committee.until(open, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
     for (const voter of ['bob', 'carol'])
       expect(await plugin(voter, 'approve', String(open), '--yes')).toMatchObject({ code: 0 });
-    await committee.decidedEverywhere();
     expect((await asAlice(later)).message).toBe('');
   });
 

@@ -201,7 +201,6 @@ describe('an unapproved mutator excuses nothing', { timeout: 300_000 }, () => {
     await install('logs', sidecar('logs'));
     pod = await nextPod('unexcused', pod);
     const { id } = await findingOf(pod);
-    await committee.decidedEverywhere();
     const { stdout, stderr } = await playground.chain('alice', ['propose', 'ratify', String(id), '--yes']);
     expect(stderr).toContain(`mutatingadmissionpolicies.${GROUP} logs`);
     await committee.approve(proposalIn(stdout), ['alice', 'bob', 'carol'], 'EXECUTED');

@@ -29,10 +29,7 @@ export async function rejectRefusals(): Promise<void> {
       ({ state, deadlineVotingMs }) => state !== 'OPEN' || deadlineVotingMs !== null,
     );
     for (const person of ['bob', 'carol', 'dave'])
-      if ((await committee.proposal(id)).state === 'OPEN') {
-        await committee.vote(person, proposal, 'reject');
-        await committee.decidedEverywhere();
-      }
+      if ((await committee.proposal(id)).state === 'OPEN') await committee.vote(person, proposal, 'reject');
   });
   refusals.clear();
   await Promise.all(ending);

@@ -43,7 +43,6 @@ describe('no dead proposal asks for votes', { timeout: TIMEOUT_MS }, () => {
       } as const;
       await Promise.all(people.map((person) => committee.submit<'ballot'>(person, ballot)));
       await committee.until(id, ({ state }) => state === 'REJECTED');
-      await committee.decidedEverywhere();
     };
     const first = proposalIn(await refusal(token));
     await reject(first, ['bob', 'carol']);

@@ -50,21 +50,18 @@ export class Committee {
   readonly reader: ChainReader;
   readonly #chain: Hash;
   readonly #deliver: NonNullable<Patience['deliver']>;
-  /** By the index of an endpoint of the reader. */
-  readonly #runs: (endpoint: number) => boolean;
   readonly #members: ReadonlyMap<string, { readonly org: OrgId; readonly signer: Signer }>;
   /** Number of changes of each proposal when it was last seen, so that one request is mostly enough. */
   readonly #changeCounts = new Map<number, number>();
 
   /** Asks all nodes, or only those with these indexes. */
   constructor(
-    { state, layout, isRunning }: Playground,
+    { state, layout }: Playground,
     nodes?: readonly number[],
     { timeoutMs = 15_000, deliver = (send) => send() }: Patience = {},
   ) {
     this.#deliver = deliver;
     const asked = [...state.nodes.keys()].filter((i) => nodes === undefined || nodes.includes(i));
-    this.#runs = (endpoint) => isRunning(asked[endpoint] ?? -1);
     this.#chain = state.genesisHash as Hash;
     this.#members = new Map(
       membersOf(state).map(({ org, person }) => {
@@ -108,7 +105,7 @@ export class Committee {
     return this.submit<'ballot'>(person, { kind: 'ballot', proposal: id, sequence, choice, reason: '', termsHash });
   }
 
-  /** Votes of these people, when enough nodes have the proposal's bodies; then waits until it is in `state` on every running node. */
+  /** Votes of these people, when enough nodes have the proposal's bodies; then waits until it is in `state`. */
   async approve(id: number, people: readonly string[], state: Proposal['state'] = 'APPROVED'): Promise<SeenProposal> {
     const open = await this.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
     // Together, so that they are decided in one block.
@@ -118,19 +115,22 @@ export class Committee {
         if (decision !== 'DONE') throw new Error(`${person}'s vote on proposal/${id}: ${decision} ${code}`);
       }),
     );
-    const approved = await this.until(id, (proposal) => proposal.state === state);
-    await this.decidedEverywhere();
-    return approved;
+    return this.until(id, (proposal) => proposal.state === state);
   }
 
   /** The proposal and the uses of its changes, at the same height. */
   async proposal(id: number): Promise<SeenProposal> {
+    await this.reader.freshness();
+    return this.#proposal(id);
+  }
+
+  async #proposal(id: number): Promise<SeenProposal> {
     const length = this.#changeCounts.get(id) ?? 1;
     const keys = Array.from({ length }, (_, index) => changeUseKey(id, index));
     const { proposal, values } = await this.#documentOf(id, keys);
     if (proposal.changeCount !== length) {
       this.#changeCounts.set(id, proposal.changeCount);
-      return this.proposal(id);
+      return this.#proposal(id);
     }
     const changes = keys.map((key) => {
       const use = values.get(key);
@@ -143,13 +143,7 @@ export class Committee {
     id: number,
     keys: readonly string[],
   ): Promise<{ proposal: Proposal; values: ReadonlyMap<string, Uint8Array | undefined> }> {
-    const read = async () => (await this.reader.state([proposalKey(id), ...keys])).values;
-    let values = await read();
-    if (values.get(proposalKey(id)) === undefined) {
-      // A refusal shows only that the nodes of the hooks have the block.
-      await this.decidedEverywhere();
-      values = await read();
-    }
+    const { values } = await this.reader.state([proposalKey(id), ...keys]);
     const bytes = values.get(proposalKey(id));
     if (bytes === undefined) throw new Error(`there is no proposal/${id}`);
     return { proposal: parseJson(bytes) as unknown as Proposal, values };
@@ -157,8 +151,9 @@ export class Committee {
 
   async until(id: number, holds: (proposal: SeenProposal) => boolean, timeoutMs = WAIT_MS): Promise<SeenProposal> {
     const startedMs = performance.now();
+    await this.reader.freshness();
     for (;;) {
-      const proposal = await this.proposal(id);
+      const proposal = await this.#proposal(id);
       if (holds(proposal)) return proposal;
       const waitedMs = performance.now() - startedMs;
       if (waitedMs > timeoutMs) {
@@ -178,6 +173,7 @@ export class Committee {
   }
 
   async liveProposals(): Promise<readonly number[]> {
+    await this.reader.freshness();
     const { values } = await this.reader.state([LIVE_PROPOSALS_KEY]);
     const bytes = values.get(LIVE_PROPOSALS_KEY);
     return bytes === undefined ? [] : (parseJson(bytes) as unknown as number[]);
@@ -203,23 +199,6 @@ export class Committee {
     const head = await this.reader.head();
     if (head === undefined) throw new Error('the chain is empty');
     return head;
-  }
-
-  /**
-   * Returns when every node that runs and has not halted has executed what any of them has now. One that is behind would still refuse what was
-   * approved, and show less than was acknowledged.
-   */
-  async decidedEverywhere(): Promise<void> {
-    const deadline = performance.now() + WAIT_MS;
-    for (let height: number | undefined; ; await sleep(POLL_INTERVAL_MS)) {
-      const heights = (await this.reader.statuses())
-        .filter(({ status }, i) => this.#runs(i) && typeof status?.['halted'] !== 'string')
-        .map(({ status }) => Number(status?.['height'] ?? -1));
-      const lowest = Math.min(...heights);
-      if (lowest >= 0) height ??= Math.max(...heights);
-      if (height !== undefined && lowest >= height) return;
-      if (performance.now() > deadline) throw new Error(`not every node reaches height ${height}: ${heights.join()}`);
-    }
   }
 
   records(query: Readonly<Record<string, string>>): Promise<RecordList> {

@@ -33,6 +33,7 @@ export interface LogEntry {
 export async function mutationsOn(playground: Playground, node: number, namespace: string): Promise<LogEntry[]> {
   const reader = readerOf(playground, node);
   try {
+    await reader.freshness();
     const entries: LogEntry[] = [];
     for (let before: number | null = null; ;) {
       const page = await reader.records({

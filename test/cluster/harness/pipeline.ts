@@ -62,8 +62,6 @@ export class Pipeline {
     beforeVotes?: () => Promise<void>,
   ): Promise<{ readonly id: number; readonly shown: string }> {
     const { committee } = this.#world;
-    // On a node that is behind, the proposal of an earlier refusal would pass for that of the script.
-    await committee.decidedEverywhere();
     const seen = new Set(await committee.liveProposals());
     const voters = committee.people.filter((one) => one !== this.person).slice(0, 2);
     const ids: number[] = [];
@@ -71,7 +69,6 @@ export class Pipeline {
     let result: CommandResult | undefined;
     while (result === undefined) {
       result = await Promise.race([running, sleep(POLL_MS, undefined)]);
-      if (result !== undefined) await committee.decidedEverywhere();
       for (const id of (await committee.liveProposals()).filter((one) => !seen.has(one))) {
         seen.add(id);
         if ((await committee.proposal(id)).requester.member !== this.person) continue;

@@ -128,7 +128,6 @@ export class FindingsCheck {
       const { shown } = await plugin(this.#run, ['propose', 'ratify', ...ids, '--yes', '--output=name']);
       const proposal = await committee.proposal(proposalIn(shown));
       await Promise.all([...new Set([AUTHOR, ...voters])].map((person) => committee.vote(person, proposal)));
-      await committee.decidedEverywhere();
     }
     return open.length === 0;
   }

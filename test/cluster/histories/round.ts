@@ -38,7 +38,6 @@ async function playPhase(run: Run, round: Round, phase: Phase, findings: Finding
   run.journal.announce('inspection');
   checkStoreRefusals(run);
   if (run.isGoverned) await findings.inspect();
-  await run.committee.decidedEverywhere();
   await inLanes(phase.verified, (subject) => checkVerify(run, subject));
 }
 

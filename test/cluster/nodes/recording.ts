@@ -78,7 +78,6 @@ describe('P2 recorded before admitted', () => {
     const names = Array.from({ length: 10 }, (_, i) => `joined-${i}`);
     const statuses = await Promise.all(names.map((name) => createConfigMap(playground, 'alice', NS, name)));
     expect(statuses.map(({ status }) => status)).toEqual(names.map(() => 201));
-    await world.committee.decidedEverywhere();
     const entries = await mutationsOn(playground, 0, NS);
     const joined = auditEvents().filter(
       ({ objectRef, verb }) => verb === 'create' && names.includes(objectRef?.name ?? ''),
@@ -168,7 +167,6 @@ describe('P5 no secrets', () => {
       body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'open' }, data: { text: control } },
     });
     await committee.until(proposalOf(open), ({ deadlineVotingMs }) => deadlineVotingMs !== null);
-    await committee.decidedEverywhere();
   });
 
   test('the log contains changes with secrets: Secrets, an exec and a token', async () => {
@@ -394,7 +392,6 @@ describe('P8 every acknowledgement is true', () => {
       await sleep(300);
       await withPaused([1, 3], () => sleep(1_500));
       await writing;
-      await world.committee.decidedEverywhere();
       const recorded = await createdOn(playground, 0, NS);
       for (const name of names) {
         const { status } = await getConfigMap(playground, NS, name);

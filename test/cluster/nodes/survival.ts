@@ -93,7 +93,6 @@ describe('P1 exact approval', () => {
         const proposal = proposalOf(await create());
         await committee.approve(proposal, ['bob', 'carol']);
         expect((await create()).status).toBe(201);
-        await committee.decidedEverywhere();
         expect((await committee.proposal(proposal)).changes.map(({ state }) => state)).toEqual(['RESERVED']);
         await killAll(playground);
         return proposal;

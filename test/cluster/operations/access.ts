@@ -34,7 +34,6 @@ test(
     expect(hinted).toBe(`propose access -n ${NS} --for 1h --replicas 1-12 --reason INCIDENT`);
     const id = proposalIn((await playground.chain('alice', [...hinted.split(' '), '--yes'])).stdout);
     await committee.approve(id, ['bob', 'carol'], 'EXECUTED');
-    await committee.decidedEverywhere();
 
     // The API server looks for the Pod's kubelet only after admission.
     for (const path of [EXEC, 'portforward?ports=80'])
@@ -50,7 +49,6 @@ test(
     for (const command of ['scale deploy/web --replicas=0', 'set image deploy/web web=web:2'])
       expect((await kubectl(command)).stderr, command).toContain('GOVERNANCE_VOTES_REQUIRED');
 
-    await committee.decidedEverywhere();
     const verified = await playground.chain('alice', ['verify', 'deploy/web', '-n', NS, '--context=alice']);
     expect(verified.stdout).toMatch(new RegExp(`MATCH.*restarted under the access of proposal/${id}`));
     expect(await playground.chain('bob', ['withdraw', String(id), '--yes'])).toMatchObject({ code: 0 });

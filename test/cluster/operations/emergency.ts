@@ -63,7 +63,6 @@ describe('in an emergency', () => {
       const lease = await leaseRenewal(playground);
       const engaged = await playground.chain('dave', ['brake', '-n', NS, '--reason=odd colours', '--yes']);
       expect(engaged).toMatchObject({ code: 0, stdout: 'brake/delta engaged\n' });
-      await committee.decidedEverywhere();
       expect(await set('blue')).toMatchObject({
         status: 403,
         message: expect.stringMatching(/is stopped: delta has stopped .*odd colours \(GOVERNANCE_BRAKE\)/s) as string,
@@ -103,7 +102,6 @@ describe('in an emergency', () => {
       expect(await set('orange')).toMatchObject({ status: 403 });
       await committee.until(overtaken, ({ state }) => state === 'SUPERSEDED');
 
-      await committee.decidedEverywhere();
       const { stderr } = await playground.chain(null, ['status']);
       const [, record, id] = /INC-7, records (\d+)\).*kubectl chain vote (\d+)/.exec(stderr) ?? [];
       await committee.approve(Number(id), ['bob', 'carol'], 'EXECUTED');
@@ -122,7 +120,6 @@ describe('in an emergency', () => {
     const open = ['breakglass', 'open', 'pod', '-n', NS, '--incident=INC-8', '--uses=1', '--yes'];
     expect(await playground.chain('alice', open)).toMatchObject({ code: 0 });
     await forceDelete('hung');
-    await committee.decidedEverywhere();
     const { stderr } = await playground.chain(null, ['status']);
     const [, records = '', id] = /INC-8, records ([\d, ]+)\).*kubectl chain vote (\d+)/.exec(stderr) ?? [];
     expect(records.split(', ').length).toBeGreaterThan(1);

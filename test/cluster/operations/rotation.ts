@@ -167,7 +167,6 @@ describe('rotation under load, without one failed admission (P6, P8)', () => {
       }
     });
     expect(failed, failed.length === 0 ? '' : logTails()).toEqual([]);
-    await world.committee.decidedEverywhere();
     for (const index of NODES) {
       const recorded = await createdOn(playground, index, NS);
       expect(created.filter((name) => !recorded.has(name))).toEqual([]);

@@ -97,7 +97,6 @@ describe('bind and unbind', () => {
     const { committee } = world;
     const refused = await run('bind', 'evidence', '--namespace=prod-shop');
     await committee.approve(proposalIn(refused.stderr), ['bob', 'carol']);
-    await committee.decidedEverywhere();
     expect(await must('bind', 'evidence', '--namespace=prod-shop')).toContain('created');
   });
 });

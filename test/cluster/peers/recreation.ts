@@ -52,7 +52,6 @@ export function describeRecreation(world: World): void {
       );
       expect((await pipeline.run(PROPOSE)).stderr).toContain(`proposal/${deletion} contains only one of the two steps`);
       await pipeline.passes(`kubectl chain withdraw ${deletion} --yes`);
-      await world.committee.decidedEverywhere();
       await pipeline.oneRound(PROPOSE);
       await pipeline.passes('kubectl delete -f web.yaml; kubectl apply -f web.yaml');
     });

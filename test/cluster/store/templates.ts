@@ -118,7 +118,6 @@ export function enforcedTemplates(world: World): void {
   test('P1 the store refuses what does not lead back to a template', async () => {
     const mutations = { paths: ['/spec/containers/[name=proxy]/**'], images: ['proxy:*'] };
     await world.committee.enforce(NS, { ...POLICY, mutations });
-    await world.committee.decidedEverywhere();
     const [pod, ...sets] = await list('pods,replicasets', 'web');
     const [meshed] = await list('pods', 'meshed');
     const [claim, , revision] = await list('pvc,controllerrevisions', 'db');

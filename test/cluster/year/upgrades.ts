@@ -52,7 +52,6 @@ export function imitation(builtIn: string, chain: Chain): YearEvent {
       if (year.hasAuditLog) await mustBeFound(year, 'impersonation', written);
       const found = (await openFindings(committee.reader)).map(({ id }) => `finding/${id}`);
       if (found.length === 0) return;
-      await committee.decidedEverywhere();
       const { stdout, stderr } = await playground.chain('alice', ['propose', 'ratify', ...found, '--yes']);
       await committee.approve(proposalIn(stdout + stderr), ['alice', 'bob', 'carol'], 'EXECUTED');
     },
