@@ -27,6 +27,7 @@ function nodeOf(appVersion: number) {
     store: { hasBody: () => true },
     bodies: { mayRead: () => true, find: async () => content },
     apiCertificates: () => [certificate],
+    readBarrier: async () => true,
     now: () => chain.nowMs,
   } as never);
   const read = (member: string): Promise<Uint8Array> => {
@@ -67,3 +68,21 @@ test('P8: a long request is only parsed if a member of the organisation signed i
     await expect(send(Buffer.alloc(200_000, '"'))).rejects.toMatchObject(isStranger);
   }
 });
+
+test.each([
+  [true, true, 'the note'],
+  [false, true, 'NODE_NOT_READY'],
+  [true, false, 'NODE_NOT_READY'],
+])(
+  'a fresh checkpoint with all blocks (%s) and all receipted changes (%s): %s',
+  async (hasBlocks, hasChanges, answer) => {
+    const backend = new NodeApiBackend({
+      readBarrier: async () => hasBlocks,
+      allowedAreRecorded: async () => hasChanges,
+      notReadyReason: () => null,
+      checkpoints: { note: async () => 'the note' },
+    } as never);
+    expect(await backend.checkpoint(true).catch(({ code }: { code: string }) => code)).toBe(answer);
+    expect(await backend.checkpoint(false)).toBe('the note');
+  },
+);
