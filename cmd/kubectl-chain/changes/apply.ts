@@ -11,6 +11,7 @@ import { identityOf } from '../chain/identity.ts';
 import { sessionForWrite, withSession } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import type { SigningOptions } from '../output/options.ts';
+import { counted } from '../config/change-review.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { optionsApproved } from '../prediction/deletion.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
@@ -76,7 +77,7 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
       await confirm(
         terminal,
         options,
-        `apply ${ready.length} approved changes of proposal/${id} to cluster ${proposal.cluster} in kube context ${context}`,
+        `apply ${counted(ready.length, 'approved change')} of proposal/${id} to cluster ${proposal.cluster} in kube context ${context}`,
       );
     const outcome = isDryRun ? 'applied (server dry run)' : 'applied';
     const bodyOf = (change: ProposedChange): Promise<VerifiedBody> => fetchBody(session, identity, change);
