@@ -8,12 +8,14 @@ export interface OnTerminal {
   readonly replies: Readonly<Record<string, string>>;
   /** Gets all that the terminal has shown so far. */
   readonly onShown?: ((shown: string) => void) | undefined;
+  /** Closes the terminal, which ends its program. */
+  readonly signal?: AbortSignal;
 }
 
 /** Runs a program on its own terminal, which `script` (util-linux) creates. `shown` is everything that a person would see. */
 export function onTerminal(
   command: readonly string[],
-  { cwd, env, replies, onShown }: OnTerminal,
+  { cwd, env, replies, onShown, signal }: OnTerminal,
 ): Promise<{ readonly code: number | null; readonly shown: string }> {
   const line = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
   const child = spawn('script', ['--quiet', '--return', '--command', line, '/dev/null'], {
@@ -21,6 +23,7 @@ export function onTerminal(
     env: { ...process.env, ...env },
     stdio: ['pipe', 'pipe', 'inherit'],
   });
+  signal?.addEventListener('abort', () => child.kill());
   let shown = '';
   let answered = 0;
   child.stdout.setEncoding('utf8').on('data', (text: string) => {

@@ -25,14 +25,25 @@ export async function freePorts(count: number): Promise<number[]> {
   for (let attempt = 0; ports.size < count; attempt += 1) {
     if (attempt > ATTEMPTS_MAX + count) throw new Error(`no ${count} free ports between ${PORT_MIN} and ${PORT_MAX}`);
     const port = randomInt(PORT_MIN, PORT_MAX);
-    const sign = await keep(port);
-    if (sign === undefined) continue;
-    if (await isFree(port)) {
-      kept.add(sign);
-      ports.add(port);
-    } else sign.close();
+    if (await reserve(port)) ports.add(port);
   }
   return [...ports];
+}
+
+/** The same for two consecutive ports. */
+export async function freePortPair(): Promise<readonly [number, number]> {
+  for (;;) {
+    const [first = 0] = await freePorts(1);
+    if (await reserve(first + 1)) return [first, first + 1];
+  }
+}
+
+async function reserve(port: number): Promise<boolean> {
+  const sign = await keep(port);
+  if (sign === undefined) return false;
+  if (await isFree(port)) kept.add(sign);
+  else sign.close();
+  return kept.has(sign);
 }
 
 /** Undefined if any process has it, including this one. */

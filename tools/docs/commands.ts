@@ -89,3 +89,9 @@ export function commandsPage(): string {
     ...sectionsOf(nodeCommands()),
   );
 }
+
+/** The commands of both programs that have no subcommands, such as `kubectl chain keys list`. */
+export function leafCommands(): string[] {
+  const names = [...pluginCommands(), ...nodeCommands()].map(({ name }) => name);
+  return names.filter((name) => !names.some((other) => other.startsWith(`${name} `)));
+}

@@ -1,0 +1,3 @@
+apiVersion: kubectl-chain.dev/v1alpha1
+kind: ChainParams
+spec: { blockTxsMax: 1000 }
