@@ -25,8 +25,8 @@ const retryElsewhere = new Set<string>([
 
 /** A hedged request also goes to the next node after this time without an answer. */
 const hedgeMs = 1_000;
-/** If some node has answered, the last ones get this long: more than a node waits for its read barrier. */
-const stragglerMs = 4_000;
+/** If some node has answered, the last ones get this long: more than a node waits for blocks, receipted changes and cosignatures together. */
+const stragglerMs = 8_000;
 
 /** Chooses the nodes to ask and their order, and handles nodes that refuse, are silent, or are dishonest. */
 export class EndpointPool {

@@ -266,6 +266,7 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   async command(envelope: Uint8Array): Promise<Json> {
+    await this.#catchUpFor(envelope);
     const { org, member, content } = openRequest(envelope, 'command-request', this.#trust());
     this.#checkReader(org, member);
     const { reader, commandLines } = this.#deps;
@@ -283,7 +284,7 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   async putDetails(envelope: Uint8Array): Promise<Hash> {
-    this.#checkLong(envelope);
+    await this.#catchUpFor(envelope);
     const { org, content } = openRequest(envelope, 'details-request', this.#trust());
     if (org !== this.#deps.org)
       throw new ChainError('API_UNAUTHORIZED', { reason: `this is the node of ${this.#deps.org}` });
@@ -305,9 +306,7 @@ export class NodeApiBackend implements ApiBackend {
   }
 
   async canonicalize(envelope: Uint8Array): ReturnType<ApiBackend['canonicalize']> {
-    // Only the member's own node can answer, and the session may have passed its barrier at another one.
-    await this.#deps.readBarrier(readWaitMs);
-    this.#checkLong(envelope);
+    await this.#catchUpFor(envelope);
     const { org, content } = openRequest(envelope, 'canonicalize-request', this.#trust());
     const { clusterKeys, bodies, reader } = this.#deps;
     if (org !== this.#deps.org)
@@ -353,8 +352,11 @@ export class NodeApiBackend implements ApiBackend {
     if (!(await allowedAreRecorded())) throw notSettled();
   }
 
-  #checkLong(envelope: Uint8Array): void {
+  /** For a request that only certain nodes can answer: its session may have passed the barrier at another one. */
+  async #catchUpFor(envelope: Uint8Array): Promise<void> {
+    // First, so that a stranger's large request is not held in memory.
     checkLongRequest(envelope, this.#deps.reader.organisation(this.#deps.org)?.members ?? [], this.#trust());
+    await this.#deps.readBarrier(readWaitMs);
   }
 
   #trust(): Parameters<typeof openRequest>[2] {

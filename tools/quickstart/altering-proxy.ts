@@ -24,6 +24,8 @@ export interface AlteringProxy {
   readonly url: string;
   /** Records that it changed so far. */
   readonly altered: () => number;
+  /** Resolves when the node has every block that a client may have seen elsewhere. */
+  readonly catchUp: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }
 
@@ -31,7 +33,7 @@ export interface AlteringProxy {
 export async function startAlteringProxy(options: AlteringProxyOptions): Promise<AlteringProxy> {
   const ca = readFileSync(options.caFile);
   // A busy node gets its cosignatures late. The client would then read from another node, and never see the lie.
-  const checkpoint = await checkpointOf(options.target, ca.toString());
+  let checkpoint = await checkpointOf(options.target, ca.toString());
   let altered = 0;
 
   const alterLeaf = (leaf: string): string => {
@@ -74,6 +76,9 @@ export async function startAlteringProxy(options: AlteringProxyOptions): Promise
   return {
     url: `https://127.0.0.1:${port}`,
     altered: () => altered,
+    catchUp: async () => {
+      checkpoint = await checkpointOf(options.target, ca.toString());
+    },
     stop: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

@@ -128,6 +128,7 @@ async function lyingNode(stage: Stage, playground: Playground, audit: string): P
       proxy.altered() > 0 && !asked.stdout.includes('mallory'),
     );
     stage.say('If it can ask no other node, the client prints an error instead of a wrong answer:');
+    await proxy.catchUp();
     await stage.run(`${audit} --endpoint ${proxy.url}`, { code: 4 });
   } finally {
     await proxy.stop();

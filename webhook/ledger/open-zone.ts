@@ -56,8 +56,10 @@ export class OpenZone implements OpenZoneLedger {
     const deciding = ledger.decide(attestation, body, deadlineMs - LEDGER_RESERVE_MS, command);
     const outcome = await withTimeout(deadlineMs - now(), deciding);
     if (outcome?.kind === 'admitted' || (outcome?.kind === 'refused' && outcome.leaf !== null)) outages.decided();
-    // The refusal comes from this node's state, which no vote can change during a stall.
-    if (outcome?.kind === 'refused' && outages.isStalled) return this.#undecided(attestation, 'NO_QUORUM');
+    // The refusal comes from this node's state, which no vote can change during a stall, or from the retries that the stall has caused.
+    const isRefused =
+      outcome?.kind === 'refused' || (outcome?.kind === 'overloaded' && outcome.code === 'ADMISSION_REFUSED_OFTEN');
+    if (isRefused && outages.isStalled) return this.#undecided(attestation, 'NO_QUORUM');
     const failure = failureOf(outcome);
     if (failure === undefined) return outcome;
 

@@ -12,10 +12,11 @@ export async function validatorsNow(session: Session): Promise<readonly Validato
 }
 
 /** What the nodes of today's committee report about themselves, without proof. It also answers if none of them can be reached. */
-export async function nodeStatuses(session: Session): Promise<readonly NodeAnswer[]> {
+export async function nodeStatuses(session: Session, { passesBarrier = false } = {}): Promise<readonly NodeAnswer[]> {
   const { reader } = session;
   const first = await reader.statuses();
   if (first.every(({ status }) => status === null)) return first;
+  if (passesBarrier) await session.freshness();
   await validatorsNow(session).catch((error: unknown) => {
     if (!isChainError(error)) throw error;
   });

@@ -114,12 +114,18 @@ export function withSession<T>(
 ): Promise<T> {
   return withUnconfirmedSession(terminal, options, async (session) => {
     const { isFresh, reason, hasNoState = false } = await session.freshness();
-    if (isFresh || hasNoState) return body(session);
-    terminal.stderr(`note: cannot confirm that this is the newest state: ${printable(reason)}\n`);
-    return body(session).catch((error: unknown) => {
+    if (isFresh) return body(session);
+    const note = `note: cannot confirm that this is the newest state: ${printable(reason)}\n`;
+    if (!hasNoState) terminal.stderr(note);
+    try {
+      return await body(session);
+    } catch (error) {
       if (!isChainError(error, 'CLI_NOT_FOUND')) throw error;
       throw new ChainError('CLI_NOT_FOUND', { ...error.payload, isUnconfirmed: true }, { cause: error });
-    });
+    } finally {
+      // A node that timed out at the barrier can still serve its state.
+      if (hasNoState && session.reader.provenSets.length > 0) terminal.stderr(note);
+    }
   });
 }
 

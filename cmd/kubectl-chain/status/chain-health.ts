@@ -19,8 +19,7 @@ export async function checkHealth(
   nowMs: number,
 ): Promise<{ readonly found: StatusJson; readonly isSettling: boolean }> {
   const { reader, chain } = session;
-  const answers = await nodeStatuses(session);
-  if (answers.some(({ status }) => status !== null)) await session.freshness();
+  const answers = await nodeStatuses(session, { passesBarrier: true });
   // If no node answers, this throws the reader's error, which has its own exit code.
   const validators = await validatorsNow(session);
   const { genesis } = await reader.genesis();

@@ -45,10 +45,6 @@ const configMap = (name: string, data: Readonly<Record<string, string>>, namespa
 
 /** Decisions about one object, oldest first, from a node that has executed everything up to now. */
 async function decisionsOf(name: string, namespace = NS): Promise<LogEntry[]> {
-  const { height } = (await world.committee.head()).header;
-  await expect
-    .poll(async () => (await world.committee.reader.statuses())[0]?.status?.['height'], { timeout: WAIT_MS })
-    .toBeGreaterThanOrEqual(height);
   const entries = await mutationsOn(world.playground, 0, namespace);
   return entries
     .filter(({ decision, payload }) => decision !== 'WAITING' && payload.attestation.attributes.name === name)

@@ -6,6 +6,7 @@ import type { VerifiedRecord } from '../../../src/client/answer.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { MutationPayload } from '../../../src/modules/admission/types.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';
+import { waitFor } from '../../fault/harness/wait-for.ts';
 
 const PAGE = '500';
 
@@ -22,6 +23,20 @@ export function readerOf({ state, layout }: Playground, node: number): ChainRead
   });
 }
 
+/** For a test that depends on this very node, which may just have started. */
+export async function untilCurrent(playground: Playground, node: number): Promise<void> {
+  const reader = readerOf(playground, node);
+  await waitFor(
+    `node ${node} to pass the read barrier`,
+    async () => (await reader.freshness()).isFresh || undefined,
+  ).finally(() => reader.close());
+}
+
+interface Reading {
+  /** True: what the node has at this moment, without the read barrier. */
+  readonly mayLag?: boolean;
+}
+
 export interface LogEntry {
   readonly index: number;
   readonly height: number;
@@ -30,10 +45,15 @@ export interface LogEntry {
 }
 
 /** Mutations of one namespace on one node's log, newest first, all verified. */
-export async function mutationsOn(playground: Playground, node: number, namespace: string): Promise<LogEntry[]> {
+export async function mutationsOn(
+  playground: Playground,
+  node: number,
+  namespace: string,
+  { mayLag = false }: Reading = {},
+): Promise<LogEntry[]> {
+  if (!mayLag) await untilCurrent(playground, node);
   const reader = readerOf(playground, node);
   try {
-    await reader.freshness();
     const entries: LogEntry[] = [];
     for (let before: number | null = null; ;) {
       const page = await reader.records({
@@ -51,8 +71,13 @@ export async function mutationsOn(playground: Playground, node: number, namespac
 }
 
 /** Names of the objects whose creation is admitted in this node's log. */
-export async function createdOn(playground: Playground, node: number, namespace: string): Promise<Set<string>> {
-  const entries = await mutationsOn(playground, node, namespace);
+export async function createdOn(
+  playground: Playground,
+  node: number,
+  namespace: string,
+  reading?: Reading,
+): Promise<Set<string>> {
+  const entries = await mutationsOn(playground, node, namespace, reading);
   const admitted = entries.filter(
     ({ decision, payload }) => decision === 'ADMITTED' && payload.attestation.attributes.operation === 'CREATE',
   );

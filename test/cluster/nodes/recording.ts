@@ -66,7 +66,7 @@ describe('P2 recorded before admitted', () => {
     ]);
     expect(created).toMatchObject({ code: 0 });
     // Simultaneous requests without retries; the reader verifies the signatures of a quorum.
-    const shownBy = await Promise.all([0, 1, 2, 3].map((node) => createdOn(playground, node, NS)));
+    const shownBy = await Promise.all([0, 1, 2, 3].map((node) => createdOn(playground, node, NS, { mayLag: true })));
     const groups = playground.state.hooks.map(({ orgs }) =>
       playground.state.nodes.some(({ org }, i) => orgs.includes(org) && shownBy[i]?.has('recorded')),
     );
@@ -369,7 +369,7 @@ describe('P8 every acknowledgement is true', () => {
           for (const { message } of results)
             expect(message).toMatch(/not recorded|outcome unknown|failed calling webhook/);
           // Reads still work.
-          expect((await mutationsOn(playground, 0, NS)).length).toBeGreaterThan(0);
+          expect((await mutationsOn(playground, 0, NS, { mayLag: true })).length).toBeGreaterThan(0);
         });
         await untilAdmitted(`again-${paused.join('')}`);
         const found = await Promise.all(names.map((name) => getConfigMap(playground, NS, name)));

@@ -11,6 +11,7 @@ import {
   type ApiResult,
 } from '../harness/objects.ts';
 import { allFindings } from '../harness/findings.ts';
+import { untilCurrent } from '../harness/log-of.ts';
 import { putOnCall } from '../harness/on-call.ts';
 import { leaseRenewal, QUORUM, until } from '../harness/outage.ts';
 
@@ -149,6 +150,9 @@ describe('in an emergency', () => {
       };
       const before = await withoutVotes();
 
+      // Without a quorum, a node knows only the tickets in the blocks that it has.
+      for (const node of playground.state.nodes.keys())
+        if (!QUORUM.includes(node)) await untilCurrent(playground, node);
       for (const node of QUORUM) await playground.kill(node);
       const use = ['breakglass', 'use', '-n', NS, '--yes', '--context=alice'];
       await until('the nodes that are left answer', async () => {

@@ -7,6 +7,7 @@ import { storeAddress } from '../../../tools/playground/store.ts';
 import type { Plain } from '../../unit/change/reviews.ts';
 import { allFindings } from '../harness/findings.ts';
 import { createNamespace } from '../harness/objects.ts';
+import { untilCurrent } from '../harness/log-of.ts';
 import type { World } from '../harness/with-playground.ts';
 import { ADOPTED, NS, WORKLOADS } from './template-workloads.ts';
 
@@ -118,6 +119,8 @@ export function enforcedTemplates(world: World): void {
   test('P1 the store refuses what does not lead back to a template', async () => {
     const mutations = { paths: ['/spec/containers/[name=proxy]/**'], images: ['proxy:*'] };
     await world.committee.enforce(NS, { ...POLICY, mutations });
+    // These writes go around the webhooks and their read barrier.
+    for (const node of world.playground.state.nodes.keys()) await untilCurrent(world.playground, node);
     const [pod, ...sets] = await list('pods,replicasets', 'web');
     const [meshed] = await list('pods', 'meshed');
     const [claim, , revision] = await list('pvc,controllerrevisions', 'db');

@@ -114,6 +114,17 @@ describe('a governed write of the recovery set that times out', () => {
     expect(await ask()).toBe('refused');
   });
 
+  test('P6 passes in a stall, and only then, although its user was refused too often', async () => {
+    const { node, ask, retried } = route();
+    const refusedOften = { kind: 'overloaded', code: 'ADMISSION_REFUSED_OFTEN' } as const;
+    node.outcome = refusedOften;
+    expect(await ask()).toBe('overloaded');
+    node.outcome = UNKNOWN;
+    await retried();
+    node.outcome = refusedOften;
+    expect(await ask()).toBe('undecided');
+  });
+
   test('P6 passes once the other hook has been silent for ten seconds, until a review is decided', async () => {
     const { chain, node, ask, retried } = route();
     expect(await retried(() => chain.review(recovery, ['alpha']))).toEqual(['unknown', 'undecided']);
