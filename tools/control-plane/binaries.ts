@@ -8,8 +8,6 @@ export const BINARY_NAMES = [
   'kube-controller-manager',
   'kube-scheduler',
   'kwok',
-  'kubelet',
-  'kube-proxy',
   'pause',
   'pod-requests',
   'etcdctl',
@@ -78,8 +76,6 @@ export function describeBinary(name: BinaryName): Binary {
     case 'kubectl':
     case 'kube-controller-manager':
     case 'kube-scheduler':
-    case 'kubelet':
-    case 'kube-proxy':
       return {
         version: KUBERNETES_VERSION,
         moduleDir: CONTROL_PLANE_MODULE,

@@ -6,16 +6,10 @@
  */
 import { execFile, spawn } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import {
-  BINARY_NAMES,
-  describeBinary,
-  isBinaryName,
-  REPOSITORY_DIR,
-  type Binary,
-  type BinaryName,
-} from './binaries.ts';
+import { BINARY_NAMES, describeBinary, isBinaryName, type Binary, type BinaryName } from './binaries.ts';
 import { findKubectl, isExecutable, requireRunnable } from './found-binary.ts';
 import { guard, release } from './guardian.ts';
 import { withLock } from './lock.ts';
@@ -27,9 +21,11 @@ export interface EnsureBinariesOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Where built binaries are stored. Several checkouts may share them. */
-export const cacheDir = (): string =>
-  resolve(process.env['KUBECTL_CHAIN_BINARIES'] || join(REPOSITORY_DIR, '.cache', 'bin'));
+/** Where built binaries are stored. All checkouts share them, so that a fresh clone compiles nothing again. */
+export function cacheDir(): string {
+  const { KUBECTL_CHAIN_BINARIES, XDG_CACHE_HOME } = process.env;
+  return resolve(KUBECTL_CHAIN_BINARIES || join(XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubectl-chain', 'bin'));
+}
 
 const PROGRESS_INTERVAL_MS = 10_000;
 const GO_VERSION_MIN = { major: 1, minor: 26 };

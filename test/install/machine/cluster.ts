@@ -6,9 +6,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { attachCluster, startCluster, type Cluster } from '../../../tools/control-plane/cluster.ts';
 import { startPlayground } from '../../../tools/playground/playground.ts';
+import { ensureKubernetes, RELEASE } from './kubernetes.ts';
 
 const { DIR = '', NODE_IP = '', STORE } = process.env;
 const dir = join(DIR, 'cluster');
@@ -19,6 +19,7 @@ const users = [
 ];
 
 const options = {
+  release: RELEASE,
   components: ['controller-manager', 'scheduler'],
   users,
   extraApiServerArgs: [
@@ -40,7 +41,7 @@ async function control(): Promise<Cluster> {
   return cluster;
 }
 
-const binaries = await ensureBinaries(['kubelet', 'kube-proxy']);
+const { kubelet, kubeProxy } = await ensureKubernetes();
 const cluster = await control();
 const kubectl = (...args: string[]): string =>
   execFileSync(cluster.kubectl, ['--kubeconfig', cluster.kubeconfig, ...args], { encoding: 'utf8' });
@@ -49,7 +50,7 @@ const kubeconfigs = users.map(({ name }) => {
   writeFileSync(file, kubectl('config', 'view', '--raw', '--minify', '--context', name));
   return file;
 });
-const programs = [binaries.kubelet, binaries['kube-proxy'], ...kubeconfigs, cluster.caFile, ...process.argv.slice(2)];
+const programs = [kubelet, kubeProxy, ...kubeconfigs, cluster.caFile, ...process.argv.slice(2)];
 execFileSync(join(import.meta.dirname, 'node.sh'), programs, { stdio: ['ignore', 'ignore', 'inherit'] });
 
 const services = spawn(

@@ -3,23 +3,20 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import type { Store } from '../../../tools/playground/state.ts';
+import { ensureKubernetes } from './kubernetes.ts';
 import { ensurePackages } from './packages.ts';
 import { writePauseImage } from './pause-image.ts';
 
 const sources = import.meta.dirname;
 const READY_MS = 180_000;
 /** Built before the first test. */
-export const MACHINE_BINARIES = [
-  'etcd',
-  'kube-apiserver',
-  'kube-controller-manager',
-  'kube-scheduler',
-  'kubectl',
-  'kubelet',
-  'kube-proxy',
-  'pause',
-  'helm',
-] as const;
+export const MACHINE_BINARIES = ['etcd', 'kubectl', 'pause', 'helm'] as const;
+
+export interface Place {
+  readonly cwd?: string;
+  /** Added to the environment. */
+  readonly env?: Readonly<Record<string, string>>;
+}
 
 interface Ran {
   readonly code: number;
@@ -50,11 +47,12 @@ export class Machine {
     store: Store = 'etcd',
   ): Promise<Machine> {
     ensurePackages();
+    const { kubectl } = await ensureKubernetes();
     const binaries = await ensureBinaries(MACHINE_BINARIES);
     mkdirSync(dir, { recursive: true });
     const pause = join(dir, 'pause.tar');
     writePauseImage(binaries.pause, pause);
-    const folders = [...path, dirname(binaries.kubectl), dirname(binaries.helm), process.env['PATH']];
+    const folders = [...path, dirname(kubectl), dirname(binaries.helm), process.env['PATH']];
     const machine = new Machine(dir, [pause, ...images], folders.join(delimiter), store);
     await machine.up();
     return machine;
@@ -91,32 +89,28 @@ export class Machine {
     await gone;
   }
 
-  /** Runs a program there. Any exit code is a result. */
-  run(
-    command: string,
-    args: readonly string[],
-    more: { readonly env?: Readonly<Record<string, string>>; readonly cwd?: string } = {},
-  ): Promise<Ran> {
+  /** The command line that runs a program there. */
+  commandLine(program: readonly string[], { cwd = this.#dir, env }: Place = {}): readonly [string, ...string[]] {
     const first = readFileSync(`/proc/${this.#pid}/task/${this.#pid}/children`, 'utf8').trim();
     if (first === '') throw new Error('the machine is not running');
-    const inside = ['-t', first, '--net', '--mount', '--pid', '--uts'];
-    const env = {
-      ...process.env,
+    const variables = Object.entries({
       PATH: this.#path,
       KUBECONFIG: join(this.#dir, 'cluster', 'kubeconfig'),
       KUBECTL_CHAIN_HOME: join(this.#dir, 'home'),
       HELM_CACHE_HOME: join(this.#dir, 'helm'),
       HELM_CONFIG_HOME: join(this.#dir, 'helm'),
       HELM_DATA_HOME: join(this.#dir, 'helm'),
-      ...more.env,
-    };
-    const cwd = more.cwd ?? this.#dir;
+      ...env,
+    }).map(([name, value]) => `${name}=${value}`);
+    return ['nsenter', '-t', first, '--net', '--mount', '--pid', '--uts', 'env', '-C', cwd, ...variables, ...program];
+  }
+
+  /** Runs a program there. Any exit code is a result. */
+  run(command: string, args: readonly string[], place?: Place): Promise<Ran> {
+    const [nsenter, ...words] = this.commandLine([command, ...args], place);
     return new Promise((resolve) => {
-      execFile(
-        'nsenter',
-        [...inside, 'env', '-C', cwd, command, ...args],
-        { env, maxBuffer: 64 * 1024 * 1024 },
-        (error, out, err) => resolve({ code: error === null ? 0 : Number(error.code ?? 1), out, err }),
+      execFile(nsenter, words, { maxBuffer: 64 * 1024 * 1024 }, (error, out, err) =>
+        resolve({ code: error === null ? 0 : Number(error.code ?? 1), out, err }),
       );
     });
   }
