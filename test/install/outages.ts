@@ -33,7 +33,7 @@ export async function untilOutput(site: Site, command: string, holds: (out: stri
 const untilAllPods = (site: Site, state: RegExp): Promise<void> =>
   untilOutput(site, 'kubectl get pods -n chain', (out) => out.match(state)?.length === site.operators.length);
 
-async function assertDown(site: Site): Promise<void> {
+export async function assertDown(site: Site): Promise<void> {
   const [change, status] = await Promise.all([run(site, GOVERNED_CHANGE), run(site, 'kubectl chain status')]);
   assert.match(change.out, /failed calling webhook "\w+\.gate\.kubectl-chain\.dev"/);
   assert.equal(status.code, 3, status.out);

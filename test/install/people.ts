@@ -1,13 +1,38 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, copyFileSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Machine } from './machine/machine.ts';
+import { stripVTControlCharacters } from 'node:util';
+import { onTerminal } from '../cli/on-terminal.ts';
+import type { Machine, Place } from './machine/machine.ts';
 import { localVolumes } from './machine/volumes.ts';
+
+const PASSPHRASE = 'correct horse';
+/** Ends a command that asks a question which the test does not answer. */
+const TYPING_TIMEOUT_SECONDS = 300;
+
+interface Result {
+  readonly code: number;
+  readonly out: string;
+}
+
+export interface Typing {
+  /** By a part of the question. Passphrases are always typed, and `[y/N]` is confirmed. */
+  readonly replies?: Readonly<Record<string, string>>;
+  /** Gets all that the terminal has shown so far. */
+  readonly onShown?: (shown: string) => void;
+}
+
+/** What stays on a screen: no colours, and no line that was overwritten. */
+const screenOf = (shown: string): string =>
+  stripVTControlCharacters(shown)
+    .split(/\r*\n/)
+    .map((line) => line.slice(line.lastIndexOf('\r') + 1))
+    .join('\n');
 
 /** Creates volumes, and the files that `People` needs. The kubeconfig has an address of the API server that other hosts reach too. */
 export async function prepareSite(machine: Machine, folder: string, volumes: number): Promise<void> {
   writeFileSync(join(folder, 'storage.json'), localVolumes(folder, volumes));
-  writeFileSync(join(folder, 'passphrase'), 'correct horse\n');
+  writeFileSync(join(folder, 'passphrase'), `${PASSPHRASE}\n`);
   await machine.must('kubectl', 'apply', '--filename=storage.json');
   const kubeconfig = readFileSync(join(folder, 'cluster', 'kubeconfig'), 'utf8');
   writeFileSync(join(folder, 'kubeconfig'), kubeconfig.replaceAll('//127.0.0.1:', '//10.77.0.1:'));
@@ -60,26 +85,56 @@ export class People {
       await this.#machine.must(join(import.meta.dirname, 'machine', 'host.sh'), name, `10.77.0.${11 + i}`);
   }
 
-  async run(who: string, command: string): Promise<{ readonly code: number; readonly out: string }> {
+  /** Runs a command as a script does, without a terminal. */
+  run(who: string, command: string): Promise<Result> {
+    return this.#inShellOf(who, command, (shell, place) =>
+      this.#machine.run('env', [`KUBECTL_CHAIN_PASSPHRASE_FILE=${join(this.#folder, 'passphrase')}`, ...shell], place),
+    );
+  }
+
+  async must(who: string, command: string): Promise<string> {
+    return outputOf(who, command, await this.run(who, command));
+  }
+
+  /** Types a command that must succeed into a pseudo-terminal, and returns the screen. */
+  async type(who: string, command: string, { replies, onShown }: Typing = {}): Promise<string> {
+    const result = await this.#inShellOf(who, command, async (shell, place) => {
+      const line = this.#machine.commandLine(shell, place);
+      const { code, shown } = await onTerminal(['timeout', '--foreground', `${TYPING_TIMEOUT_SECONDS}`, ...line], {
+        cwd: this.#folder,
+        env: { TERM: 'xterm', PAGER: 'cat' },
+        replies: { 'Passphrase ': PASSPHRASE, 'Again: ': PASSPHRASE, '[y/N] ': 'y', ...replies },
+        onShown,
+      });
+      return { code: code ?? 1, out: screenOf(shown) };
+    });
+    assert.ok(!result.out.includes(PASSPHRASE), `${command} shows the passphrase`);
+    return outputOf(who, command, result);
+  }
+
+  /** Delivers the files that others have sent before the command, and sends the new ones after it. */
+  async #inShellOf(
+    who: string,
+    command: string,
+    start: (shell: readonly string[], place: Place) => Promise<Result>,
+  ): Promise<Result> {
     const cwd = join(this.#dir, who);
     mkdirSync(cwd, { recursive: true });
     for (const [name, file] of this.#mail) if (!existsSync(join(cwd, name))) copyFileSync(file, join(cwd, name));
     const env = {
       KUBECONFIG: join(existsSync(join(cwd, 'kubeconfig')) ? cwd : this.#folder, 'kubeconfig'),
       KUBECTL_CHAIN_HOME: join(cwd, 'home'),
-      KUBECTL_CHAIN_PASSPHRASE_FILE: join(this.#folder, 'passphrase'),
     };
     const shell = [...(this.#hasHosts ? ['ip', 'netns', 'exec', who] : []), 'bash', '-c', `exec 2>&1; ${command}`];
-    const { code, out } = await this.#machine.run('env', shell, { env, cwd });
+    const { code, out } = await start(shell, { env, cwd });
     appendFileSync(join(this.#dir, 'transcript'), `${new Date().toISOString()} ${who}$ ${command}\n${out}`);
     for (const file of globSync(['*.{request,invitation}.json', 'home/keys/*.descriptor.json'], { cwd }))
       if (!this.#mail.has(basename(file))) this.#mail.set(basename(file), join(cwd, file));
     return { code, out };
   }
+}
 
-  async must(who: string, command: string): Promise<string> {
-    const { code, out } = await this.run(who, command);
-    assert.equal(code, 0, `${who}$ ${command}\n${out}`);
-    return out;
-  }
+function outputOf(who: string, command: string, { code, out }: Result): string {
+  assert.equal(code, 0, `${who}$ ${command}\n${out}`);
+  return out;
 }

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { onTerminal } from '../cli/on-terminal.ts';
 import { Machine } from './machine/machine.ts';
 import { compiledPrograms } from './programs.ts';
 
@@ -86,7 +87,12 @@ describe('kubectl chain trial', () => {
 
   test('shows a refused change, votes and the audit, delays nobody else, and is removed completely', async () => {
     const before = await traces();
-    const story = await kubectl('chain', 'trial', '--yes');
+    const { code, shown: story } = await onTerminal(machine.commandLine(['kubectl', 'chain', 'trial']), {
+      cwd: folder,
+      env: { TERM: 'xterm', PAGER: 'cat' },
+      replies: { 'start the trial? [y/N] ': 'y' },
+    });
+    expect(code, story).toBe(0);
     expect(story).toMatch(/needs 2 more approvals[^]*deployment\.apps\/web created[^]* ADMITTED [^]* REFUSED /);
     const again = await machine.run('kubectl', ['chain', 'trial', '--yes']);
     expect(again.err).toContain('a trial already exists');

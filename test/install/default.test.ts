@@ -1,0 +1,154 @@
+/** The README's installation, typed into terminals: the packaged plugin and image, on a real kubelet. Each test continues where the one before ended. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { version } from '../../src/version.ts';
+import { readme } from './default/readme.ts';
+import { etcdctlOf, prepareCompany, startMachine } from './default/site.ts';
+import type { Machine } from './machine/machine.ts';
+import { assertDown, assertRepaired, GOVERNED_CHANGE, type Site } from './outages.ts';
+import type { Typing } from './people.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-default-'));
+let machine: Machine | undefined;
+let site: Site;
+let failedStep: string | undefined;
+
+beforeAll(async () => {
+  machine = await startMachine(dir);
+  site = await prepareCompany(machine, dir);
+});
+
+beforeEach(({ task, onTestFailed }) => {
+  // Otherwise each later step would wait for its own deadline.
+  if (failedStep !== undefined) throw new Error(`an earlier step failed: ${failedStep}`);
+  onTestFailed(() => void (failedStep = task.name));
+});
+
+afterAll(async () => {
+  await machine?.kill();
+  if (process.env['KEEP_PLAYGROUND'] === undefined) rmSync(dir, { recursive: true, force: true });
+});
+
+const terminalOf = (who: string) => (command: string, typing?: Typing) => site.people.type(who, command, typing);
+const [alice, bob, carol] = [terminalOf('alice'), terminalOf('bob'), terminalOf('carol')];
+
+/** The README's vote, on the proposal that a screen names. */
+const approve = (screen: string): string => readme.approve.replace(/\d+$/, /proposal\/(\d+)/.exec(screen)?.[1] ?? '');
+
+test('three colleagues protect the cluster, and only Alice is cluster-admin', async () => {
+  await bob(readme.generateKey);
+  await carol(readme.generateKey.replace('bob', 'carol'));
+  const replies = {
+    'Kubernetes user of alice, as': '',
+    'Kubernetes user of bob, as': 'bob@acme.example',
+    'Kubernetes user of carol, as': 'carol@acme.example',
+    'Who may freeze': 'alice carol',
+    'Who is on call': 'bob',
+  };
+  expect(await alice(readme.init, { replies })).toContain('The cluster is guarded.');
+  expect(await bob(readme.join)).toContain('You are acme/bob (member, emergency).');
+  expect(await carol(readme.join)).toContain('The API server confirms your Kubernetes user carol@acme.example.');
+  for (const colleague of [bob, carol])
+    expect(await colleague('kubectl auth can-i --list -n chain')).not.toMatch(/secrets|exec|\*\.\*/);
+});
+
+test('P1: a change is refused, and runs once two people have signed it', async () => {
+  await alice('kubectl create deployment web --image=localhost/pause:1 -n shop --dry-run=client -o yaml > web.yaml');
+  expect(await alice('! kubectl apply -f web.yaml')).toContain('GOVERNANCE_VOTES_REQUIRED');
+
+  const waiting = Promise.withResolvers<string>();
+  const applying = alice(readme.proposeChange, {
+    onShown: (shown) => shown.includes('1 of 2: alice; waiting for bob or carol') && waiting.resolve(shown),
+  });
+  const screen = await Promise.race([waiting.promise, applying]);
+  expect(await carol('! kubectl get deployment/web -n shop')).toContain('NotFound');
+  expect(await bob(approve(screen))).toMatch(/^\+.*image: "localhost\/pause:1"$/m);
+  expect(await applying).toContain('deployments.apps shop/web applied');
+  await carol('kubectl rollout status deployment/web -n shop --timeout=120s');
+});
+
+test('P1: another image needs another vote', async () => {
+  expect(await bob(`! ${GOVERNED_CHANGE}`)).toContain('GOVERNANCE_VOTES_REQUIRED');
+});
+
+test('P2: the audit shows each attempt, and a change elsewhere', async () => {
+  const audit = await carol('kubectl chain audit deployment/web -n shop');
+  for (const row of [/alice.* REFUSED/, /alice.* ADMITTED/, /bob.* REFUSED/]) expect(audit).toMatch(row);
+  await alice('kubectl create configmap elsewhere');
+  expect(await carol('kubectl chain audit configmap/elsewhere -n default')).toContain('ADMITTED');
+});
+
+test('another namespace is governed by vote: first with warnings, then with refusals', async () => {
+  const decide = async (command: string): Promise<void> => {
+    const vote = approve(await alice(command));
+    await alice(vote);
+    await bob(vote);
+  };
+  await decide(readme.governWarning);
+  expect(await alice('kubectl create configmap rates -n bank')).toContain('Warning:');
+  await decide(readme.governEnforcing);
+  expect(await alice('! kubectl create configmap fees -n bank')).toContain('GOVERNANCE_VOTES_REQUIRED');
+});
+
+test('P6: a drain needs no vote; governed changes then fail, and other writes pass and leave a gap', async () => {
+  await alice('kubectl drain node1 --delete-emptydir-data --timeout=240s');
+  await assertDown(site);
+  const writtenMs = Date.now();
+  await alice('kubectl create configmap unrecorded && kubectl uncordon node1');
+  await assertRepaired(site);
+  await carol('kubectl rollout status deployment/web -n shop --timeout=120s');
+  const gapsAtWrite = async () => {
+    const status = await site.people.must('carol', 'kubectl chain status -o json');
+    const { gaps } = JSON.parse(status) as { gaps: { since: string; until: string }[] };
+    return gaps.filter(({ since, until }) => Date.parse(since) <= writtenMs && writtenMs <= Date.parse(until));
+  };
+  await expect.poll(gapsAtWrite).not.toEqual([]);
+});
+
+test('Alice lists the node and changes a setting', async () => {
+  expect(await alice('kubectl chain node list')).toContain(`kubectl-chain:${version}`);
+  expect(await alice('kubectl chain node upgrade')).toContain('unchanged');
+  await alice('kubectl chain node set resources.limits.memory=2Gi');
+  expect(await alice('kubectl chain node settings')).toContain('memory: 2Gi');
+});
+
+test('P3: after the loss of the volume, a backup brings back the log, and members learn what is lost', async () => {
+  expect(await alice('kubectl chain node backup acme.tar.gz')).toContain('private keys');
+  await alice('kubectl create configmap forgotten');
+  expect(await bob('kubectl chain audit configmap/forgotten -n default')).toContain('ADMITTED');
+
+  await alice('kubectl scale statefulset/acme -n chain --replicas=0 && kubectl delete pvc/data-acme-0 -n chain');
+  // The pod returns on an empty volume.
+  await alice('kubectl scale statefulset/acme -n chain --replicas=1');
+  await alice('kubectl wait pvc/data-acme-0 -n chain --for=create --timeout=120s');
+  await alice('kubectl wait pvc/data-acme-0 -n chain --for=jsonpath={.status.phase}=Bound --timeout=120s');
+  expect(await bob(`! ${GOVERNED_CHANGE}`)).toContain('failed calling webhook');
+
+  const restore = 'kubectl chain node restore acme.tar.gz --accept-data-loss INC-42';
+  expect(await alice(restore)).toContain('node chain/acme restored');
+  expect(await bob('! kubectl chain proposals')).toMatch(/"INC-42"[^]*trust accept-loss/);
+  await bob('kubectl chain trust accept-loss');
+  expect(await bob('kubectl chain audit deployment/web -n shop')).toMatch(/alice.* ADMITTED/);
+  await assertRepaired(site);
+});
+
+test('P1: after the restore, Bob and Carol change something without Alice', async () => {
+  const change = `kubectl patch configmap prices -n shop -p '{"data":{"tea":"4"}}'`;
+  const vote = approve(await bob(`! ${change}`));
+  await bob(vote);
+  expect(await bob(`! ${change}`)).toContain('GOVERNANCE_VOTES_MISSING');
+  await carol(vote);
+  expect(await bob(change)).toContain('configmap/prices patched');
+});
+
+test('P4: an edit in etcd and the removal of the gate become findings', async () => {
+  const findings = () => expect.poll(() => carol('kubectl chain audit --findings'), { timeout: 120_000 });
+  // The API server can read objects that are stored as JSON.
+  const put = `${await etcdctlOf(site)} put /registry/deployments/shop/web`;
+  await alice(`${GOVERNED_CHANGE} --dry-run=client -o json | ${put}`);
+  await findings().toMatch(/FIND +unattributed /);
+  await alice('kubectl delete validatingwebhookconfiguration/kubectl-chain');
+  await findings().toMatch(/FIND +webhook /);
+});

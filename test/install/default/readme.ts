@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../../../tools/playground/paths.ts';
+
+/** The commands of a section of the README, by the names given in their order. A command that is added there fails the test until somebody types it. */
+function commandsOf<Name extends string>(title: string, names: readonly Name[]): Record<Name, string> {
+  const sections = readFileSync(join(ROOT, 'README.md'), 'utf8').split(/^## /m);
+  const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
+  const commands = [...section.matchAll(/^```\n(.*?)\n```$/gms)]
+    .flatMap(([, block = '']) => block.replaceAll(/\\\n */g, '').split('\n'))
+    .map((line) => line.replace(/ +#.*/, ''));
+  assert.equal(commands.length, names.length, `"${title}" has these commands:\n${commands.join('\n')}`);
+  return Object.fromEntries(names.map((name, i) => [name, commands[i]])) as Record<Name, string>;
+}
+
+export const readme = {
+  ...commandsOf('Protect a cluster', ['release', 'loadImage', 'installPlugin', 'generateKey', 'init', 'join']),
+  ...commandsOf('Use it', ['proposeChange', 'approve', 'governWarning', 'governEnforcing']),
+};
