@@ -20,7 +20,7 @@ const FATAL_SETTING = `'notify.receivers=[{urlFile: /notify/absent}]'`;
 const DIAGNOSIS = 'kubectl get pods,events -A; kubectl logs acme-0 -n chain --all-containers --tail=30';
 
 /**
- * P6, P9: the second day of a pod that the last release installed, on a real node. Its gate fails closed for everything, so the only node gates its own
+ * P6, P9: the second day of a pod that release 0.2.0 installed, on a real node. Its gate fails closed for everything, so the only node gates its own
  * repair. The administrator `new` has nothing but a kubeconfig.
  */
 export async function soak(): Promise<Readonly<Record<string, number>>> {

@@ -11,7 +11,11 @@ import { shippedNode } from '../../tools/playground/programs.ts';
 import { mustRun, succeeded } from '../../tools/playground/run-command.ts';
 import { waitFor } from '../fault/harness/wait-for.ts';
 
-const RELEASE = { commit: '2611a59', version: '0.2.0' };
+const RELEASES = [
+  { commit: 'f18d2348', version: '0.3.0', rules: 8 },
+  { commit: '2611a59', version: '0.2.0', rules: 7 },
+];
+type Release = (typeof RELEASES)[number];
 const CLIENTS = 4;
 const writesPerStep = Number(process.env['SOAK_UPGRADE_WRITES'] ?? 100);
 const PROGRESS_TIMEOUT_MS = 300_000;
@@ -29,37 +33,44 @@ spec:
 type Plugin = (...args: string[]) => Promise<string>;
 
 /**
- * P8, P9: the last release, built from git, creates a chain in front of a real API server. Under load, its four nodes are upgraded one by one, then
+ * P8, P9: an earlier release, built from git, creates a chain in front of a real API server. Under load, its four nodes are upgraded one by one, then
  * the gate, then the rules. Until the last step, members vote and audit with the old plugin. No admitted write is lost, and no finding is raised.
  */
 export async function soak(): Promise<Readonly<Record<string, number>>> {
+  const admitted: Record<string, number> = {};
+  for (const release of RELEASES) admitted[`admitted from ${release.version}`] = await upgradeFrom(release);
+  return admitted;
+}
+
+async function upgradeFrom(release: Release): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'kubectl-chain-upgrade-'));
   const dir = join(folder, 'playground');
   try {
-    await startRelease(folder, dir);
-    const figures = await upgrade(await attachPlayground(dir));
+    await startRelease(release, folder, dir);
+    const admitted = await upgrade(release, await attachPlayground(dir));
     // After a failure, the logs stay.
     rmSync(folder, { recursive: true });
-    return figures;
+    return admitted;
   } finally {
     await stopPlayground(dir);
   }
 }
 
-async function startRelease(folder: string, dir: string): Promise<void> {
+async function startRelease({ commit }: Release, folder: string, dir: string): Promise<void> {
   await ensureBinaries(['etcd', 'kube-apiserver', 'kubectl']);
-  await mustRun('git', ['archive', `--output=${join(folder, 'sources.tar')}`, RELEASE.commit], { cwd: ROOT });
+  await mustRun('git', ['archive', `--output=${join(folder, 'sources.tar')}`, commit], { cwd: ROOT });
   await mustRun('tar', ['-xf', 'sources.tar'], { cwd: folder });
   const options = { cwd: folder, env: { KUBECTL_CHAIN_BINARIES: cacheDir() }, timeoutMs: 1_800_000 };
   await mustRun(NODE, ['tools/bootstrap.mjs', 'playground', 'up', '--dir', dir], options);
 }
 
-async function upgrade(playground: Playground): Promise<Readonly<Record<string, number>>> {
+/** Returns the number of admitted writes. */
+async function upgrade(release: Release, playground: Playground): Promise<number> {
   // kubectl finds the plugin that the release put on the playground's PATH.
   const old: Plugin = async (...args) => succeeded(args, await playground.kubectl('admin', ['chain', ...args])).stdout;
   const current: Plugin = async (...args) => succeeded(args, await playground.chain(null, args)).stdout;
   const program = await shippedNode();
-  expect(await old('version', '--client')).toContain(RELEASE.version);
+  expect(await old('version', '--client')).toContain(release.version);
   const policy = join(playground.dir, 'policy.yaml');
   writeFileSync(policy, POLICY);
   await decide(old, 'policy', '-f', policy);
@@ -83,7 +94,7 @@ async function upgrade(playground: Playground): Promise<Readonly<Record<string, 
     });
     await expectRecorded(old, [...load.admitted]);
     await voteAcross(playground, current, 'rules', async () => {
-      await decide(current, 'upgrade');
+      if (release.rules < APP_VERSION_NEWEST) await decide(current, 'upgrade');
       await load.progress();
     });
   } finally {
@@ -98,7 +109,7 @@ async function upgrade(playground: Playground): Promise<Readonly<Record<string, 
   for (const { org } of playground.state.nodes)
     await mustRun(NODE, [program, 'fsck', '--config', playground.layout.org(org).config]);
   expect(load.failures, 'writes that failed').toEqual([]);
-  return { admitted: load.admitted.length };
+  return load.admitted.length;
 }
 
 async function decide(plugin: Plugin, ...what: string[]): Promise<void> {
