@@ -21,6 +21,7 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: { persist-credentials: false }
       - run: npm test
+      - run: npm run check
 
   list-shards:
     runs-on: ubuntu-24.04

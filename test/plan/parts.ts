@@ -1,0 +1,44 @@
+import { filesOf, testFiles, TIERS, without, type Tier } from '../tiers.ts';
+import { batchesOf, type Batch, type Environment, type Job } from './jobs.ts';
+import { SHARDED_FILES, SHARDS, VARIANTS } from './shards.ts';
+
+const QUICK_FILES = without(filesOf('unit', 'sim', 'smoke'), testFiles('**/*.slow'));
+
+/** `npm test`. Nothing in it needs Go or root. */
+export const QUICK: readonly Job[] = batchesOf(QUICK_FILES);
+
+/** What `.ci/run` adds: among it, every file that no shard names. */
+export const REST: readonly Job[] = [
+  { kind: 'static checks' },
+  ...batchesOf(without(testFiles('**/*'), [...QUICK_FILES, ...SHARDED_FILES])),
+  { kind: 'planted faults' },
+];
+
+function shard(name: string): readonly Job[] {
+  const jobs = SHARDS.get(name);
+  if (jobs === undefined) throw new Error(`usage: npm run test:shard -- NAME (${[...SHARDS.keys()].join(', ')})`);
+  return jobs;
+}
+
+function selected(tiers: readonly Tier[], args: readonly string[], env?: Environment): Batch {
+  const all = filesOf(...tiers);
+  const named = all.filter((file) => args.some((arg) => file.includes(arg)));
+  const selection = [...tiers.map((tier) => `--project=${tier}`), ...args];
+  return { kind: 'batch', name: tiers.join(', '), files: named.length > 0 ? named : all, selection, env };
+}
+
+const isTier = (name: string): name is Tier => Object.hasOwn(TIERS, name);
+
+/** The jobs for the arguments of `run.ts`. @throws Error with the usage. */
+export function jobsOf([name, ...args]: readonly string[]): readonly Job[] {
+  if (name === undefined) return QUICK;
+  if (name === 'shard') return (args.length > 0 ? args : ['']).flatMap(shard);
+  if (isTier(name)) return args.length > 0 ? [selected([name], args)] : batchesOf(filesOf(name));
+  if (name === 'store' || name === 'cometbft')
+    return args.length > 0
+      ? [selected(['cluster', 'cli'], args, VARIANTS[name])]
+      : [...SHARDS.keys()].filter((one) => one.startsWith(`on-${name}`)).flatMap(shard);
+  if (name === 'rest' && args.length === 0) return REST;
+  if (name === 'all' && args.length === 0) return [...QUICK, ...REST, ...batchesOf(SHARDED_FILES)];
+  throw new Error(`to choose tests, name their tier: npm run test:TIER -- FILE (${Object.keys(TIERS).join(', ')})`);
+}

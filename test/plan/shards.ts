@@ -1,0 +1,71 @@
+/** All tests that `.ci/run` leaves out, in shards for at most 30 minutes on two cores. ../README.md says which to run after a change. */
+import { filesOf, testFiles, without } from '../tiers.ts';
+import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
+
+const FILE_SHARDS = {
+  consensus: testFiles('sim/**/*.slow', 'fault/{notify,recovery,snapshot}', 'cluster/upgrade'),
+  admission: testFiles('cluster/{mutations,taken-names,webhook-configuration,zones,chosen-namespaces}'),
+  observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/histories,year/year}'),
+  workflows: testFiles('cluster/{operations,peers,playground,tutorial,workflow}'),
+  packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
+  kubelet: testFiles('install/{chart,founding,store,trial}'),
+  store: testFiles('cluster/store*', 'fault/etcd/{history,same-answers,server,storage}'),
+  optional: testFiles('cluster/{cometbft,metering,releases}', 'fault/cometbft/{crashes,edges,move}'),
+};
+
+export const SHARDED_FILES: readonly string[] = Object.values(FILE_SHARDS).flat();
+
+/** They change every playground of a test. */
+export const VARIANTS = { store: { PLAYGROUND_STORE: 'chain' }, cometbft: { PLAYGROUND_ENGINE: 'cometbft' } } as const;
+
+/** The other files need an etcd, a cluster that works without a quorum, nodes in further clusters, or earlier rules. */
+const ON_STORE = testFiles('cluster/{approvals,mutations,peers,taken-names}');
+
+const ON_COMETBFT = without(
+  filesOf('cluster', 'cli'),
+  // These have no chain, create their own, or need earlier rules.
+  testFiles(
+    'tools/*',
+    'cli/commands',
+    'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
+    'cluster/{histories,match-conditions,metering,mutations,year}/*',
+  ),
+);
+const COMETBFT_SHARDS = 2;
+
+const onCometbft = (index: number): readonly Job[] =>
+  batchesOf(
+    ON_COMETBFT.filter((_, i) => i % COMETBFT_SHARDS === index),
+    VARIANTS.cometbft,
+  );
+
+const soak = (name: string, env?: Environment): Soak => ({ kind: 'soak', name, env });
+
+const SOAK_SHARDS = {
+  'soak-approvals': [soak('baseline'), soak('bundle'), soak('gitops')],
+  'soak-webhook': [soak('flood'), soak('fuzz'), soak('large-reviews')],
+  'soak-outage': [soak('outage'), soak('overload')],
+  'soak-kill': [soak('kill')],
+  'soak-network': [soak('network'), soak('snapshot')],
+  'soak-upgrade': [soak('upgrade'), soak('installer')],
+  'soak-backup': [soak('backup'), soak('growth')],
+  'soak-repair': [soak('repair')],
+  'soak-year': [soak('year', { SOAK_YEAR_CLUSTERS: 'governed,all' })],
+  'soak-releases': [soak('year', { SOAK_YEAR_CLUSTERS: 'releases' })],
+  'soak-histories': [soak('histories', { SOAK_HISTORIES_STORES: 'etcd' })],
+  'soak-store-histories': [soak('histories', { SOAK_HISTORIES_STORES: 'chain' })],
+  'soak-store': [soak('store'), soak('store-history')],
+  'soak-store-year': [soak('store-storage'), soak('store-year')],
+  'soak-engines': [soak('engines'), soak('cometbft-crashes')],
+  'soak-committee': [soak('committee')],
+};
+
+export const SHARDS: ReadonlyMap<string, readonly Job[]> = new Map<string, readonly Job[]>([
+  ...Object.entries(FILE_SHARDS).map(([name, files]) => [name, batchesOf(files)] as const),
+  ['on-store', batchesOf(ON_STORE, VARIANTS.store)],
+  ...Array.from({ length: COMETBFT_SHARDS }, (_, i) => [`on-cometbft-${i + 1}`, onCometbft(i)] as const),
+  ...Object.entries(SOAK_SHARDS),
+]);
+
+/** These start the machine of ../install, which needs root and cgroup v1. */
+export const KUBELET_SHARDS: readonly string[] = ['kubelet', 'soak-upgrade', 'soak-backup', 'soak-repair'];
