@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { mergePatch } from '../../cmd/kubectl-chain/node/merge.ts';
+import { below, EtcdClient } from '../../src/etcd/transfer/etcd-client.ts';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
 import { freePortPair, freePorts } from '../../tools/control-plane/ports.ts';
 import { leafCommands } from '../../tools/docs/commands.ts';
@@ -300,6 +301,11 @@ describe('a stopped cluster', () => {
     const { etcd, kill } = world.playground.cluster;
     shells.variables['ETCD'] = `--etcd ${etcd.endpoint} --etcd-cafile ${etcd.caFile} --etcd-certfile ${etcd.certFile} --etcd-keyfile ${etcd.keyFile}`;
     await kill('kube-apiserver');
+  });
+  test('the lease of the API server expires', async ({ onTestFinished }) => {
+    const etcd = new EtcdClient(world.playground.cluster.etcd);
+    onTestFinished(() => etcd.close());
+    await expect.poll(() => etcd.call('Range', below('/registry/peerserverleases/'))).toMatchObject({ count: 0 });
   });
   step('alice', 'chain-node store import --out cluster.dump $ETCD', /wrote cluster\.dump/);
   step('alice', 'chain-node store export --from cluster.dump $ETCD', /not empty/, REFUSED);
