@@ -1,6 +1,6 @@
-import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildPrograms } from '../../cmd/build.ts';
+import { shippedPrograms } from '../../tools/playground/programs.ts';
 import { imageArchive, makeImage, withCometbft } from '../../tools/release/image.ts';
 import { version } from '../../src/version.ts';
 
@@ -13,15 +13,15 @@ interface CompiledPrograms {
   readonly imageWithCometbft: () => Promise<string>;
 }
 
-/** Compiles both programs, and copies them into a folder for the PATH and into the container image of a release. */
+/** Copies both compiled programs into a folder for the PATH and into the container image of a release. */
 export async function compiledPrograms(folder: string): Promise<CompiledPrograms> {
   const programs = join(folder, 'programs');
   const bin = join(folder, 'bin');
   const image = join(folder, 'image.tar');
   mkdirSync(bin, { recursive: true });
-  await buildPrograms(programs);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   for (const name of ['kubectl-chain', 'chain-node']) {
+    cpSync(join(await shippedPrograms(), name), join(programs, name), { recursive: true });
     const file = join(bin, name);
     writeFileSync(file, `#!/bin/sh\nexec ${process.execPath} ${join(programs, name, `${name}.mjs`)} "$@"\n`);
     chmodSync(file, 0o755);

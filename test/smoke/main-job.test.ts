@@ -68,15 +68,12 @@ async function refused(name: string): Promise<string> {
   return id;
 }
 
-/** The plugin reads from one node, and the hooks ask others: all must have the same blocks. */
 async function vote(id: string, member: keyof typeof MEMBERS): Promise<void> {
-  await committee.agreed();
   await chain('vote', id, '--approve', ...signedBy(member));
 }
 
 async function reached(id: string, state: string): Promise<void> {
   await chain('wait', `proposal/${id}`, `--for=${state}`, '--timeout=60s');
-  await committee.agreed();
 }
 
 beforeAll(async () => {
@@ -115,7 +112,6 @@ test('P1: a change is refused until two other organisations approve it; then it 
   expect(await refused('update-web-other-image')).not.toBe(updated);
   expect(await request('update-web')).toMatchObject(ALLOWED);
 
-  await committee.agreed();
   const { items } = JSON.parse(await chain('audit', 'deployment/web', '-n=prod-shop', '-o=json')) as {
     items: { index: number; operation: string; decision: string }[];
   };
@@ -139,7 +135,6 @@ test('P1: a change is refused until two other organisations approve it; then it 
 
 test('P5: a change that no policy matches is admitted and recorded, and no node keeps the value of a Secret', async () => {
   expect(await request('create-secret')).toMatchObject(ALLOWED);
-  await committee.agreed();
   expect(await chain('audit', 'secret/db', '-n=prod-shop')).toMatch(/alice.*ADMITTED/);
   const files = globSync(join(committee.founded.layout.orgsDir, '**')).filter(
     (file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true,
