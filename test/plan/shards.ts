@@ -3,14 +3,22 @@ import { filesOf, testFiles, without } from '../tiers.ts';
 import { batchesOf, type Environment, type Job, type Soak } from './jobs.ts';
 
 const FILE_SHARDS = {
-  consensus: testFiles('sim/**/*.slow', 'fault/{notify,recovery,snapshot}', 'cluster/upgrade'),
-  admission: testFiles('cluster/{mutations,taken-names,webhook-configuration,zones,chosen-namespaces}'),
-  observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/histories,year/year}'),
-  workflows: testFiles('cluster/{operations,peers,playground,tutorial,workflow}'),
+  consensus: testFiles(
+    'sim/**/{core,fixed,large,receipts,recovered,upgraded}.slow',
+    'fault/{bad-start,damaged-folder,lying-node,notify,recovery,restore,set-change,snapshot}',
+    'cluster/upgrade',
+  ),
+  admission: testFiles(
+    'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,webhook-configuration,zones}',
+    'fault/record-hook',
+  ),
+  governance: testFiles('cluster/{govern,govern/*,operations,taken-names,workflow}'),
+  observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
+  clients: testFiles('cluster/{kubeconfig,oidc,peers,playground,tutorial}', 'cli/story', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,store,trial}'),
-  store: testFiles('cluster/store*', 'fault/etcd/{history,same-answers,server,storage}'),
-  optional: testFiles('cluster/{cometbft,metering,releases}', 'fault/cometbft/{crashes,edges,move}'),
+  store: testFiles('cluster/store*', 'fault/etcd/{history,main-chain,same-answers,server,storage}', 'sim/store/*'),
+  optional: testFiles('cluster/{cometbft,metering,metering/*,releases}', 'fault/cometbft/{crashes,edges,move}'),
 };
 
 export const SHARDED_FILES: readonly string[] = Object.values(FILE_SHARDS).flat();
