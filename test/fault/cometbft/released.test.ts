@@ -6,16 +6,19 @@ import { expectOpens, expectUpgrades, expectVerifies } from '../../released/chec
 import { StoredState } from '../../released/state.ts';
 import { cometBftProgram } from '../harness/cometbft.ts';
 
-test('P9: a chain that release 2611a59 moved to CometBFT is read as it was, and continues there under the newest rules', () =>
-  StoredState.use('2611a59-cometbft', async (state) => {
-    for (const file of state.configs) {
-      const config = parseDocument(readFileSync(file, 'utf8'));
-      config.setIn(['engine', 'program'], await cometBftProgram());
-      writeFileSync(file, config.toString());
-    }
-    await expectOpens(state);
-    await state.output('status', '--wait-for=healthy', '--timeout=60s');
-    await expectVerifies(state, 'approvals');
-    await expectUpgrades(state);
-    expect(await state.output('engine', '-o=jsonpath={.periods[*].engine}')).toBe('embedded cometbft');
-  }));
+test.each(['2611a59', 'f18d2348'])(
+  'P9: a chain that release %s ran on CometBFT is read as it was, and continues there under the newest rules',
+  (release) =>
+    StoredState.use(`${release}-cometbft`, async (state) => {
+      for (const file of state.configs) {
+        const config = parseDocument(readFileSync(file, 'utf8'));
+        config.setIn(['engine', 'program'], await cometBftProgram());
+        writeFileSync(file, config.toString());
+      }
+      await expectOpens(state);
+      await state.output('status', '--wait-for=healthy', '--timeout=60s');
+      await expectVerifies(state, 'approvals');
+      await expectUpgrades(state);
+      expect(await state.output('engine', '-o=jsonpath={.periods[*].engine}')).toBe('embedded cometbft');
+    }),
+);
