@@ -70,6 +70,9 @@ export class Inbox {
   }
 
   #accept(from: ValidatorId, message: ConsensusMessage): void {
+    // A joining node is told the height once, when it connects. A core that has not started would drop that, and an idle chain sends nothing else.
+    if (message.kind === 'commit' && this.#deps.state.current === null && this.#indexOf(this.#deps.self) === null)
+      return this.#deps.onSyncWanted((message.certificate.height + 1) as Height, from);
     if (!isWorthVerifying(this.#deps.state, message)) return;
     const height = heightOf(message);
     // This node cannot verify the message yet, but its height shows where the others are. On a busy chain, a node

@@ -12,7 +12,7 @@ const ignore = (): void => undefined;
 const stranger = 'epsilon' as ValidatorId;
 
 /** The engine of one node of four, at the first height. */
-function engineOf(self: string, lastCertificate: Certificate | null = null) {
+function engineOf(self: string, lastCertificate: Certificate | null = null, { isStarted = true } = {}) {
   const sent: { to: string; message: ConsensusMessage }[] = [];
   const dropped: string[] = [];
   const network = {
@@ -29,7 +29,7 @@ function engineOf(self: string, lastCertificate: Certificate | null = null) {
     signs: false,
     lastCertificate,
   });
-  engine.start();
+  if (isStarted) engine.start();
   return { engine, sent, wanted, dropped };
 }
 
@@ -68,6 +68,12 @@ describe('P8: a node that is far behind', () => {
     const { engine, wanted } = engineOf(stranger);
     engine.onFrame('beta' as ValidatorId, frameOf(vote(9)));
     expect(wanted).toEqual([9]);
+  });
+
+  it('also learns it from a certificate that arrives before its engine has started', () => {
+    const { engine, wanted } = engineOf(stranger, null, { isStarted: false });
+    engine.onFrame('beta' as ValidatorId, frameOf({ kind: 'commit', certificate }));
+    expect(wanted).toEqual([8]);
   });
 
   it('requests nothing because of a vote of the next height, which may have arrived before the decision', () => {
