@@ -18,9 +18,10 @@ export function onTerminal(
   { cwd, env, replies, onShown, signal }: OnTerminal,
 ): Promise<{ readonly code: number | null; readonly shown: string }> {
   const line = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
-  const child = spawn('script', ['--quiet', '--return', '--command', line, '/dev/null'], {
+  // `script` signals only its child. Without `exec`, dash would be that child, and a program that handles SIGHUP would outlive it.
+  const child = spawn('script', ['--quiet', '--return', '--command', `exec ${line}`, '/dev/null'], {
     cwd,
-    env: { ...process.env, ...env },
+    env: { ...process.env, SHELL: '/bin/sh', ...env },
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   signal?.addEventListener('abort', () => child.kill());
