@@ -15,6 +15,8 @@ const killsMax = 3;
 /** With so few blocks, the node would execute them before it could request a state. */
 const faults = [`misses-blocks-beyond-${behindBlocks}`] as const;
 const timeoutMs = 300_000;
+/** The node fetches the whole history in each cycle. At full load meanwhile, that history would grow exponentially. */
+const backfillPauseMs = 2_000;
 
 /**
  * P2, P3, P7, P8: a node that was stopped returns with its old folder to a running chain whose validators have changed. It fetches a certified state,
@@ -62,6 +64,7 @@ export async function soak(): Promise<Readonly<Record<string, number | string>>>
         }
         await late.start({ faults });
         await late.ready(timeoutMs);
+        load.pauseMs = backfillPauseMs;
         await waitFor(
           'the history',
           async () => ((await late.reader.status()).historyGap === null ? true : undefined),
