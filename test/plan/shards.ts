@@ -56,7 +56,8 @@ const SOAK_SHARDS = {
   'soak-kill': [soak('kill')],
   'soak-network': [soak('network')],
   'soak-snapshot': [soak('snapshot')],
-  'soak-upgrade': [soak('upgrade'), soak('installer')],
+  'soak-upgrade': [soak('upgrade')],
+  'soak-installer': [soak('installer')],
   'soak-backup': [soak('backup'), soak('growth')],
   'soak-repair': [soak('repair')],
   'soak-year': [soak('year', { SOAK_YEAR_CLUSTERS: 'governed,all' })],
@@ -77,4 +78,4 @@ export const SHARDS: ReadonlyMap<string, readonly Job[]> = new Map<string, reado
 ]);
 
 /** These start the machine of ../install, which needs root and cgroup v1. */
-export const KUBELET_SHARDS: readonly string[] = ['kubelet', 'soak-upgrade', 'soak-backup', 'soak-repair'];
+export const KUBELET_SHARDS: readonly string[] = ['kubelet', 'soak-installer', 'soak-backup', 'soak-repair'];
