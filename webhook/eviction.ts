@@ -1,6 +1,6 @@
 import { isEviction } from '../src/change/index.ts';
 import { isChainError } from '../src/errors/chain-error.ts';
-import { dependsOnReplacement } from '../src/governance/free-evictions.ts';
+import { dependsOnReplacement } from '../src/governance/free-writes.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
 import type { StepContext } from './steps/step.ts';

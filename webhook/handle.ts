@@ -36,7 +36,8 @@ export async function handleReview(
   const inspected = await inspectEviction(review, answerByMs, context, logger);
   if (inspected === undefined) return podUnreadAnswer();
   const { obstacle } = inspected;
-  if (obstacle === undefined) return answerInZone(inspected.review, review.subject, answerByMs, context, logger);
+  const request = review.change?.attestation.attributes ?? review.subject;
+  if (obstacle === undefined) return answerInZone(inspected.review, request, answerByMs, context, logger);
   const deletion = { ...review.subject, operation: 'DELETE', subresource: '' } as const;
   const answer = await answerInZone(review, deletion, answerByMs, context, logger);
   if (answer.refusal === undefined) return answer;

@@ -21,6 +21,7 @@ export type Refusal =
   | 'no-certificate'
   | 'wrong-certificate'
   | 'wrong-path'
+  | 'loopback'
   | 'content-type'
   | 'content-encoding'
   | 'body-size'

@@ -89,6 +89,8 @@ export interface WebhookOptions {
   readonly clientCommonName?: string;
   /** Last segment of the admission path; needed if the API server cannot present a client certificate. */
   readonly pathSecret?: string;
+  /** For a pod: `kubectl port-forward` arrives on the loopback address, whatever a NetworkPolicy says, and the API server never does. */
+  readonly refusesLoopback?: boolean;
   readonly exclusions?: Omit<ExclusionSettings, 'operators'>;
   /** The writes that the committee currently exempts for operators. */
   readonly operators?: () => readonly OperatorWrites[];

@@ -54,6 +54,7 @@ export function createWebhook(options: WebhookOptions): Webhook {
   const rule = (): CallerRule => ({
     commonName: asksForCertificate ? (options.clientCommonName ?? CLIENT_COMMON_NAME) : undefined,
     pathSecret: options.pathSecret,
+    refusesLoopback: options.refusesLoopback,
   });
   const connections = new Connections(
     app.server,

@@ -121,6 +121,8 @@ extraVolumeMounts: []
 
 networkPolicy:
   enabled: true
+  # The only sources that may call the webhook, as in `from` of a NetworkPolicy. Empty: all. See "Restrict the webhook port" in docs/install/manual.md.
+  webhookFrom: []
 monitoring:
   # Create a ServiceMonitor for the Prometheus Operator.
   enabled: false

@@ -25,7 +25,7 @@ import { commandOf, redact, redactUnknown, type RedactionMac } from './canonical
 import { baseVersion, decodeRequest, targetUid, type Review } from './review.ts';
 import { hasGeneratedName, replaceServerMade } from './canonical/server-made.ts';
 import { ignoredPaths, resultContents, transitionContents, type ResultContents } from './canonical/transition.ts';
-import { traitsOf } from './traits.ts';
+import { attestedTraits } from './traits.ts';
 
 export interface AttestContext {
   readonly cluster: ClusterId;
@@ -77,7 +77,7 @@ export function attest(sent: Review, context: AttestContext): AttestedChange {
   const canonical = canonicalChanges(whole);
   const strict = committed(canonical.bytes.strict, context);
   const diff = canonical.bytes.diff === canonical.bytes.strict ? strict : committed(canonical.bytes.diff, context);
-  const traits = appVersion < SINCE_VERSION.governedNamespaces ? {} : traitsOf(review, [whole.old, whole.new]);
+  const traits = attestedTraits(review, [whole.old, whole.new], context);
   const attributes = withUnmet(
     { ...attributesOf(review, whole, canonical, context.cluster), ...traits },
     review,

@@ -73,9 +73,11 @@ export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } from './json.ts';
 export { APP_ARMOR, appArmorProfileOf } from './workloads/app-armor.ts';
 export { isGovernedMutator, workloadNamespaces } from './workloads/governed-mutators.ts';
+export { isMutator, keepsBehaviour, mutableEntries, reachesAny } from './workloads/mutator-reach.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
 export {
   coversCreation,
+  matchOfWebhook,
   MUTATOR_GROUP,
   MUTATOR_RESOURCES,
   mutatorObject,

@@ -30,6 +30,8 @@ export interface Review {
   readonly name: string;
   readonly user: string;
   readonly groups: readonly string[];
+  /** Impersonation gives none, unless the requester may also impersonate uids. */
+  readonly hasUserUid?: true;
   /** request.dryRun; an eviction has its own in the object. */
   readonly dryRun: boolean;
   readonly object: JsonObject | null;
@@ -98,6 +100,7 @@ function decode(whole: JsonObject): DecodedReview {
     unnamed: requestName === '',
     user: text(user, 'username', 'request.userInfo.', USER_CHARS_MAX),
     groups: groups(member(user, 'groups')),
+    ...(textAt(user, 'uid') !== '' && { hasUserUid: true }),
     dryRun,
     ...objects,
     ...(unknown === undefined ? {} : { unknown }),

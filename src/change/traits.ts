@@ -1,10 +1,16 @@
 /** The attributes that come from the content of a change. Without them, every policy applies in its strictest meaning. */
 import type { ChangeAttributes, Trait } from '../types/change.ts';
 import type { Json, JsonObject } from '../types/json.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
+import { accountOf } from '../governance/accounts.ts';
 import { isEviction } from '../governance/effects.ts';
+import type { Policy } from '../governance/policy.ts';
 import { at, isList, isObject, textAt } from './json.ts';
 import { NAME_CHARS_MAX } from './limits.ts';
 import { customOwnerOf } from './owners.ts';
+import type { Review } from './review.ts';
+import { isStatusReport } from './status-report.ts';
+import { isMutator, keepsBehaviour, mutableEntries, reachesAny } from './workloads/mutator-reach.ts';
 
 type Target = Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'name'>;
 
@@ -13,11 +19,34 @@ const METRICS_API = /^[^.]+\.(?:custom\.|external\.)?metrics\.k8s\.io$/;
 /** The API server sets the first label to the name, and Helm the second. Any other may switch on an injector, or switch off Pod security. */
 const NAME_LABELS = ['kubernetes.io/metadata.name', 'name'];
 
+type Traits = Pick<ChangeAttributes, 'secretType' | 'trait' | 'owner' | 'scaleTo' | 'credential'>;
+
+interface Rules {
+  readonly cluster: string;
+  readonly appVersion?: number;
+  readonly policies?: readonly Policy[];
+}
+
 /** `sides`: the object before and after the change, normalised. */
-export function traitsOf(
-  target: Target,
+export function attestedTraits(
+  review: Review,
   sides: readonly (JsonObject | null)[],
-): Pick<ChangeAttributes, 'secretType' | 'trait' | 'owner' | 'scaleTo'> {
+  { cluster, appVersion = 1, policies = [] }: Rules,
+): Traits {
+  if (appVersion < SINCE_VERSION.governedNamespaces) return {};
+  const traits = traitsOf(review, sides);
+  if (appVersion < SINCE_VERSION.addOns) return traits;
+  const isHarmless =
+    isMutator(review) && keepsBehaviour(sides, (match) => reachesAny(mutableEntries(cluster, policies), [match]));
+  return {
+    ...traits,
+    ...(isStatusReport(review, sides) && { trait: 'status-report' }),
+    ...(isHarmless && { trait: 'harmless-mutator' }),
+    ...(review.hasUserUid && accountOf(review.user) && { credential: 'token' }),
+  };
+}
+
+function traitsOf(target: Target, sides: readonly (JsonObject | null)[]): Traits {
   if (target.subresource === 'scale') {
     // A Scale omits zero replicas.
     const scaleTo = at(sides[1] ?? undefined, 'spec', 'replicas') ?? 0;
@@ -51,15 +80,22 @@ function traitsOfKind(
   }
 }
 
-/** Whether the objects show what the attributes state. Only the cluster can show that an evicted Pod is replaced. */
+/** Whether the objects show what the attributes state. */
 export function hasStatedTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): boolean {
   const { secretType, trait, owner, scaleTo } = traitsOf(attributes, sides);
   return (
     [undefined, scaleTo].includes(attributes.scaleTo) &&
     [undefined, owner].includes(attributes.owner) &&
     [undefined, secretType].includes(attributes.secretType) &&
-    [undefined, isEviction(attributes) ? 'replaced-pod' : trait].includes(attributes.trait)
+    [undefined, trait, possibleTrait(attributes, sides)].includes(attributes.trait)
   );
+}
+
+/** Only the cluster can show that an evicted Pod is replaced, and only the policies of its time that a mutator was harmless. */
+function possibleTrait(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): Trait | undefined {
+  if (isEviction(attributes)) return 'replaced-pod';
+  if (isMutator(attributes)) return 'harmless-mutator';
+  return isStatusReport(attributes, sides) ? 'status-report' : undefined;
 }
 
 function sharedText(objects: readonly JsonObject[], ...path: readonly string[]): string {

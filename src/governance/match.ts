@@ -4,7 +4,8 @@ import { effectsOf, namesOf } from './effects.ts';
 import { pathsFit, type PathRule } from './changed-paths.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
 import type { Policy, PolicySpec, ResourcePattern, Selector } from './policy.ts';
-import { strictest } from './requirement.ts';
+import { haveSameTerms, strictest } from './requirement.ts';
+import { rightFor } from './rights.ts';
 
 /**
  * Groups whose objects decide who may do what. A patch of them is always approved against exactly one base version
@@ -21,7 +22,21 @@ type Matching = Pick<PolicySpec, 'clusters' | 'match' | 'exclude'>;
 
 /** The policies that hold for a change with the attested attributes, in the given order. */
 export function matchedPolicies(policies: readonly Policy[], change: ChangeAttributes): readonly Policy[] {
-  return policies.filter((policy) => policyMatches(policy.spec, change) && isMet(policy, change));
+  const matched = policies.filter((policy) => policyMatches(policy.spec, change) && isMet(policy, change));
+  if (change.group !== 'admissionregistration.k8s.io') return matched;
+  return matched.filter((policy) => !matched.some((other) => yieldsTo(policy, other)));
+}
+
+/**
+ * The policy of every namespace governs the cluster's mutators. One that asks for the same votes as an older one adds nothing, and would only end the
+ * approvals that name the older one alone. The trait marks the policies of app version 9 and later.
+ */
+function yieldsTo({ spec, sinceHeight = 0 }: Policy, older: Policy): boolean {
+  return (
+    spec.exclude.some(({ traits }) => traits?.includes('harmless-mutator')) &&
+    (older.sinceHeight ?? Infinity) < sinceHeight &&
+    haveSameTerms(spec, older.spec)
+  );
 }
 
 /** Policies whose condition decides whether they hold for the change. */
@@ -56,14 +71,16 @@ export function policyMatches(spec: PolicySpec, change: ChangeAttributes): boole
  */
 export function isAbout(spec: Matching, change: ChangeAttributes): boolean {
   if (!matchesAnyGlob(spec.clusters, change.cluster)) return false;
-  // An entry for a trait excludes all effects: the eviction of a replaced Pod is no deletion to vote on.
-  if (spec.exclude.some((entry) => entry.traits !== undefined && selects(entry, change, 'all paths'))) return false;
+  if (spec.exclude.some((entry) => excludesEffects(entry) && selects(entry, change, 'all paths'))) return false;
   return effectsOf(change).some((effect) => {
     const names = namesOf(effect);
     if (isExcluded(spec, names)) return false;
     return names.some((name) => isMatched(spec, name)) || spec.match.some((entry) => selectsContents(entry, effect));
   });
 }
+
+/** The eviction of a replaced Pod is no deletion to vote on, and neither is a trusted controller's adoption of an object. */
+export const excludesEffects = ({ traits, rights }: Selector): boolean => (traits ?? rights) !== undefined;
 
 /**
  * Whether a policy holds for the change although nobody knows who made it: an entry for certain users or groups neither
@@ -150,6 +167,7 @@ export function bindingOf(matched: readonly Policy[], change: ChangeAttributes, 
 function selects(selector: Selector, change: ChangeAttributes, pathRule: PathRule): boolean {
   return (
     (selector.operations?.includes(change.operation) ?? true) &&
+    actorFits(selector, change) &&
     (selector.resources?.some((pattern) => resourceFits(pattern, change)) ?? true) &&
     (selector.namespaces === undefined || matchesAnyGlob(selector.namespaces, change.namespace)) &&
     (selector.names === undefined || matchesAnyGlob(selector.names, change.name)) &&
@@ -157,7 +175,7 @@ function selects(selector: Selector, change: ChangeAttributes, pathRule: PathRul
     (selector.traits?.some((trait) => trait === change.trait) ?? true) &&
     (selector.owners === undefined || (change.owner !== undefined && matchesAnyGlob(selector.owners, change.owner))) &&
     (selector.secretTypes === undefined || secretFits(selector.secretTypes, change, pathRule === 'some path')) &&
-    actorFits(selector, change) &&
+    (selector.rights?.some((right) => right === rightFor(change)) ?? true) &&
     (selector.paths === undefined ||
       (isOldForm(change) ? pathRule === 'some path' : pathsFit(selector.paths, change, pathRule)))
   );
@@ -180,8 +198,9 @@ function isOldForm({ group, version, resource }: ChangeAttributes): boolean {
 }
 
 function actorFits(selector: Selector, change: ChangeAttributes): boolean {
-  const { users, groups } = selector;
+  const { users, groups, credentials } = selector;
   return (
+    (credentials === undefined || change.credential === 'token') &&
     (users === undefined || matchesAnyGlob(users, change.user)) &&
     (groups === undefined || change.groups.some((group) => matchesAnyGlob(groups, group)))
   );

@@ -50,6 +50,8 @@ export function operatorProblem(writes: OperatorWrites, appVersion = 1): string 
   const isEarlier = appVersion < SINCE_VERSION.exemptions;
   if (isEarlier && ownerKinds.length > 0)
     return `${user}: ownerKinds needs version ${SINCE_VERSION.exemptions} of the rules`;
+  if (writes.credential !== undefined && appVersion < SINCE_VERSION.addOns)
+    return `${user}: credential needs version ${SINCE_VERSION.addOns} of the rules`;
   if (!NAME.test(user)) return `"${user}" is not the exact name of a user`;
   if (NO_OPERATORS.includes(user) || NO_OPERATOR.test(user)) return `${user} is not the name of one operator`;
   if (!GROUP.test(group)) return `${user}: "${group}" is not the exact name of an API group`;

@@ -25,21 +25,44 @@ import {
   type ResourcePattern,
   type Selector,
 } from './policy.ts';
+import { RIGHTS } from './rights.ts';
 import { parseApprovers } from './teams/parse-approvers.ts';
 
 const OPERATIONS: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
 const EXCLUSIONS: readonly AuthorExclusion[] = ['org', 'person', 'none'];
-const TRAITS: readonly Trait[] = ['replaced-pod', 'empty-namespace'];
 /** Bounds of one policy: matching costs selectors x patterns for every change of every block. */
 const SELECTORS_MAX = 32;
-/** From app version 8 on: the exemption of one controller has up to ten entries. */
-const EXCLUDES_MAX = 128;
-const LATER_IN_EXCLUDE = ['secretTypes', 'traits', 'owners'];
 export const PATTERNS_MAX = 64;
 const PATTERN_LENGTH_MAX = 256;
 const CONDITION_LENGTH_MAX = 2_048;
 /** More stars, or `**` segments, make matching expensive and the pattern unreadable. */
 const STARS_MAX = 8;
+
+/** What the entries of one list may have, besides the fields of the first rules. */
+interface Grammar {
+  readonly fields: readonly string[];
+  readonly traits: readonly Trait[];
+  readonly entriesMax: number;
+}
+
+const FIRST_GRAMMAR: Grammar = { fields: [], traits: [], entriesMax: SELECTORS_MAX };
+
+const matchGrammar = (appVersion: number): Grammar =>
+  appVersion < SINCE_VERSION.governedNamespaces
+    ? FIRST_GRAMMAR
+    : { ...FIRST_GRAMMAR, fields: ['secretTypes', 'scopes'] };
+
+/** The exemption of one controller has about ten entries, and costs little for the changes of other users. */
+function excludeGrammar(appVersion: number): Grammar {
+  if (appVersion < SINCE_VERSION.exemptions) return FIRST_GRAMMAR;
+  const [fields, traits] = [['secretTypes', 'traits', 'owners'], ['replaced-pod', 'empty-namespace'] as const];
+  if (appVersion < SINCE_VERSION.addOns) return { fields, traits, entriesMax: 128 };
+  return {
+    fields: [...fields, 'rights', 'credentials'],
+    traits: [...traits, 'status-report', 'harmless-mutator'],
+    entriesMax: 512,
+  };
+}
 
 /**
  * The strict reading of a ChangePolicy's spec. Unknown fields, empty lists and values of another type are errors;
@@ -65,18 +88,10 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     ...(appVersion < SINCE_VERSION.namedApprovers ? [] : ['approvers']),
   ]);
   const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', ['voting', 'execution']);
-  const sinceNamespaces = (...fields: readonly string[]): readonly string[] =>
-    appVersion < SINCE_VERSION.governedNamespaces ? [] : fields;
   const parsed: PolicySpec = {
     clusters: globs(needed(spec, 'clusters', 'spec'), 'spec.clusters'),
-    match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1, sinceNamespaces('secretTypes', 'scopes')),
-    exclude: selectors(
-      spec['exclude'] ?? [],
-      'spec.exclude',
-      0,
-      sinceNamespaces(...LATER_IN_EXCLUDE),
-      appVersion < SINCE_VERSION.exemptions ? SELECTORS_MAX : EXCLUDES_MAX,
-    ),
+    match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1, matchGrammar(appVersion)),
+    exclude: selectors(spec['exclude'] ?? [], 'spec.exclude', 0, excludeGrammar(appVersion)),
     ...(spec['when'] !== undefined && { when: condition(spec['when']) }),
     require: requirement(require),
     binding: oneOf<BindingMode>(
@@ -96,9 +111,9 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
 }
 
 /** Throws as `parsePolicySpec` does, also for an entry that names no user. */
-export function parseExemptions({ added, removed }: ExemptionChange<unknown>): ExemptionChange {
+export function parseExemptions({ added, removed }: ExemptionChange<unknown>, appVersion: number): ExemptionChange {
   const entries = (value: unknown, path: string): readonly Selector[] => {
-    const all = selectors(value, path, 0, LATER_IN_EXCLUDE, EXCLUDES_MAX);
+    const all = selectors(value, path, 0, excludeGrammar(appVersion));
     all.forEach(({ users }, i) => needed({ users }, 'users', `${path}[${i}]`));
     return all;
   };
@@ -110,23 +125,20 @@ export function checkPolicyName(name: string): void {
   if (!LABEL.test(name) || name === CONFIGURATION_POLICY) throw new ChainError('GOVERNANCE_POLICY_NAME', { name });
 }
 
-function selectors(
-  value: unknown,
-  path: string,
-  least: number,
-  later: readonly string[],
-  most = SELECTORS_MAX,
-): readonly Selector[] {
-  return list(value, path, least, most).map((item, i) => selector(item, `${path}[${i}]`, later));
+function selectors(value: unknown, path: string, least: number, grammar: Grammar): readonly Selector[] {
+  return list(value, path, least, grammar.entriesMax).map((item, i) => selector(item, `${path}[${i}]`, grammar));
 }
 
-function selector(value: unknown, path: string, later: readonly string[]): Selector {
-  const known = ['operations', 'resources', 'namespaces', 'names', 'paths', 'users', 'groups', ...later];
+function selector(value: unknown, path: string, grammar: Grammar): Selector {
+  const known = ['operations', 'resources', 'namespaces', 'names', 'paths', 'users', 'groups', ...grammar.fields];
   const fields = fieldsOf(value, path, known);
   const given = (name: string): boolean => fields[name] !== undefined;
+  // Elsewhere, an entry without users or groups counts as one for anybody.
+  if (given('rights') || given('credentials')) needed(fields, 'users', path);
+  const patterns = given('rights') ? ungrouped(fields['resources']) : fields['resources'];
   return {
     ...(given('operations') && { operations: someOf(fields['operations'], `${path}.operations`, OPERATIONS) }),
-    ...(given('resources') && { resources: resources(fields['resources'], `${path}.resources`) }),
+    ...(given('resources') && { resources: resources(patterns, `${path}.resources`) }),
     ...(given('namespaces') && { namespaces: globs(fields['namespaces'], `${path}.namespaces`) }),
     ...(given('names') && { names: globs(fields['names'], `${path}.names`) }),
     ...(given('paths') && { paths: pathPatterns(fields['paths'], `${path}.paths`) }),
@@ -135,8 +147,21 @@ function selector(value: unknown, path: string, later: readonly string[]): Selec
     ...(given('owners') && { owners: globs(fields['owners'], `${path}.owners`) }),
     ...(given('secretTypes') && { secretTypes: globs(fields['secretTypes'], `${path}.secretTypes`) }),
     ...(given('scopes') && { scopes: someOf(fields['scopes'], `${path}.scopes`, ['Cluster'] as const) }),
-    ...(given('traits') && { traits: someOf(fields['traits'], `${path}.traits`, TRAITS) }),
+    ...(given('traits') && { traits: someOf(fields['traits'], `${path}.traits`, grammar.traits) }),
+    ...(given('rights') && { rights: someOf(fields['rights'], `${path}.rights`, RIGHTS) }),
+    ...(given('credentials') && {
+      credentials: someOf(fields['credentials'], `${path}.credentials`, ['token'] as const),
+    }),
   };
+}
+
+/** With `rights`, `resource` may be a list, so that the RBAC of twenty controllers fits into one transaction. */
+function ungrouped(patterns: unknown): unknown {
+  if (!Array.isArray(patterns)) return patterns;
+  return (patterns as readonly (Fields | null)[]).flatMap((item) => {
+    const names = item?.['resource'];
+    return Array.isArray(names) ? names.map((resource: unknown) => ({ ...item, resource })) : [item];
+  });
 }
 
 function someOf<T extends string>(value: unknown, path: string, choices: readonly T[]): readonly T[] {

@@ -1,6 +1,7 @@
 import type { ApproverGroup } from '../types/chain.ts';
 import type { BindingMode, Operation, Trait } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
+import type { Right } from './rights.ts';
 
 /** A resource as a policy names it: `deployments`, `deployments/scale`, `pods/*`; globs are allowed in each part. */
 export interface ResourcePattern {
@@ -25,6 +26,10 @@ export interface Selector {
   readonly traits?: readonly Trait[];
   /** Only in `exclude`: objects that a custom resource owns, by its `Kind.group`. */
   readonly owners?: readonly string[];
+  /** Only in `exclude`: requests that need one of these rights, with all their indirect effects, as in RBAC. From app version 9 on, as is `credentials`. */
+  readonly rights?: readonly Right[];
+  /** Only in `exclude`: a ServiceAccount that nobody impersonates. */
+  readonly credentials?: readonly 'token'[];
 }
 
 /** How a controller's object may differ from its template. */
@@ -74,6 +79,8 @@ export interface Policy {
   readonly digest: Hash;
   /** Earlier versions, newest first, since which only exemptions were voted on. Their proposals stay valid. From app version 8 on. */
   readonly formerDigests?: readonly Hash[];
+  /** The height at which it came into force; absent for a version that is not read from the policies in force. */
+  readonly sinceHeight?: number;
 }
 
 /** All policies in force are read for each change; more would let a vote slow every block. */

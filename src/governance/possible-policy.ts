@@ -18,11 +18,15 @@ export function unknownChange(write: ZoneRequest & { readonly cluster?: ClusterI
 export function possiblePolicy(
   policies: readonly Policy[],
   write: ZoneRequest & Pick<ChangeAttributes, 'cluster'>,
-  actor?: Pick<ChangeAttributes, 'user' | 'groups'>,
+  actor?: Pick<ChangeAttributes, 'user' | 'groups' | 'credential'>,
 ): Policy | undefined {
-  // Observers judge an eviction by its Pod.
-  const trait = isEviction(write) ? { trait: 'replaced-pod' as const } : {};
-  const change = { ...unknownChange(write), ...actor, ...trait };
+  // Observers judge an eviction by its Pod, and a status by the metadata that it leaves.
+  const change: ChangeAttributes = {
+    ...unknownChange(write),
+    ...actor,
+    ...(isEviction(write) && { trait: 'replaced-pod' }),
+    ...(write.subresource === 'status' && { trait: 'status-report' }),
+  };
   const widened = ({ users, groups, names, ...selector }: Selector): Selector => ({
     ...selector,
     ...(actor && users && { users }),

@@ -4,7 +4,7 @@ import type { BindingMode } from '../types/change.ts';
 import type { Requirement } from '../modules/proposals/types.ts';
 import { quorumOf } from '../math/quorum.ts';
 import { durationMs } from './duration.ts';
-import { CONFIGURATION_POLICY, type Policy } from './policy.ts';
+import { CONFIGURATION_POLICY, type Policy, type PolicySpec } from './policy.ts';
 
 /** What the matching policies ask for, each policy once, sorted by name. All of them must be met. */
 export function requirementsOf(matched: readonly Policy[]): readonly Requirement[] {
@@ -25,6 +25,18 @@ function requirementOf(policy: Policy): Requirement {
     ...(require.signedAuthor && { signedAuthor: true }),
     binding,
   };
+}
+
+/** Whether both ask for the same votes, with the same approval scope and deadlines. */
+export function haveSameTerms(one: PolicySpec, other: PolicySpec): boolean {
+  // A stored policy has another order of keys than a parsed one.
+  const sorted = (_key: string, value: unknown): unknown =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+      : value;
+  const termsOf = ({ require, binding, deadlines }: PolicySpec): string =>
+    JSON.stringify([require, binding, deadlines], sorted);
+  return termsOf(one) === termsOf(other);
 }
 
 export function strictest(modes: readonly BindingMode[]): BindingMode {

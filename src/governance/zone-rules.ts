@@ -9,10 +9,19 @@ export const RULE_FIELDS = ['operations', 'resources', 'namespaces', 'names'] as
 /** The operation of an eviction in a zone. Rules have no negation, and must be able to close every CREATE but this one. */
 export const EVICT = 'EVICT';
 
-/** All that decides the zone of a request. Its sender cannot change any of it without addressing another object. */
+/** The operation of an update that is no status report. In a rule, `UPDATE` includes it. */
+export const UPDATE_INTENT = 'UPDATE-INTENT';
+
+/** The rule with the globs that a request's operation is matched with. */
+export const withIntent = (rule: ZoneRule): ZoneRule => ({
+  ...rule,
+  operations: rule.operations.map((operation) => (operation === 'UPDATE' ? 'UPDATE*' : operation)),
+});
+
+/** All that decides the zone of a request. */
 export type ZoneRequest = Pick<
   ChangeAttributes,
-  'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name'
+  'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'trait'
 >;
 
 export function ruleOf(globsOf: (field: keyof ZoneRule) => readonly string[]): ZoneRule {
@@ -28,17 +37,22 @@ export function ruleOf(globsOf: (field: keyof ZoneRule) => readonly string[]): Z
 export const zoneRule = (fields: Partial<ZoneRule>): ZoneRule => ruleOf((field) => fields[field] ?? ['*']);
 
 export function matchesRules(rules: readonly ZoneRule[], request: ZoneRequest): boolean {
-  const { operation, group, resource, subresource, namespace, name } = request;
+  const { group, resource, subresource, namespace, name } = request;
   const resources = [`${group}/${resource}/${subresource}`];
-  const operations = [isEviction(request) ? EVICT : operation];
+  const operations = [operationOf(request)];
   return containsRule(rules, { operations, resources, namespaces: [namespace], names: [name] });
+}
+
+function operationOf(request: ZoneRequest): string {
+  if (isEviction(request)) return EVICT;
+  return request.operation === 'UPDATE' && request.trait !== 'status-report' ? UPDATE_INTENT : request.operation;
 }
 
 /** Whether one of `rules` matches all that `inner` matches. A `*` in a glob of `inner` is matched as a character, which only another `*` can cover. */
 export function containsRule(rules: readonly ZoneRule[], inner: ZoneRule): boolean {
-  return rules.some((outer) =>
-    RULE_FIELDS.every((field) => inner[field].every((glob) => matchesAnyGlob(outer[field], glob))),
-  );
+  return rules
+    .map(withIntent)
+    .some((outer) => RULE_FIELDS.every((field) => inner[field].every((glob) => matchesAnyGlob(outer[field], glob))));
 }
 
 /**

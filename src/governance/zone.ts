@@ -5,11 +5,12 @@
 import type { ClusterRecord } from '../types/chain.ts';
 import type { Operation } from '../types/change.ts';
 import type { GateScope, Zone, ZoneRule } from '../types/zone.ts';
-import { freesEvictions } from './free-evictions.ts';
+import { freesEvictions, freesReports } from './free-writes.ts';
 import { isClusterScoped, isEnforcedIn, partsOf, selectedResources } from './match.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
-import { compactRules, EVICT, matchesRules, zoneRule, type ZoneRequest } from './zone-rules.ts';
+import { RBAC_GROUP } from './rights.ts';
+import { compactRules, EVICT, matchesRules, UPDATE_INTENT, zoneRule, type ZoneRequest } from './zone-rules.ts';
 
 /** Not `nodes/proxy`: the kubelet runs commands in every Pod of its Node. */
 const RECOVERY_RESOURCES = [
@@ -19,7 +20,6 @@ const RECOVERY_RESOURCES = [
   'storage.k8s.io/csinodes/',
   'storage.k8s.io/volumeattachments/*',
 ];
-const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const RBAC_RESOURCES = [`${RBAC_GROUP}/roles/`, `${RBAC_GROUP}/rolebindings/`];
 const ALL_BUT_EVICT = ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'];
 const BINDINGS = ['/bindings/', '/pods/binding'];
@@ -106,7 +106,7 @@ function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]
   };
 }
 
-/** The requests that address an object of the selector. Free evictions stay open, so that a drain needs no chain. */
+/** The requests that address an object of the selector. Free evictions and status reports stay open, so that Pods move and start without the chain. */
 function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] {
   const isDrainable = freesEvictions(spec, selector.namespaces);
   const { operations = isDrainable ? ALL_BUT_EVICT : ['*'], namespaces = ['*'], names = ['*'] } = selector;
@@ -122,7 +122,7 @@ function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] 
   const proxies = resourcesOf(selector).flatMap(([group, resource, subresource]) =>
     matchesGlob(subresource, 'proxy') ? [`${group}/${resource}/proxy`] : [],
   );
-  return [
+  const rules = [
     { operations, resources, namespaces, names },
     { operations: ['UPDATE'], resources: updated, namespaces, names },
     { operations: ['CREATE'], resources: created, namespaces, names },
@@ -130,6 +130,12 @@ function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] 
     // The name of a proxy may have a scheme and a port.
     { operations, resources: proxies, namespaces, names: names.map((name) => `*${name}*`) },
   ];
+  return freesReports(spec, selector.namespaces) ? rules.map(withoutReports) : rules;
+}
+
+function withoutReports(rule: ZoneRule): ZoneRule {
+  const operations = rule.operations.includes('*') ? [...ALL_BUT_EVICT, EVICT] : rule.operations;
+  return { ...rule, operations: operations.map((one) => (one === 'UPDATE' ? UPDATE_INTENT : one)) };
 }
 
 /** The requests that reach objects of the selector through their namespace, their CRD, their APIService or their Node. */

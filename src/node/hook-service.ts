@@ -118,7 +118,9 @@ export class HookService {
       sha256,
       hmacSha256,
       tls: { key: tls.key, cert: tls.cert, ...(tls.clientCa === undefined ? {} : { clientCa: tls.clientCa }) },
-      ...(tls.pathSecret === undefined ? {} : { pathSecret: tls.pathSecret }),
+      ...(tls.pathSecret === undefined
+        ? {}
+        : { pathSecret: tls.pathSecret, refusesLoopback: cluster.serviceAccount === true }),
       exclusions,
       operators,
       policies,

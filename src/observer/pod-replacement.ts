@@ -1,6 +1,6 @@
 /** Whether a Pod would come back after its eviction. The admission request of an eviction shows only a name, so the webhook asks this node's observer. */
 import { at, customOwnerOf, isList, textAt, isTerminating } from '../change/index.ts';
-import { dependsOnReplacement, EVICTION } from '../governance/free-evictions.ts';
+import { dependsOnReplacement, EVICTION } from '../governance/free-writes.ts';
 import { matchedPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
 import { unknownChange } from '../governance/possible-policy.ts';
@@ -85,7 +85,7 @@ async function staysDown(deps: LogDeps, eviction: ChangeAttributes, pod: JsonObj
   const actors = creator ? [creator] : likelyOperators(deps, owner).map((user) => ({ user, groups: [] }));
   return actors.every(
     ({ user, groups }) =>
-      matchedPolicies(deps.policies(), { ...creation, user, groups }).length > 0 &&
+      matchedPolicies(deps.policies(), { ...creation, user, groups, credential: 'token' }).length > 0 &&
       !deps.operators().some((writes) => writes.user === user && coversCreation(writes, creation)),
   );
 }

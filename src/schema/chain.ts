@@ -99,6 +99,7 @@ export const operatorSchema: z.ZodType<OperatorWrites> = z.strictObject({
   names: someOf(z.string().min(1).max(OBJECT_NAME_MAX)).exactOptional(),
   namespaces: someOf(name).exactOptional(),
   ownerKinds: someOf(name).exactOptional(),
+  credential: z.literal('token').exactOptional(),
   reason: z.string().min(1).max(OPERATOR_REASON_MAX),
 });
 

@@ -46,7 +46,10 @@ const ofChange = {
   secretType: z.exactOptional(name),
   owner: z.exactOptional(name),
   scaleTo: z.exactOptional(count),
-  trait: z.exactOptional(z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects'])),
+  trait: z.exactOptional(
+    z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects', 'status-report', 'harmless-mutator']),
+  ),
+  credential: z.exactOptional(z.literal('token')),
 };
 /** In app versions before 4 there are no conditions. */
 const unmet = { unmet: z.exactOptional(z.array(hash).min(1).max(POLICIES_MAX)) };

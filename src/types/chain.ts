@@ -92,6 +92,8 @@ export interface OperatorWrites {
   readonly namespaces?: readonly string[];
   /** Only objects whose controller is of one of these kinds. Observers check that it exists. From app version 8 on. */
   readonly ownerKinds?: readonly string[];
+  /** Not for somebody who impersonates the ServiceAccount. From app version 9 on. */
+  readonly credential?: 'token';
   /** A reason for the voters. */
   readonly reason: string;
 }

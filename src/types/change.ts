@@ -3,11 +3,18 @@ import type { ClusterId, Hash } from './brand.ts';
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
 export type BindingMode = 'diff' | 'strict' | 'result';
 
-/**
- * What makes a change harmless. `replaced-pod`: an eviction whose Pod comes back without votes, or has ended. `empty-namespace`: the creation of a
- * Namespace that has only a name. `no-namespaced-objects`: a CRD or APIService that stores nothing in a namespace.
- */
-export type Trait = 'replaced-pod' | 'empty-namespace' | 'no-namespaced-objects';
+/** What makes a change harmless. */
+export type Trait =
+  /** An eviction whose Pod comes back without votes, or has ended. */
+  | 'replaced-pod'
+  /** The creation of a Namespace that has only a name. */
+  | 'empty-namespace'
+  /** A CRD or APIService that stores nothing in a namespace. */
+  | 'no-namespaced-objects'
+  /** A write to `status` that changes no intent. From app version 9 on, as is the next one. */
+  | 'status-report'
+  /** A change of a mutator that makes no difference to any governed object. */
+  | 'harmless-mutator';
 
 /**
  * The complete list of attributes: everything that a policy may read of a change, and that validators see of it. Strings are empty, never absent, if
@@ -45,6 +52,8 @@ export interface ChangeAttributes {
   readonly owner?: string;
   /** The replicas that a write of the subresource `scale` asks for. From app version 8 on. */
   readonly scaleTo?: number;
+  /** The user is a ServiceAccount with a uid, which a token has, and impersonation by name lacks. From app version 9 on. */
+  readonly credential?: 'token';
 }
 
 /** One hash for each approval scope. For CREATE and CONNECT `diff` and `strict` cover the same content. */

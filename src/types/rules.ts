@@ -70,4 +70,6 @@ export const SINCE_VERSION = {
   storeUsers: 8,
   /** Teams, and policies that name who approves. */
   namedApprovers: 8,
+  /** Policies can free status reports and harmless mutators; exemptions can follow RBAC, and ask for a token. */
+  addOns: 9,
 } as const;

@@ -6,13 +6,17 @@ export interface CallerRule {
   /** The name that the client certificate must have, which the client CA of the TLS context issued; undefined: no certificate is needed. */
   readonly commonName: string | undefined;
   readonly pathSecret: string | undefined;
+  readonly refusesLoopback?: boolean | undefined;
 }
+
+const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/;
 
 /**
  * Why this caller is refused, or undefined. TLS has already verified the certificate chain and its purpose; this function
  * checks which clients of the authority are allowed. All configured parts must match.
  */
 export function refuseCaller(socket: TLSSocket, pathSecret: string, rule: CallerRule): Refusal | undefined {
+  if (rule.refusesLoopback === true && LOOPBACK.test(socket.localAddress ?? '')) return 'loopback';
   if (rule.pathSecret !== undefined && !sameSecret(pathSecret, rule.pathSecret)) return 'wrong-path';
   if (rule.pathSecret === undefined && pathSecret !== '') return 'wrong-path';
   if (rule.commonName === undefined) return undefined;

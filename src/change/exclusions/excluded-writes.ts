@@ -40,6 +40,7 @@ export function* excludedWrites(
         namespace: textAt(shown ?? undefined, 'metadata', 'namespace'),
         name: textAt(shown ?? undefined, 'metadata', 'name'),
         ...actorFor(exclusion, resource, shown),
+        hasUserUid: true,
         dryRun: false,
         object,
         oldObject,

@@ -24,8 +24,15 @@ const keepsOwners: Condition = {
   },
 };
 
+const HAS_UID = `has(request.userInfo.uid)`;
+const hasToken: Condition = {
+  cel: HAS_UID,
+  alternatives: [[celTest('user-uid', HAS_UID)]],
+  holds: ({ hasUserUid }) => hasUserUid === true,
+};
+
 /** The writes that the committee exempted for an operator. Like those of the control plane, they are recorded without a decision. */
-export function operatorExclusion({ user, ...writes }: OperatorWrites): Exclusion {
-  const where = writes.ownerKinds === undefined ? keepsOwners : allOf(keepsOwners, controlledBy(...writes.ownerKinds));
-  return { class: 'record', actor: { user }, ...writes, where };
+export function operatorExclusion({ user, credential, ...writes }: OperatorWrites): Exclusion {
+  const owned = writes.ownerKinds === undefined ? keepsOwners : allOf(keepsOwners, controlledBy(...writes.ownerKinds));
+  return { class: 'record', actor: { user }, ...writes, where: credential ? allOf(owned, hasToken) : owned };
 }

@@ -1,9 +1,10 @@
 /** With `failClosed: governed`, each webhook has two entries, which differ from the single one of `all` only by what this file adds. */
 import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
-import { EVICT, RULE_FIELDS, ruleOf } from '../../governance/zone-rules.ts';
+import { EVICT, RULE_FIELDS, ruleOf, UPDATE_INTENT, withIntent } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
 import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
+import { STATUS_REPORT_CEL } from '../status-report.ts';
 
 /** Which of a webhook's entries the API server calls. With `failClosed: all` there is only the closed one. */
 export type ZoneName = 'closed' | 'open';
@@ -22,11 +23,12 @@ export function canaryName(hook: string, zone: ZoneName = 'closed'): string {
 export const openEntryName = (closed: string): string => closed.replace('.', '.open.');
 
 /** The fields of a rule, in their order. The steps of a deletecollection have their name only in the object. */
-const REQUEST_KEY = [
-  `[request.operation, ' ', request.resource.group, '/', request.resource.resource, '/', request.?subResource.orValue(''), ' ',`,
-  `request.?namespace.orValue(''), ' ', has(request.name) ? request.name : oldObject == null ? '' : string(oldObject.metadata.name)].join()`,
-  `.replace('CREATE /pods/eviction ', '${EVICT} /pods/eviction ')`,
-].join(' ');
+const requestKey = (operation: string): string =>
+  [
+    `[${operation}, ' ', request.resource.group, '/', request.resource.resource, '/', request.?subResource.orValue(''), ' ',`,
+    `request.?namespace.orValue(''), ' ', has(request.name) ? request.name : oldObject == null ? '' : string(oldObject.metadata.name)].join()`,
+    `.replace('CREATE /pods/eviction ', '${EVICT} /pods/eviction ')`,
+  ].join(' ');
 /**
  * A canary reaches its own entry, whatever the policies say about its namespace. The request for a ticket reaches the closed one, because
  * every webhook must answer it. Only dry runs, which change nothing.
@@ -35,9 +37,15 @@ const isDryRunOf = (...prefixes: readonly string[]): string =>
   `request.dryRun && k.matches('^CREATE /configmaps/ [^ ]+ (${prefixes.join('|')})')`;
 
 function zoneExpression({ always, governed, recovery }: Zone): string {
-  const matches = (rules: readonly ZoneRule[]): string => `k.matches(r'(?s)^(?:${rules.map(ruleRegex).join('|')})$')`;
+  // A zone without free reports keeps the text that earlier releases install and recognise.
+  const opensReports = [...always, ...governed].some(({ operations }) => operations.includes(UPDATE_INTENT));
+  const operation = opensReports
+    ? `request.operation == 'UPDATE' && !(${STATUS_REPORT_CEL}) ? '${UPDATE_INTENT}' : request.operation`
+    : 'request.operation';
+  const matches = (rules: readonly ZoneRule[]): string =>
+    `k.matches(r'(?s)^(?:${(opensReports ? rules.map(withIntent) : rules).map(ruleRegex).join('|')})$')`;
   return [
-    `[${REQUEST_KEY}].exists(k,`,
+    `[${requestKey(operation)}].exists(k,`,
     `${isDryRunOf(canaryName(''), TICKET_REQUEST)} || !(${isDryRunOf(canaryName('', 'open'))}) && (`,
     `${matches(always)} ||`,
     `${matches(governed)} &&`,
@@ -59,12 +67,17 @@ function ruleRegex(rule: ZoneRule): string {
 function zoneIn(expression: string): Zone | undefined {
   const [always, governed, recovery] = [...expression.matchAll(/r'\(\?s\)\^\(\?:([^']*)\)\$'/g)].map(([, regex = '']) =>
     [...regex.matchAll(/\(\?:([^()]*)\) \(\?:([^()]*)\) \(\?:([^()]*)\) \(\?:([^()]*)\)/g)].map(([, ...fields]) =>
-      ruleOf((field) => globsIn(fields[RULE_FIELDS.indexOf(field)] ?? '')),
+      withoutIntent(ruleOf((field) => globsIn(fields[RULE_FIELDS.indexOf(field)] ?? ''))),
     ),
   );
   const zone = always && governed && recovery && { governed, recovery, always };
   return zone !== undefined && zoneExpression(zone) === expression ? zone : undefined;
 }
+
+const withoutIntent = (rule: ZoneRule): ZoneRule => ({
+  ...rule,
+  operations: rule.operations.map((operation) => (operation === 'UPDATE*' ? 'UPDATE' : operation)),
+});
 
 /** Drops every character that a regular expression would interpret, so that the comparison in `zoneIn` fails. */
 function globsIn(regex: string): readonly string[] {

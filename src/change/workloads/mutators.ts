@@ -11,7 +11,7 @@ const POLICIES = 'mutatingadmissionpolicies';
 const BINDINGS = 'mutatingadmissionpolicybindings';
 export const MUTATOR_RESOURCES: readonly string[] = ['mutatingwebhookconfigurations', POLICIES, BINDINGS];
 
-const NAME_LABEL = 'kubernetes.io/metadata.name';
+export const NAME_LABEL = 'kubernetes.io/metadata.name';
 
 /** A webhook configuration, a policy or a binding. */
 export interface MutatorObject {
@@ -45,21 +45,24 @@ interface Creation {
   readonly namespaceLabels: Json | undefined;
 }
 
+export const matchOfWebhook = (webhook: Json): Json => ({
+  resourceRules: listAt(webhook, 'rules'),
+  namespaceSelector: member(webhook, 'namespaceSelector') ?? {},
+  objectSelector: member(webhook, 'objectSelector') ?? {},
+});
+
+/** Of a policy or a binding. */
+export const matchOfSpec = (spec: Json): Json => at(spec, 'matchConstraints') ?? at(spec, 'matchResources') ?? {};
+
 export function mutatorObject(resource: string, object: JsonObject, sha256: Sha256): MutatorObject {
   const name = textAt(object, 'metadata', 'name');
   const [webhooks, spec = null] = [listAt(approvedContent(object, new Set()), 'webhooks'), object['spec']];
-  const ofWebhooks = webhooks
-    .filter((webhook) => listAt(webhook, 'rules').length > 0)
-    .map((webhook) => ({
-      resourceRules: listAt(webhook, 'rules'),
-      namespaceSelector: member(webhook, 'namespaceSelector') ?? {},
-      objectSelector: member(webhook, 'objectSelector') ?? {},
-    }));
+  const ofWebhooks = webhooks.filter((webhook) => listAt(webhook, 'rules').length > 0).map(matchOfWebhook);
   return {
     resource,
     name,
     hash: toHex(sha256(canonicalJson([resource, name, webhooks, spec]))),
-    matches: spec === null ? ofWebhooks : [at(spec, 'matchConstraints') ?? at(spec, 'matchResources') ?? {}],
+    matches: spec === null ? ofWebhooks : [matchOfSpec(spec)],
     policy: textAt(spec, 'policyName'),
   };
 }

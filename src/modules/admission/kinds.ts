@@ -74,8 +74,12 @@ export const dueTransitions = {};
 const hasTraits = ({ secretType, trait, owner, scaleTo }: ChangeAttributes): boolean =>
   (secretType ?? trait ?? owner ?? scaleTo) !== undefined;
 
+const isOfAddOns = ({ trait, credential }: ChangeAttributes): boolean =>
+  credential !== undefined || trait === 'status-report' || trait === 'harmless-mutator';
+
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;
+  if (isOfAddOns(attributes)) return SINCE_VERSION.addOns;
   if (hasTraits(attributes)) return SINCE_VERSION.governedNamespaces;
   if (ticket !== undefined && ticket.signature.length > 2 * SIGNATURE_BYTES) return SINCE_VERSION.sshSignatures;
   if (commitment.base !== undefined) return SINCE_VERSION.reviewedBases;
@@ -86,6 +90,7 @@ function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload
 }
 
 function firstVersionOfSpool({ entries }: SpooledRecordPayload): number {
+  if (entries.some((entry) => 'attributes' in entry && isOfAddOns(entry.attributes))) return SINCE_VERSION.addOns;
   if (entries.some((entry) => 'attributes' in entry && hasTraits(entry.attributes)))
     return SINCE_VERSION.governedNamespaces;
   if (entries.some((entry) => 'undecided' in entry)) return SINCE_VERSION.zones;

@@ -18,7 +18,7 @@ export function putExemptions(x: Execution, change: ConfigChanges['exemption-put
   const { type, policy: name } = change;
   const before = x.docs.get<PolicyDocument>(policyKey(name));
   if (before === undefined) throw invalidConfig(type, `there is no policy ${name}`);
-  const exemptions = parseExemptions(change);
+  const exemptions = parseExemptions(change, x.appVersion);
   // Another vote may have replaced the entry with one that this vote would leave in force.
   const present = new Set(before.spec.exclude.map((entry) => canonicalText(entry)));
   if (!exemptions.removed.every((entry) => present.has(canonicalText(entry))))

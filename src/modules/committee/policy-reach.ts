@@ -182,7 +182,7 @@ function isExcluded(selector: Selector, exclude: readonly Selector[]): boolean {
       // An exclusion with paths applies only if all changed paths fit, which depends on the change.
       entry.paths === undefined &&
       entry.traits === undefined &&
-      entry.owners === undefined &&
+      (entry.owners ?? entry.rights ?? entry.credentials) === undefined &&
       (entry.secretTypes === undefined ||
         (selector.secretTypes !== undefined && covers(entry.secretTypes, selector.secretTypes))) &&
       operations.every((operation) => entry.operations?.includes(operation) ?? true) &&

@@ -61,7 +61,7 @@ export function endIfReplaced(x: Execution, { id, cluster, caller, overtaken, re
  * opens those again. After a removal, a proposal may lack the policy.
  */
 export function closeExempted(x: Execution, change: ConfigChanges['exemption-put']): void {
-  const { added, removed } = parseExemptions(change);
+  const { added, removed } = parseExemptions(change, x.appVersion);
   for (const id of liveProposalIds(x.docs)) {
     const proposal = proposalById(x, id);
     const { state, origin, requester, requirements } = proposal;

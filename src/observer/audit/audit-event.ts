@@ -6,6 +6,7 @@ import type { FoundObject, FoundReason } from '../../modules/findings/types.ts';
 /** The user who made the request, or the impersonated user. */
 export interface AuditedUser {
   readonly username?: string;
+  readonly uid?: string;
   readonly groups?: readonly string[];
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }

@@ -107,8 +107,12 @@ function auditDetector(
       const policy = change && escapedPolicy(policies(), change, { user: username, groups });
       return policy?.name ?? null;
     },
-    policyFor: (event, { username = '', groups = [] }) =>
-      possiblePolicy(policies(), { cluster, ...requestIn(event) }, { user: username, groups })?.name,
+    policyFor: (event, { username = '', groups = [], uid }) =>
+      possiblePolicy(
+        policies(),
+        { cluster, ...requestIn(event) },
+        { user: username, groups, ...(uid !== undefined && { credential: 'token' }) },
+      )?.name,
     recordPassed,
     progress,
   });

@@ -237,6 +237,19 @@ export class Attribution implements ObjectSink {
     if (tracked.waiting.length > 0) this.#busy.set(keyOf(resource, uid), tracked);
   }
 
+  /** An object that had no problem has lacked a record since this version of the cluster. The caller repeats this while it is so. */
+  reject(uid: string, resourceVersion: bigint): void {
+    const tracked = this.#uids.get(uid);
+    const shown = tracked?.base?.values().next().value;
+    if (tracked === undefined || shown === undefined || tracked.problem !== undefined || tracked.waiting.length > 0)
+      return;
+    const seen = { previous: null, isNew: false, isDeleted: false, isOld: false, seenMs: this.#deps.now() };
+    const version = { ...seen, resourceVersion, objects: new Map(tracked.base) };
+    this.#settle(keyOf(shown.resource, uid), tracked, version, 'no-record');
+    // So that its deletion is a repair.
+    tracked.baseline = undefined;
+  }
+
   /** Judges the waiting versions. Versions without an answer yet stay in the queue. */
   async evaluate(): Promise<void> {
     this.#again = true;

@@ -38,7 +38,7 @@ export interface DriftDeps {
   readonly caughtUp: () => Promise<boolean>;
   readonly attestContext: () => AttestContext | undefined;
   /** For changes for which the API server calls no webhook. */
-  readonly approvals: Pick<ObservedApprovals, 'of' | 'attest'>;
+  readonly approvals: Pick<ObservedApprovals, 'of' | 'attest' | 'isApproved'>;
   readonly writeCheck: Pick<ControllerWriteCheck, 'isForged'>;
   /** A version of an object is exactly what this record admitted. */
   readonly stored: (record: AdmittedRecord, isNext: boolean) => void;
@@ -117,7 +117,7 @@ export class DriftDetector {
     this.#tickets.check();
     if (!findings.isObserver(org)) return;
     this.mutators.follow();
-    await this.attribution.evaluate();
+    await Promise.all([this.attribution.evaluate(), this.mutators.reportWoken()]);
   }
 }
 
@@ -152,7 +152,10 @@ function attributionOf(
     observed: {
       baseline: new StoredBaselines(local, (shown) => mutators.judgedSound(shown)),
       approvals: (name) => approvals.of(name),
-      attest: (change) => approvals.attest(change),
+      attest: (change, body) => approvals.attest(change, body),
+      isApproved: (change) => approvals.isApproved(change),
+      isDormant: (resource, sides, version) => mutators.isDormant(resource, sides, version),
+      voted: (uid) => mutators.dormant.forget(uid),
       needsVotes: (change) => holdsForAnybody(policies(), change),
       isPartOfGate: ({ object }) => isPartOfGate(object),
       isFound,

@@ -72,7 +72,7 @@ export class ObservedApprovals {
       if (proposal.cluster !== cluster || proposal.state !== 'APPROVED' || proposal.unused !== 'READY') continue;
       for (const { change, index } of await this.#changesOf(proposal)) {
         if (!isOf(change, name) || app.use(proposal.id, index) !== undefined) continue;
-        if (app.evaluate(change).kind !== 'approved') continue;
+        if (!this.isApproved(change)) continue;
         const body = await this.#find(change.bodyHash);
         if (body !== undefined) found.push({ change, sides: verifyBody(body, change, sha256).whole });
       }
@@ -80,8 +80,12 @@ export class ObservedApprovals {
     return found;
   }
 
+  isApproved(change: ProposedChange): boolean {
+    return this.#deps.app.evaluate(change).kind === 'approved';
+  }
+
   /** Attests that this change is in the cluster, when it is this node's turn. Called again until it has a record. */
-  attest(change: ProposedChange): void {
+  attest(change: ProposedChange, body?: Uint8Array): void {
     const { app, cluster, org, mempool, ledger, now } = this.#deps;
     const admission = ledger();
     const hook = app.cluster(cluster)?.hooks.find(({ orgs }) => orgs.includes(org));
@@ -95,7 +99,7 @@ export class ObservedApprovals {
     const isDue = now() >= nextMs || (ofOthers && count > 0);
     if (ofOwn || !isDue) return;
     this.#remember(pair, { count: count + 1, nextMs: now() + Math.min(retryMaxMs, retryMs * 2 ** count) });
-    this.#submit(admission, attestation).catch((error: unknown) =>
+    this.#submit(admission, attestation, body).catch((error: unknown) =>
       this.#deps.warn('could not attest an approved change', { reason: (error as Error).message }),
     );
   }
@@ -107,8 +111,8 @@ export class ObservedApprovals {
     if (this.#attempts.size > attemptsMax && oldest !== undefined) this.#attempts.delete(oldest);
   }
 
-  async #submit(admission: AdmissionLedger, attestation: ChangeAttestation): Promise<void> {
-    const body = await this.#deps.findBody(attestation.bodyHash);
+  async #submit(admission: AdmissionLedger, attestation: ChangeAttestation, own?: Uint8Array): Promise<void> {
+    const body = own ?? (await this.#deps.findBody(attestation.bodyHash));
     // Without an approval, this would open a proposal.
     if (body === undefined || admission.evaluate(attestation).kind !== 'approved') return;
     await admission.decide(attestation, body, Date.now() + decisionMs);

@@ -3,12 +3,14 @@ import {
   approvedCaBundles,
   approvedContent,
   attestRequest,
+  isMutator,
   isObserved,
   textAt,
   comparable,
   withoutDeletionMarks,
   isTerminating,
   type AttestContext,
+  type AttestedChange,
   type ObjectPair,
 } from '../../change/index.ts';
 import { isChainError } from '../../errors/chain-error.ts';
@@ -42,7 +44,13 @@ export interface Baselines {
 export interface ObservedDeps {
   readonly baseline: Baselines;
   /** Puts on the log, together with observers of other webhooks, that this approved change is in the cluster. */
-  readonly attest: (change: ProposedChange) => void;
+  readonly attest: (change: ProposedChange, body?: Uint8Array) => void;
+  /** Whether the chain would admit this change now. */
+  readonly isApproved: (change: ProposedChange) => boolean;
+  /** Whether the change of a mutator makes no difference as the cluster is now; undefined while that is not known. */
+  readonly isDormant: (resource: string, sides: ObjectPair, version: bigint) => Promise<boolean | undefined>;
+  /** A vote has accepted this version of the object. */
+  readonly voted: (uid: string) => Promise<void>;
   /** Whether an open finding on the log names the object. */
   readonly isFound: (uid: string) => boolean;
   /** Approvals that can be used for changes of this object. */
@@ -60,6 +68,8 @@ interface Deps extends JudgeDeps {
 /** The change that was approved, with the uid and the base version of what is in the cluster. */
 export interface Approved {
   readonly approved: ProposedChange;
+  /** Absent if a proposal has stored it. */
+  readonly body?: Uint8Array;
 }
 
 /** What an observer compares: a change, and the record of it if there is one. */
@@ -111,10 +121,14 @@ export async function judgeObserved(
     const seen = version.objects.get(record.attestation.attributes.version);
     return seen !== undefined && text(seen) === text(changed);
   });
-  if (found !== undefined) return 'recorded';
+  if (found !== undefined) {
+    if (found.record.attestation.attributes.trait === undefined) await deps.observed.voted(tracked.uid);
+    return 'recorded';
+  }
   const before = baseline === undefined ? null : (closest(baseline, shown)?.object ?? null);
-  if (!needsVotes(deps.observed, context, shown.resource, shown.object, before)) return 'recorded';
-  const fitting = approvals.find(({ change, sides }) => {
+  const made = seenChange(context, shown.resource, { old: before, new: shown.object });
+  if (made !== undefined && !deps.observed.needsVotes(made.attestation.attributes)) return 'recorded';
+  const fitting = approvalsFor(made, approvals).find(({ change, sides }) => {
     const { operation, uid, version: served } = change.attributes;
     const seen = version.objects.get(served);
     const isOfIt = operation === 'CREATE' ? base === undefined : operation === 'UPDATE' && uid === tracked.uid;
@@ -124,27 +138,52 @@ export async function judgeObserved(
     return like(seen) === like(sides.new) && (base === undefined || like(closest(base, seen)) === like(sides.old));
   });
   if (fitting !== undefined) return { approved: withTarget(fitting.change, tracked.uid, version.resourceVersion - 1n) };
-  return history.length > 0 ? 'other-content' : 'no-record';
+  // Such as a rollback, which no proposal lists.
+  const valid = made && withTarget(made.attestation, tracked.uid, version.resourceVersion - 1n);
+  if (valid && deps.observed.isApproved(valid)) return { approved: valid, body: made.body };
+  return (await judgeDormant(deps, made, version)) ?? (history.length > 0 ? 'other-content' : 'no-record');
 }
 
 async function judgeDeletion(
   deps: Deps,
   context: AttestContext,
   tracked: TrackedObject,
-  { previous }: ObjectVersion,
+  version: ObjectVersion,
   shown: WatchedObject,
   approvals: readonly Approval[],
 ): Promise<Judgement | Approved> {
   if ((await deletionOf(deps, tracked, shown)) !== 'deleted') return 'recorded';
-  const fitting = approvals.find(
+  const made = seenChange(context, shown.resource, {
+    old: closest(tracked.baseline ?? version.objects, shown)?.object ?? shown.object,
+    new: null,
+  });
+  const fitting = approvalsFor(made, approvals).find(
     ({ change: { attributes } }) => attributes.operation === 'DELETE' && attributes.uid === tracked.uid,
   );
   if (fitting !== undefined)
-    return { approved: withTarget(fitting.change, tracked.uid, BigInt(previous ?? tracked.last)) };
+    return { approved: withTarget(fitting.change, tracked.uid, BigInt(version.previous ?? tracked.last)) };
   // Nobody had approved that the object existed: without it, the cluster is as before.
-  return tracked.baseline === undefined || !needsVotes(deps.observed, context, shown.resource, null, shown.object)
-    ? 'recorded'
-    : 'deleted';
+  if (tracked.baseline === undefined) return 'recorded';
+  if (made !== undefined && !deps.observed.needsVotes(made.attestation.attributes)) return 'recorded';
+  return (await judgeDormant(deps, made, version)) ?? 'deleted';
+}
+
+/** A proposer states that a mutator is harmless, and so chooses the policies that vote. That counts only if this observer finds the same. */
+const approvalsFor = (made: SeenChange | undefined, approvals: readonly Approval[]): readonly Approval[] =>
+  approvals.filter(({ change }) => [undefined, made?.attestation.attributes.trait].includes(change.attributes.trait));
+
+/** Undefined unless the policies free harmless mutators, and this one is harmless as the cluster is now. */
+async function judgeDormant(
+  { observed }: Deps,
+  made: SeenChange | undefined,
+  { resourceVersion }: ObjectVersion,
+): Promise<'recorded' | 'waiting' | undefined> {
+  if (made === undefined) return undefined;
+  const { attributes } = made.attestation;
+  if (!isMutator(attributes) || observed.needsVotes({ ...attributes, trait: 'harmless-mutator' })) return undefined;
+  const isDormant = await observed.isDormant(attributes.resource, made.sides, resourceVersion);
+  if (isDormant === undefined) return 'waiting';
+  return isDormant ? 'recorded' : undefined;
 }
 
 /**
@@ -201,20 +240,15 @@ function isWatchedObject(given: WatchedObject | JsonObject): given is WatchedObj
   return 'object' in given && 'resource' in given;
 }
 
-function needsVotes(
-  deps: ObservedDeps,
-  context: AttestContext,
-  resource: ApiResource,
-  object: JsonObject | null,
-  old: JsonObject | null,
-): boolean {
-  const operation = object === null ? 'DELETE' : old === null ? 'CREATE' : 'UPDATE';
+type SeenChange = AttestedChange & { readonly sides: ObjectPair };
+
+/** The change as a webhook would have attested it; undefined if none could have. */
+function seenChange(context: AttestContext, resource: ApiResource, sides: ObjectPair): SeenChange | undefined {
+  const operation = sides.new === null ? 'DELETE' : sides.old === null ? 'CREATE' : 'UPDATE';
   try {
-    const { attestation } = attestRequest(requestOf(resource, operation, object, old), context);
-    return deps.needsVotes(attestation.attributes);
+    return { ...attestRequest(requestOf(resource, operation, sides.new, sides.old), context), sides };
   } catch (error) {
-    // No webhook could have attested it either.
-    if (isChainError(error)) return true;
+    if (isChainError(error)) return undefined;
     throw error;
   }
 }

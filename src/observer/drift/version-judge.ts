@@ -90,7 +90,7 @@ export class VersionJudge {
       return 'wait';
     }
     if (typeof judgement === 'object') {
-      this.#deps.observed.attest(judgement.approved);
+      this.#deps.observed.attest(judgement.approved, judgement.body);
       return tracked.waiting.length > 1 && waitedMs > replacedMs ? 'recorded' : 'wait';
     }
     const { scopes, observed, older, needsNoRecord } = this.#deps;

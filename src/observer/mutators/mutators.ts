@@ -5,6 +5,7 @@ import {
   mutatorObject,
   type AttestContext,
   type MutatorObject,
+  type ObjectPair,
   isGovernedMutator,
   workloadNamespaces,
 } from '../../change/index.ts';
@@ -16,6 +17,7 @@ import type { DetectorContext } from '../context.ts';
 import type { Attribution } from '../drift/attribution.ts';
 import type { MutatedObject } from '../drift/template-match.ts';
 import { uidOf, type WatchedObject } from '../drift/tracked-object.ts';
+import { DormantChanges } from './dormant.ts';
 import { excuseOf } from './excuse.ts';
 import { MutatorHistory, type Edition } from './history.ts';
 import { MutatorWatch } from './mutator-watch.ts';
@@ -23,29 +25,38 @@ import { Verdicts, workloadHash, type Verdict } from './verdicts.ts';
 
 const NAMESPACES = { group: '', version: 'v1', resource: 'namespaces', kind: 'Namespace', namespaced: false };
 const followEveryMs = 1_000;
+/** Each check reads the governed namespaces once for each dormant mutator. */
+const wakeEveryMs = 10_000;
 /** Keeps the status small. For younger Pods, `verify` finds the mutators in the cluster. */
 const reportedMax = 200;
 
 /** Decides whether a mutator excuses an object that differs from the template of its owner. */
 export class Mutators {
   readonly verdicts: Verdicts;
+  readonly dormant: DormantChanges;
   readonly #context: DetectorContext;
   readonly #rules: () => AttestContext | undefined;
-  readonly #attribution: () => Pick<Attribution, 'hasReached'>;
+  readonly #attribution: () => Pick<Attribution, 'hasReached' | 'reject'>;
   readonly #history: MutatorHistory;
   readonly #watch: MutatorWatch;
   #followedMs = -Infinity;
+  #wokenMs = -Infinity;
 
   constructor(
     context: DetectorContext,
     rules: () => AttestContext | undefined,
-    attribution: () => Pick<Attribution, 'hasReached'>,
+    attribution: () => Pick<Attribution, 'hasReached' | 'reject'>,
   ) {
     this.#context = context;
     this.#rules = rules;
     this.#attribution = attribution;
     this.#history = new MutatorHistory(context.local);
     this.verdicts = new Verdicts(context.local);
+    this.dormant = new DormantChanges({
+      local: context.local,
+      editions: () => this.#history.editions,
+      readNamespace: (name) => readObject(context.http, NAMESPACES, { namespace: '', name }),
+    });
     this.#watch = new MutatorWatch(context, this.#history, () => {
       const known = rules();
       return known === undefined || context.findings.hooks().length === 0 ? [] : workloadNamespaces(known);
@@ -66,6 +77,23 @@ export class Mutators {
 
   stop(): void {
     this.#watch.stop();
+  }
+
+  /** Undefined while the other mutators are not read that far. Throws CLUSTER_REQUEST. */
+  async isDormant(resource: string, sides: ObjectPair, version: bigint): Promise<boolean | undefined> {
+    const rules = this.#rules();
+    if (rules === undefined || !(await this.#watch.hasRead(version))) return undefined;
+    return this.dormant.tolerate(resource, [sides.old, sides.new], rules);
+  }
+
+  /** The caller must repeat this while the node observes. Throws CLUSTER_REQUEST. */
+  async reportWoken(): Promise<void> {
+    const { now, findings } = this.#context;
+    if (!this.#watch.isCurrent || now() - this.#wokenMs < wakeEveryMs) return;
+    this.#wokenMs = now();
+    for (const [uid, version] of await this.dormant.woken())
+      if (version <= (findings.acceptedThrough(uid) ?? 0n)) await this.dormant.forget(uid);
+      else this.#attribution().reject(uid, version);
   }
 
   /** Attribution has no problem with this version. For a governed mutator, this means that it is approved or adopted. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { namespacePolicy } from '../../../cmd/kubectl-chain/policies/namespace-policy.ts';
 import { verifyBody } from '../../../src/change/index.ts';
-import { EVICTION } from '../../../src/governance/free-evictions.ts';
+import { EVICTION } from '../../../src/governance/free-writes.ts';
 import { policyMatches } from '../../../src/governance/match.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';

@@ -132,7 +132,7 @@ beforeEach(() => {
   const drift: DriftDeps = {
     log,
     attestContext: () => context,
-    approvals: { of: async () => [], attest: () => undefined },
+    approvals: { of: async () => [], attest: () => undefined, isApproved: () => false },
     caughtUp: async () => {
       await new Promise((resolve) => setTimeout(resolve, commitMs));
       return true;

@@ -1,0 +1,44 @@
+/** A write to the subresource `status` that only reports. The API server and the webhook must draw the same line, so both forms are here. */
+import type { ChangeAttributes } from '../types/change.ts';
+import type { JsonObject } from '../types/json.ts';
+import { at, isObject, jsonEqual, mapAt, without } from './json.ts';
+
+/** Kubernetes acts on these fields: it deletes what has ended, starts Pods and Jobs, and admits evictions and new objects. */
+const INTENT: ReadonlyMap<string, string> = new Map([
+  ['/pods', 'phase'],
+  ['/persistentvolumes', 'phase'],
+  ['apps/statefulsets', 'currentRevision'],
+  ['batch/jobs', 'conditions'],
+  ['batch/cronjobs', 'lastScheduleTime'],
+  ['policy/poddisruptionbudgets', 'disruptionsAllowed'],
+  ['/resourcequotas', 'hard'],
+]);
+/** Network drivers report a Pod's addresses in its annotations. */
+const ANNOTATED = '/pods';
+
+export function isStatusReport(
+  target: Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource'>,
+  [before, after]: readonly (JsonObject | null)[],
+): boolean {
+  if (target.operation !== 'UPDATE' || target.subresource !== 'status' || !before || !after) return false;
+  const kind = `${target.group}/${target.resource}`;
+  const field = INTENT.get(kind);
+  const intentOf = (object: JsonObject): JsonObject => ({
+    ...mapAt(object, ['metadata'], (metadata) =>
+      kind === ANNOTATED && isObject(metadata) ? without(metadata, ['annotations']) : metadata,
+    ),
+    status: field === undefined ? null : (at(object, 'status', field) ?? null),
+  });
+  return jsonEqual(intentOf(before), intentOf(after));
+}
+
+const unchanged = (path: string): string => `object.${path} == oldObject.${path}`;
+
+/** For an UPDATE. The API server keeps the other fields of the metadata itself. Installed zones are compared with this text, so it never changes. */
+export const STATUS_REPORT_CEL = [
+  `request.?subResource.orValue('') == 'status'`,
+  unchanged('?spec'),
+  ...['labels', 'finalizers', 'ownerReferences', 'generateName'].map((field) => unchanged(`metadata.?${field}`)),
+  `[request.resource.group + '/' + request.resource.resource].all(r, (r == '${ANNOTATED}' || ${unchanged('metadata.?annotations')})`,
+  `[${JSON.stringify(Object.fromEntries(INTENT))}[?r].orValue('')].all(f, f == '' || ${unchanged('?status[?f]')}))`,
+].join(' && ');

@@ -1,0 +1,34 @@
+/** What a policy leaves free by `traits`. No block calls this file: blocks read the attested trait. */
+import type { ChangeAttributes } from '../types/change.ts';
+import { isAbout } from './match.ts';
+import type { Policy, PolicySpec } from './policy.ts';
+import { unknownChange } from './possible-policy.ts';
+import type { ZoneRequest } from './zone-rules.ts';
+
+export const EVICTION = { operation: 'CREATE', group: '', resource: 'pods', subresource: 'eviction' } as const;
+
+/** Whether some policy applies to this eviction only if the Pod is not replaced. */
+export function dependsOnReplacement(policies: readonly Policy[], eviction: ChangeAttributes): boolean {
+  return policies.some(({ spec }) => isAbout(spec, eviction) && !isAbout(spec, { ...eviction, trait: 'replaced-pod' }));
+}
+
+const STATUS_REPORT = { operation: 'UPDATE', group: '*', resource: '*', subresource: 'status' } as const;
+
+/** Whether anybody may evict every replaced Pod of these namespaces. */
+export const freesEvictions = (spec: PolicySpec, namespaces?: readonly string[]): boolean =>
+  frees(spec, { ...EVICTION, trait: 'replaced-pod' }, namespaces);
+
+/** Whether anybody may report the status of every object in these namespaces. */
+export const freesReports = (spec: PolicySpec, namespaces?: readonly string[]): boolean =>
+  frees(spec, { ...STATUS_REPORT, trait: 'status-report' }, namespaces);
+
+/** A `*` is matched as a character, which only another `*` covers. */
+function frees(
+  { exclude }: PolicySpec,
+  write: Omit<ZoneRequest, 'namespace' | 'name'>,
+  namespaces: readonly string[] = ['*'],
+): boolean {
+  const forAnybody = exclude.filter(({ traits, users, groups }) => traits && !users && !groups);
+  const everything = { clusters: ['*'], match: [{}], exclude: forAnybody };
+  return namespaces.every((namespace) => !isAbout(everything, unknownChange({ ...write, namespace, name: '*' })));
+}

@@ -1,0 +1,110 @@
+import {
+  at,
+  keepsBehaviour,
+  mutableEntries,
+  mutatorObject,
+  mutatorsOf,
+  reachesAny,
+  textAt,
+  type AttestContext,
+  type MutatorObject,
+} from '../../change/index.ts';
+import { canonicalText } from '../../codec/index.ts';
+import { nativeBackend } from '../../crypto/index.ts';
+import type { Store } from '../../db/index.ts';
+import type { Selector } from '../../governance/policy.ts';
+import { revisionOf } from '../../kube/resource-version.ts';
+import type { Json, JsonObject } from '../../types/json.ts';
+import { uidOf } from '../drift/tracked-object.ts';
+import type { Edition } from './history.ts';
+
+const PREFIX = 'mutators/dormant/';
+
+type Sides = readonly [before: JsonObject | null, after: JsonObject | null];
+
+/** The unvoted changes of one object. */
+interface Dormant {
+  readonly resource: string;
+  readonly object: JsonObject;
+  /** What was governed, and the object before its first change in that time. A namespace that is governed later adopts it. */
+  readonly since: readonly { readonly entries: readonly Selector[]; readonly before: JsonObject | null }[];
+}
+
+interface Deps {
+  readonly local: Store['local'];
+  readonly editions: () => readonly Edition[];
+  readonly readNamespace: (name: string) => Promise<JsonObject | undefined>;
+}
+
+/**
+ * Changes of mutators that are harmless only as the cluster is now: no governed namespace has the label that they select, or no binding leads there.
+ * They are kept, because a later label or binding would put into force what nobody has reviewed.
+ */
+export class DormantChanges {
+  readonly #deps: Deps;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** Whether the change makes no difference to governed objects today. Throws CLUSTER_REQUEST. */
+  async tolerate(resource: string, sides: Sides, { cluster, policies = [] }: AttestContext): Promise<boolean> {
+    const entries = mutableEntries(cluster, policies);
+    if ((await this.#inForceAt(resource, sides, entries)) !== undefined) return false;
+    const [before, object] = sides;
+    if (object === null) return true;
+    const name = PREFIX + uidOf(object);
+    const earlier = this.#deps.local.json<Dormant>(name)?.since ?? [];
+    const isKnown = earlier.some((one) => canonicalText(one.entries) === canonicalText(entries));
+    const dormant: Dormant = { resource, object, since: isKnown ? earlier : [...earlier, { entries, before }] };
+    this.#deps.local.save(name, JSON.stringify(dormant));
+    return true;
+  }
+
+  /** After a vote on the object, or its deletion. */
+  async forget(uid: string): Promise<void> {
+    if (this.#deps.local.text(PREFIX + uid) !== undefined) await this.#deps.local.delete(PREFIX + uid);
+  }
+
+  /** By uid, those that make a difference now, with a version of the cluster at which they do. Throws CLUSTER_REQUEST. */
+  async woken(): Promise<ReadonlyMap<string, bigint>> {
+    const { local, editions } = this.#deps;
+    const woken = new Map<string, bigint>();
+    for (const { resource, object, since } of local.names(PREFIX).flatMap((name) => local.json<Dormant>(name) ?? [])) {
+      const uid = uidOf(object);
+      if (!editions().some((one) => one.uid === uid && one.end === undefined)) await this.forget(uid);
+      else
+        for (const { entries, before } of since) {
+          const version = await this.#inForceAt(resource, [before, object], entries);
+          if (version !== undefined) woken.set(uid, version);
+        }
+    }
+    return woken;
+  }
+
+  /** Undefined if the change makes no difference; otherwise the newest version that this answer depends on. */
+  async #inForceAt(resource: string, sides: Sides, entries: readonly Selector[]): Promise<bigint | undefined> {
+    const names = new Set(entries.flatMap(({ namespaces = [] }) => namespaces).filter((name) => !name.includes('*')));
+    const namespaces = new Map<string, JsonObject | undefined>();
+    for (const name of names) namespaces.set(name, await this.#deps.readNamespace(name));
+    const labelsOf = (name: string): Json | undefined => at(namespaces.get(name), 'metadata', 'labels');
+
+    const own = sides.flatMap((side) => (side === null ? [] : [mutatorObject(resource, side, nativeBackend.sha256)]));
+    // Also those that have ended: a binding may have existed only while a Pod was made.
+    const others = this.#deps.editions().filter((other) => own.some((one) => isPair(one, other)));
+    const canReach = (match: Json): boolean =>
+      resource === 'mutatingwebhookconfigurations'
+        ? reachesAny(entries, [match], labelsOf)
+        : others.some(({ matches }) => reachesAny(entries, [match, ...matches], labelsOf));
+    if (keepsBehaviour(sides, canReach)) return undefined;
+    return [...sides, ...namespaces.values()]
+      .map((object) => textAt(object, 'metadata', 'resourceVersion'))
+      .concat(others.map(({ sinceVersion }) => sinceVersion))
+      .map((version) => revisionOf(version) ?? 0n)
+      .reduce((a, b) => (a > b ? a : b));
+  }
+}
+
+/** A policy and one of its bindings, in any order. */
+const isPair = (...pair: readonly MutatorObject[]): boolean =>
+  mutatorsOf(pair).some(({ objects }) => objects.length === 2);
