@@ -31,6 +31,7 @@ import { globalOptions } from './terminal/flags.ts';
 import type { Terminal } from './terminal/terminal.ts';
 import { trialCommands } from './trial/commands.ts';
 import { voteCommands } from './votes/commands.ts';
+import { whoCanCommands } from './who-can/commands.ts';
 
 type Handler = () => Promise<number | void>;
 interface Flags {
@@ -56,7 +57,14 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   'Multi-Cluster Commands:': [releaseCommands, taskCommands],
   'Metering Commands:': [meteringCommands],
   'Emergency Commands:': [emergencyCommands],
-  'Installation and Health Commands:': [trialCommands, nodeCommands, foundingCommands, gateCommands, statusCommands],
+  'Installation and Health Commands:': [
+    trialCommands,
+    nodeCommands,
+    foundingCommands,
+    gateCommands,
+    whoCanCommands,
+    statusCommands,
+  ],
   'Key and Trust Commands:': [keyCommands],
   'Other Commands:': [shellCommands],
 };

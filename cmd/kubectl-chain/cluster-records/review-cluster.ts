@@ -9,7 +9,8 @@ import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../src/ty
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare, versionOf } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
-import { withStandIns } from '../config/stand-in-review.ts';
+import { operatorEntries } from '../coverage/requests.ts';
+import { withStandIns } from '../who-can/stand-in-review.ts';
 import { recoverySetText } from '../policies/zone-notes.ts';
 
 export async function reviewCluster(
@@ -56,8 +57,8 @@ export async function reviewCluster(
       ],
     }),
   });
-  const exempted = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce)).map(({ user }) => user);
-  return withStandIns(context, review, exempted, [cluster.name]);
+  const operators = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce));
+  return withStandIns(context, review, operatorEntries({ operators }), [cluster.name]);
 }
 
 const hookNames = ({ hooks }: ClusterRecord): readonly string[] => hooks.map(({ name }) => name);
@@ -116,12 +117,13 @@ export function exemption({
   names,
   namespaces,
   ownerKinds,
+  credential,
 }: OperatorWrites): string {
   const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
   const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;
   const where = namespaces === undefined ? 'all namespaces' : namespaces.join(', ');
-  return `new exemption: ${user} may ${operations.join(', ')} ${what}${which}${owned} in ${where} without votes`;
+  return `new exemption: ${user} may ${operations.join(', ')} ${what}${which}${owned} in ${where} without votes${credential ? ', with its token' : ''}`;
 }
 
 export async function reviewBinding(

@@ -7,7 +7,6 @@ import { objectsIn, type KubeApi, type ServedResource } from './kube-api.ts';
 /** What a namespace holds, as far as the user may list it. */
 export interface Inventory {
   readonly namespace: string;
-  /** Complete objects, with their managed fields. */
   readonly objects: readonly { readonly resource: ServedResource; readonly object: JsonObject }[];
   /** Resources that the user may not list: `secrets`, `roles.rbac.authorization.k8s.io`. */
   readonly forbidden: readonly string[];
@@ -32,13 +31,7 @@ export async function inventoryOf(kube: KubeApi, namespace: string): Promise<Inv
       reason: discovery.stderr.trim().split('\n').at(-1) ?? '',
     });
   const types = resources.map(({ resource, version, group }) => `${resource}.${version}.${group}`).join(',');
-  const listed = await kube.attempt([
-    'get',
-    types,
-    `--namespace=${namespace}`,
-    '--output=json',
-    '--show-managed-fields',
-  ]);
+  const listed = await kube.attempt(['get', types, `--namespace=${namespace}`, '--output=json']);
   const byKind = new Map(resources.map((one) => [[one.group, one.version, one.kind].filter(Boolean).join('/'), one]));
   const errors = errorsIn(discovery.stderr + listed.stderr);
   if (listed.stdout.length === 0) throw new ChainError('CLI_KUBECTL', { command: 'get', reason: listed.stderr.trim() });

@@ -12,3 +12,11 @@ export async function listOf(kube: KubeApi, path: string): Promise<readonly Json
     throw error;
   }
 }
+
+/** All objects of a list; undefined without permission to read them. */
+export type List = (path: string) => Promise<readonly JsonObject[] | undefined>;
+
+export const listerOf =
+  (kube: KubeApi): List =>
+  (path) =>
+    listOf(kube, path);

@@ -1,3 +1,4 @@
+import { RBAC_GROUP, TOKEN_SECRET } from '../../../src/governance/rights.ts';
 import type { Operation } from '../../../src/types/change.ts';
 import { ANY, WRITE, type Probe } from './requests.ts';
 
@@ -44,9 +45,6 @@ export const CUSTOM_WORKLOADS: readonly WorkloadKind[] = [
   { group: 'apps.openshift.io', resource: 'deploymentconfigs', ...TEMPLATED },
 ];
 
-export const TOKEN_SECRET = 'kubernetes.io/service-account-token';
-export const RBAC = 'rbac.authorization.k8s.io';
-
 function act(
   effect: Act['effect'],
   operations: readonly Operation[],
@@ -76,8 +74,8 @@ export const ACTS: readonly Act[] = [
   act('enter', ['CONNECT'], '', 'services/proxy'),
   act('enter', ['CREATE'], '', 'serviceaccounts/token'),
   act('enter', ['CREATE'], '', 'secrets', { title: 'token secrets', secretType: TOKEN_SECRET }),
-  act('enter', PUT, RBAC, 'roles', { paths: ['/rules/**'] }),
-  act('enter', PUT, RBAC, 'rolebindings', { paths: ['/subjects/**'] }),
+  act('enter', PUT, RBAC_GROUP, 'roles', { paths: ['/rules/**'] }),
+  act('enter', PUT, RBAC_GROUP, 'rolebindings', { paths: ['/subjects/**'] }),
   act('redirect', WRITE, '', 'services'),
   act('redirect', PUT, '', 'endpoints', { paths: ['/subsets/**'] }),
   act('redirect', PUT, 'discovery.k8s.io', 'endpointslices', { paths: ['/endpoints/**'] }),

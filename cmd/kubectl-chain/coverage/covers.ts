@@ -1,7 +1,8 @@
 /** Entries of `match` that close the ways into a governed namespace. None of them closes a part of the recovery set. */
+import { RBAC_GROUP, TOKEN_SECRET } from '../../../src/governance/rights.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../src/governance/zone.ts';
-import { BUILT_IN_WORKLOADS, RBAC, TOKEN_SECRET } from './acts.ts';
+import { BUILT_IN_WORKLOADS } from './acts.ts';
 import type { Rules } from './requests.ts';
 
 /** The most that one list of a policy may have. */
@@ -86,7 +87,7 @@ export function backendCover(rules: Rules, services: readonly Place[]): readonly
 
 export const RBAC_COVER: Selector = {
   operations: ['CREATE', 'UPDATE'],
-  resources: ['clusterroles', 'clusterrolebindings'].map((resource) => ({ group: RBAC, resource })),
+  resources: ['clusterroles', 'clusterrolebindings'].map((resource) => ({ group: RBAC_GROUP, resource })),
   scopes: ['Cluster'],
 };
 

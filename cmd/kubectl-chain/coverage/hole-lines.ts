@@ -1,7 +1,8 @@
+import { HELM_RELEASE } from '../../../src/governance/rights.ts';
 import { accountOf, isDeployer } from '../../../src/governance/accounts.ts';
 import { when } from '../config/change-review.ts';
 import { EFFECTS } from './acts.ts';
-import { coveredNamespaces, HELM_RELEASE, holesIn, type Hole } from './holes.ts';
+import { coveredNamespaces, holesIn, type Hole } from './holes.ts';
 import { ANY, enforcer, requestOf, type Probe, type Rules } from './requests.ts';
 
 export interface HoleLines {

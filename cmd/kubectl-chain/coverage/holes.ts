@@ -1,3 +1,4 @@
+import { HELM_RELEASE } from '../../../src/governance/rights.ts';
 import { isAbout, isEnforcedIn } from '../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
@@ -12,6 +13,7 @@ import {
   type WorkloadKind,
 } from './acts.ts';
 import { isPodCover } from './covers.ts';
+import { isCopied } from './powers.ts';
 import {
   ANY,
   enforcer,
@@ -41,7 +43,6 @@ export interface Hole {
 
 /** Exclusions of different policies can add up to one hole. The search grows exponentially with their number. */
 const EXCLUSIONS_COMBINED_MAX = 3;
-export const HELM_RELEASE = 'helm.sh/release.v1';
 
 /** The namespaces and patterns of `specs` in which some enforced policy covers a workload. */
 export function coveredNamespaces(
@@ -108,9 +109,13 @@ function holesOf(rules: Rules, namespace: string, { effect, title, probes }: Act
   });
 }
 
+/** Whether anybody may make the request without votes, at least for some name or field. */
+export const isFreeInPart = (rules: Rules, request: ChangeAttributes): boolean =>
+  freeParts(rules, request).some((part) => actorOf(part) === '' && part.secretType !== HELM_RELEASE);
+
 function freeParts(rules: Rules, request: ChangeAttributes): readonly ChangeAttributes[] {
   if (enforcer(rules, request) === undefined) return [request];
-  const ofOperators = operatorEntries(rules).flatMap((entry) =>
+  const ofOperators = operatorEntries(rules.cluster).flatMap((entry) =>
     narrowed(request, entry).filter((part) => isAbout({ clusters: [ANY], match: [entry], exclude: [] }, part)),
   );
   return [...excludedParts(rules, request, EXCLUSIONS_COMBINED_MAX), ...ofOperators];
@@ -121,7 +126,9 @@ function excludedParts(rules: Rules, request: ChangeAttributes, depth: number): 
   const spec = enforcer(rules, request)?.spec;
   if (spec === undefined) return [request];
   if (depth === 0) return [];
+  // `controllerLines` says in fewer words what a copy of RBAC allows.
   return spec.exclude
+    .filter((entry) => !isCopied(entry))
     .flatMap((entry) => narrowed(request, entry).filter((part) => !isAbout({ ...spec, exclude: [entry] }, part)))
     .flatMap((part) => excludedParts(rules, part, depth - 1));
 }

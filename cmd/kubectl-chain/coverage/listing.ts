@@ -33,9 +33,7 @@ export async function workloadsIn(
 
 const NAMED_MAX = 5;
 
-export function someOf(given: readonly string[]): string {
+export function someOf(given: readonly string[], max = NAMED_MAX): string {
   const names = [...new Set(given)];
-  return (
-    names.slice(0, NAMED_MAX).join(', ') + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '')
-  );
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
 }

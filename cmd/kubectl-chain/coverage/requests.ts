@@ -13,7 +13,10 @@ export type NamedSpec = Pick<Policy, 'name' | 'spec'>;
 
 /** What decides whether a request needs votes in one cluster. */
 export interface Rules {
-  readonly cluster: Pick<ClusterRecord, 'name' | 'namespaces' | 'operators' | 'chainNamespace' | 'driverNamespaces'>;
+  readonly cluster: Pick<
+    ClusterRecord,
+    'name' | 'namespaces' | 'operators' | 'chainNamespace' | 'driverNamespaces' | 'failClosed'
+  >;
   readonly policies: readonly NamedSpec[];
 }
 
@@ -65,6 +68,7 @@ export function narrowed(request: ChangeAttributes, entry: Selector): readonly C
     overlaps(request.user, entry.users).map((user) => ({ user })),
     secretType === undefined ? [{}] : overlaps(secretType, entry.secretTypes).map((type) => ({ secretType: type })),
     entry.owners === undefined ? [{}] : overlaps(request.owner ?? ANY, entry.owners).map((owner) => ({ owner })),
+    entry.credentials?.map((credential) => ({ credential })) ?? [{}],
     entry.groups?.map((group) => ({ groups: [...new Set([...groups, group])] })) ?? [{}],
     [{}, ...paths.flatMap((area) => pathOverlaps(area, entry.paths)).map((path) => ({ paths: [path] }))],
   ];
@@ -102,12 +106,13 @@ export function governedParts(rules: Rules, request: ChangeAttributes): readonly
 }
 
 /** The record's operators, as entries of `exclude` that hold for every policy. */
-export function operatorEntries({ cluster }: Rules): readonly Selector[] {
-  return (cluster.operators ?? []).map(({ user, group, resources, operations, names, namespaces }) => ({
+export function operatorEntries({ operators = [] }: Pick<ClusterRecord, 'operators'>): readonly Selector[] {
+  return operators.map(({ user, group, resources, operations, names, namespaces, credential }) => ({
     operations,
     ...(names && { names }),
     ...(namespaces && { namespaces }),
     users: [user],
+    ...(credential && { credentials: [credential] }),
     resources: resources.map((resource) => ({ group, resource })),
   }));
 }

@@ -4,20 +4,23 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { ACCOUNT_PREFIX, accountOf, shortUser } from '../../../src/governance/accounts.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
+import { RIGHTS, type Right } from '../../../src/governance/rights.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { ChangeAttributes, Operation } from '../../../src/types/change.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Session } from '../chain/session.ts';
 import { checkNamespace, resourceType } from '../cluster/resource-types.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { loadProposal, proposalNumber } from '../proposals/proposal.ts';
 import { recordByIndex, recordIndex } from '../records/record-reference.ts';
 import { PROFILES, type Profile } from './profiles.ts';
-import { distinct, WRITE } from './selectors.ts';
+import { distinct, WRITE } from '../coverage/selectors.ts';
 
 export interface ExemptionOptions extends SigningOptions {
   readonly serviceaccount?: readonly string[];
   readonly actor?: readonly string[];
   readonly namespace?: readonly string[];
+  readonly allow?: readonly string[];
   readonly profile?: string;
   readonly resource?: readonly string[];
   readonly operation?: readonly string[];
@@ -44,13 +47,48 @@ export const deployerError = (user: string): ChainError =>
   );
 
 /** `NAMESPACE:NAME`, `NAMESPACE/NAME`, or the whole user name. */
-export function userOfAccount(text: string): string {
+function userOfAccount(text: string): string {
   const user = text.startsWith(ACCOUNT_PREFIX) ? text : ACCOUNT_PREFIX + text.replace('/', ':');
   if (accountOf(user) === undefined) throw usage(`"${text}" is not a ServiceAccount: write NAMESPACE:NAME`);
   return user;
 }
 
 const listed = (values: readonly string[] = []): readonly string[] => distinct(values.flatMap((one) => one.split(',')));
+
+/** A ServiceAccount, unless a binding names a user with exactly this name. */
+export function userNamed(text: string, bound: readonly string[]): string {
+  if (text.includes('*')) throw usage(`${text} would be read as a pattern: name the exact user`);
+  // Whoever can write a binding must not be able to turn the name of an account into that of a user.
+  return bound.includes(text) && !bound.includes(ACCOUNT_PREFIX + text) ? text : userOfAccount(text);
+}
+
+/** What voters grant apart. `impersonation`: the exemption needs no token. */
+export type Allowance = Right | 'impersonation';
+const ALLOWANCES: readonly Allowance[] = [...RIGHTS.slice(1), 'impersonation'];
+
+/** Reads `--allow [NAME=]RIGHT,...` for these users. */
+export function allowancesOf(
+  flags: readonly string[] | undefined,
+  users: readonly string[],
+  appVersion: number,
+): (user: string) => readonly Allowance[] {
+  const given = (flags ?? []).map((flag) => {
+    if (appVersion < SINCE_VERSION.addOns)
+      throw usage(
+        `--allow needs version ${SINCE_VERSION.addOns} of the rules: run kubectl chain propose upgrade first`,
+      );
+    const [, name, words = ''] = /^(?:(.*)=)?(.*)$/s.exec(flag) ?? [];
+    const meant = users.filter((user) => name === undefined || [user, shortUser(user)].includes(name));
+    if (meant.length === 0) throw usage(`--allow ${flag}: name a controller that this command exempts`);
+    const allowed = words.split(',').map((word) => {
+      const found = ALLOWANCES.find((one) => one === word.trim());
+      if (found === undefined) throw usage(`--allow ${flag}: each right must be one of ${ALLOWANCES.join(', ')}`);
+      return found;
+    });
+    return { meant, allowed };
+  });
+  return (user) => given.flatMap(({ meant, allowed }) => (meant.includes(user) ? allowed : []));
+}
 
 export function readFlags(words: readonly string[], options: ExemptionOptions): Flags {
   const actors = (options.actor ?? []).map((user) =>
@@ -67,8 +105,8 @@ export function readFlags(words: readonly string[], options: ExemptionOptions): 
   if (profile !== undefined && options.resource !== undefined) throw usage('use either --profile or --resource');
   if (options.resource === undefined && (options.operation ?? options.name ?? options.path) !== undefined)
     throw usage('--operation, --name and --path need --resource');
-  if (options.remove === true && (profile ?? options.path) !== undefined)
-    throw usage('--remove takes neither --profile nor --path');
+  if (options.remove === true && (profile ?? options.path ?? options.allow) !== undefined)
+    throw usage('--remove takes none of --profile, --path and --allow');
   const entries = listed(options.resource).flatMap((type) => withEffects(entryOf(type, options)));
   return { users, namespaces, profile, entries };
 }

@@ -1,5 +1,13 @@
+import type { Command } from 'commander';
 import type { CommandDefinition } from '../terminal/command-definition.ts';
 import { collect, proposalFlags } from '../terminal/flags.ts';
+
+export const allowFlag = (command: Command): Command =>
+  command.option(
+    '--allow <[name=]rights>',
+    'also exempt the connections, tokens, roles or definitions that its RBAC allows, or its impersonation; separate with commas',
+    collect,
+  );
 
 export const exemptionCommands: readonly CommandDefinition[] = [
   {
@@ -8,7 +16,7 @@ export const exemptionCommands: readonly CommandDefinition[] = [
     examples: [
       ['Exempt the controller whose write was refused', 'propose exemption proposal/7'],
       [
-        'Exempt a known controller before it is refused',
+        'Exempt what RBAC allows a controller, before it is refused',
         'propose exemption --serviceaccount keda:keda-operator -n shop',
       ],
       [
@@ -18,13 +26,13 @@ export const exemptionCommands: readonly CommandDefinition[] = [
       ['Remove all exemptions of an account', 'propose exemption --serviceaccount keda:keda-operator --remove'],
     ],
     flags: (command) =>
-      proposalFlags(command)
+      allowFlag(proposalFlags(command))
         .option('--serviceaccount <namespace:name>', 'ServiceAccount of the controller; repeat for several', collect)
         .option('--actor <user>', 'Kubernetes user of a controller without a ServiceAccount', collect)
         .option('-n, --namespace <namespace>', 'namespace in which the controller writes; repeat for several', collect)
         .option(
           '--profile <name>',
-          'type of the controller, if its name does not show it: keda, autoscaler, operator, cert-manager, external-secrets, reloader or velero',
+          'exempt the usual writes of this type of controller, instead of its RBAC: keda, autoscaler, operator, cert-manager, external-secrets, reloader or velero',
         )
         .option('--resource <type>', 'exempt only this TYPE or TYPE/SUBRESOURCE; repeat for several', collect)
         .option('--operation <operation>', 'with --resource: only CREATE, UPDATE, DELETE or CONNECT', collect)

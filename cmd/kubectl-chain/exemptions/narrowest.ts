@@ -1,21 +1,22 @@
-/** From a few writes of a controller to the narrowest entries that keep it working. */
-import { hasRandomSuffix } from '../../../src/change/index.ts';
+/** Entries from a profile or from refused writes, for a controller whose RBAC does not say what it needs. */
+import { customOwnerOf, hasRandomSuffix } from '../../../src/change/index.ts';
 import { effectsOf } from '../../../src/governance/effects.ts';
 import { PATTERNS_MAX } from '../../../src/governance/policy-parse.ts';
 import type { ResourcePattern, Selector } from '../../../src/governance/policy.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
-import { allows, rulesOf } from '../cluster/rbac.ts';
+import { allows, subjectOf } from '../cluster/rbac.ts';
 import { DEPENDENTS, OPERATOR, profileNamed, PROFILES, type Profile } from './profiles.ts';
-import { distinct, excludes, inGroup, merged, WRITE } from './selectors.ts';
-import { tracesIn, type Survey } from './survey.ts';
+import { distinct, excludes, inGroup, merged, WRITE } from '../coverage/selectors.ts';
+import type { Site, Survey } from '../cluster/survey.ts';
+import { isCopied } from '../coverage/powers.ts';
 
 /** The changed paths of a write to `status` count for its metadata too. */
 const BOOKKEEPING = ['/metadata/annotations/**', '/metadata/finalizers/**', '/metadata/labels/**', '/status/**'];
 
-const isCustom = (group: string): boolean => group.includes('.') && !group.endsWith('.k8s.io');
+const isCustom = (group: string): boolean => /^[a-z0-9-]+\.[a-z0-9.-]+$/.test(group) && !group.endsWith('.k8s.io');
 const groupOfOwner = (owner: string): string => owner.slice(owner.indexOf('.') + 1);
 
-export const resourceOf = ({ group, resource, subresource }: ChangeAttributes): ResourcePattern => ({
+const resourceOf = ({ group, resource, subresource }: ResourcePattern & { subresource: string }): ResourcePattern => ({
   group,
   resource: subresource === '' ? resource : `${resource}/${subresource}`,
 });
@@ -25,56 +26,49 @@ export const isLiteral = ({ name, paths, owner = '', secretType = '' }: ChangeAt
   !/[\s*?[\]{}\\]/.test(name + owner + secretType) && !paths.some((path) => path.includes('*'));
 
 /** The API group of the custom resource whose controller makes such a write. */
-export function reconciledGroup({ operation, group, subresource, paths, owner }: ChangeAttributes): string | undefined {
+function reconciledGroup({ operation, group, subresource, paths, owner }: ChangeAttributes): string | undefined {
   if (operation === 'CREATE' && owner !== undefined) return groupOfOwner(owner);
   const isReport = subresource === 'status' || paths.some((path) => path.startsWith('/metadata/finalizers'));
   return isCustom(group) && isReport ? group : undefined;
 }
 
-export function profileOf(survey: Survey, name: string, writes: readonly ChangeAttributes[]): Profile | undefined {
-  const shown = groupsOf(survey, name, writes);
-  const groups = shown.length > 0 ? shown : groupsByRole(survey, name);
-  const isMarked = (rule: Selector): boolean => (rule.names ?? rule.paths) !== undefined;
+export function profileOf(site: Site, user: string, writes: readonly ChangeAttributes[]): Profile | undefined {
+  const groups = groupsOf(site, user, writes);
   return (
-    profileNamed(name) ??
-    PROFILES.find((profile) => profile.groups.some((group) => groups.includes(group))) ??
-    PROFILES.find((profile) => writes.some((write) => excludes(profile.writes.filter(isMarked), write))) ??
-    (groups.length > 0 ? OPERATOR : undefined)
+    profileNamed(user) ??
+    (groups.length > 0
+      ? (PROFILES.find((one) => one.groups.some((group) => groups.includes(group))) ?? OPERATOR)
+      : undefined)
   );
 }
 
-/** Others change owned objects too, so such a change counts only if RBAC lets the user write the owner's group. */
-function groupsOf(
-  { rbac = [], inventory }: Survey,
-  user: string,
-  writes: readonly ChangeAttributes[],
-): readonly string[] {
-  const rules = rulesOf(rbac, user, inventory.namespace).map((rule) => ({ ...rule, resources: ['*'] }));
-  const ofOwners = writes
-    .flatMap(({ owner }) => (owner === undefined ? [] : [groupOfOwner(owner)]))
-    .filter((group) => allows(rules, { verbs: ['update', 'patch'], group, resources: [] }));
-  return distinct([...writes.flatMap((write) => reconciledGroup(write) ?? []), ...ofOwners]);
-}
+const groupsOf = (site: Site, user: string, writes: readonly ChangeAttributes[]): readonly string[] =>
+  distinct([
+    ...writes.flatMap((write) => reconciledGroup(write) ?? []),
+    ...groupsByRole(site, user, site.inventory.namespace),
+  ]);
 
-/** The groups for which a role gives the user the status of custom resources by name, as the roles of operators do. */
-export function groupsByRole({ rbac = [], inventory }: Survey, user: string): readonly string[] {
-  // Charts aggregate such rules into the roles of people, too.
-  const own = rbac.filter(({ role }) => role !== 'edit' && role !== 'admin');
-  return rulesOf(own, user, inventory.namespace)
+/** The groups for which a role gives the user the status of custom resources, as the roles of operators do. */
+export function groupsByRole({ rbac }: Survey, user: string, namespace: string): readonly string[] {
+  const groups = rbac
+    .grantsTo(subjectOf(user), namespace)
+    // Charts aggregate such rules into the roles of people, too.
+    .flatMap(({ role, rules }) => (role === 'edit' || role === 'admin' ? [] : rules))
     .filter(({ verbs = [] }) => verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)))
     .filter(({ resources = [] }) => resources.some((resource) => resource.endsWith('/status')))
     .flatMap(({ apiGroups = [] }) => apiGroups.filter(isCustom));
+  return distinct(groups).toSorted();
 }
 
 /** All that a controller of this profile writes, without user and namespace. */
 export function profileEntries(
-  survey: Survey,
+  site: Site,
   user: string,
   profile: Profile,
   writes: readonly ChangeAttributes[],
 ): readonly Selector[] {
-  if (profile === OPERATOR) return operatorEntries(survey, user, writes);
-  const used = [...survey.inventory.objects.map(({ resource }) => resource), ...writes].map(({ resource }) => resource);
+  if (profile === OPERATOR) return operatorEntries(site, user, writes);
+  const used = [...site.inventory.objects.map(({ resource }) => resource), ...writes].map(({ resource }) => resource);
   const features = Object.entries(profile.features ?? {}).flatMap(([resource, entry]) =>
     used.includes(resource) ? [entry] : [],
   );
@@ -88,21 +82,21 @@ const reportsOn = (groups: readonly string[]): readonly Selector[] =>
     { operations: ['UPDATE'], resources: inGroup(group, '*'), paths: BOOKKEEPING },
   ]);
 
-function operatorEntries(survey: Survey, user: string, writes: readonly ChangeAttributes[]): readonly Selector[] {
-  const { rbac = [], inventory } = survey;
-  const owned = tracesIn(inventory).flatMap(({ write }) =>
-    write.operation === 'CREATE' && isLiteral(write) ? [write] : [],
-  );
-  const known = distinct([...groupsOf(survey, user, writes), ...groupsByRole(survey, user)]);
+function operatorEntries(site: Site, user: string, writes: readonly ChangeAttributes[]): readonly Selector[] {
+  const { rbac, inventory } = site;
+  const rules = rbac.grantsTo(subjectOf(user), inventory.namespace).flatMap((grant) => grant.rules);
+  const owned = inventory.objects.flatMap(({ resource, object }) => {
+    const owner = customOwnerOf([object]);
+    return owner === undefined ? [] : [{ ...resource, subresource: '', owner }];
+  });
+  const known = groupsOf(site, user, writes);
+  const ofPods = owned.flatMap(({ resource, owner }) => (resource === 'pods' ? [groupOfOwner(owner)] : []));
   const groups =
     known.length > 0
       ? known
-      : groupsOf(
-          survey,
-          user,
-          owned.filter(({ resource }) => resource === 'pods'),
+      : distinct(ofPods).filter((group) =>
+          rules.some(({ apiGroups = [] }) => apiGroups.includes(group) || apiGroups.includes('*')),
         );
-  const rules = rulesOf(rbac, user, inventory.namespace);
   const mayWrite = ({ group, resource }: ResourcePattern): boolean =>
     rules.length === 0 || allows(rules, { verbs: ['create', 'update', 'patch'], group, resources: [resource] });
   const seen = [...owned, ...writes].filter(({ owner }) => owner !== undefined && groups.includes(groupOfOwner(owner)));
@@ -128,7 +122,8 @@ export function covering(entries: readonly Selector[], writes: readonly ChangeAt
     for (const effect of [...effectsOf(write), ...sequelsOf(write)])
       if (!fitsAny(all, effect)) all.push(entryFor(effect));
   }
-  return merged(all);
+  // A copy is compact already, and keeps the resources outside namespaces apart.
+  return [...all.filter(isCopied), ...merged(all.filter((entry) => !isCopied(entry)))];
 }
 
 /** Whether the entries exclude this one effect, whatever else it amounts to. */
@@ -175,6 +170,3 @@ function pathsFor({ operation, subresource, paths, pathsTruncated }: ChangeAttri
   const patterns = distinct(paths.map((path) => `${whole.exec(path)?.[0] ?? path}/**`));
   return patterns.length === 0 || patterns.length > PATTERNS_MAX ? undefined : patterns;
 }
-
-export const boundTo = (entries: readonly Selector[], user: string, namespace: string): readonly Selector[] =>
-  entries.map((entry) => ({ ...entry, ...(namespace !== '' && { namespaces: [namespace] }), users: [user] }));

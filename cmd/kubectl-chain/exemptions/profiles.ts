@@ -1,15 +1,16 @@
-/** What well-known controllers write in the namespaces that they serve. A refusal shows only the first of these writes. */
+/** What well-known controllers write, for `--profile`, and for those whose RBAC is unknown or unlimited. */
 import type { Selector } from '../../../src/governance/policy.ts';
-import { inGroup, WRITE } from './selectors.ts';
+import { inGroup, WRITE } from '../coverage/selectors.ts';
 
 export interface Profile {
   readonly name: string;
-  /** Of its ServiceAccount or field manager. */
+  /** Of its ServiceAccount. */
   readonly pattern: RegExp;
-  readonly stops: string;
   /** API groups whose objects it reconciles. */
   readonly groups: readonly string[];
   readonly writes: readonly Selector[];
+  /** Updates that its RBAC allows, and that it makes only to these paths. */
+  readonly limits?: readonly Selector[];
   /** Further writes, by the resource whose use causes them. */
   readonly features?: Readonly<Record<string, Selector>>;
 }
@@ -17,17 +18,33 @@ export interface Profile {
 const SECRETS = inGroup('', 'secrets');
 const TLS = 'kubernetes.io/tls';
 /** Neither tokens of ServiceAccounts nor Helm's releases. */
-const PLAIN_SECRETS = ['Opaque', TLS, 'kubernetes.io/docker*', 'kubernetes.io/basic-auth', 'kubernetes.io/ssh-auth'];
+export const PLAIN_SECRETS = [
+  'Opaque',
+  TLS,
+  'kubernetes.io/docker*',
+  'kubernetes.io/basic-auth',
+  'kubernetes.io/ssh-auth',
+];
 const SCALE: Selector = {
   operations: ['UPDATE'],
   resources: inGroup('apps', 'deployments/scale', 'statefulsets/scale'),
 };
 
+const RELOAD = {
+  operations: ['UPDATE'],
+  resources: inGroup('apps', 'daemonsets', 'deployments', 'statefulsets'),
+  paths: [
+    '/spec/template/spec/containers/*/env/[name=STAKATER_*]/**',
+    '/spec/template/metadata/annotations/reloader.stakater.com~1*',
+    // The API server raises it with each change of a DaemonSet's template.
+    '/metadata/annotations/deprecated.daemonset.template.generation',
+  ],
+} as const;
+
 /** Its groups and writes follow from what it owns. */
 export const OPERATOR: Profile = {
   name: 'operator',
   pattern: /cnpg|cloudnative-pg|strimzi/i,
-  stops: 'replacing the Pods and other objects that it owns, also after a drain',
   groups: [],
   writes: [],
 };
@@ -36,17 +53,15 @@ export const PROFILES: readonly Profile[] = [
   {
     name: 'keda',
     pattern: /\bkeda\b/i,
-    stops: 'scaling from and to zero',
     groups: ['keda.sh'],
     writes: [SCALE, { operations: WRITE, resources: inGroup('autoscaling', 'horizontalpodautoscalers') }],
     features: { scaledjobs: { operations: WRITE, resources: inGroup('batch', 'jobs'), owners: ['ScaledJob.keda.sh'] } },
   },
-  { name: 'autoscaler', pattern: /(^|:)autoscaler$/, stops: 'scaling', groups: [], writes: [SCALE] },
+  { name: 'autoscaler', pattern: /(^|:)autoscaler$/, groups: [], writes: [SCALE] },
   OPERATOR,
   {
     name: 'cert-manager',
     pattern: /cert-manager/i,
-    stops: 'issuing and renewing certificates',
     groups: ['cert-manager.io', 'acme.cert-manager.io'],
     writes: [
       {
@@ -74,7 +89,6 @@ export const PROFILES: readonly Profile[] = [
   {
     name: 'external-secrets',
     pattern: /external-secrets/i,
-    stops: 'creating and rotating Secrets',
     groups: ['external-secrets.io'],
     writes: [
       { operations: WRITE, resources: SECRETS, secretTypes: PLAIN_SECRETS },
@@ -84,23 +98,15 @@ export const PROFILES: readonly Profile[] = [
   {
     name: 'reloader',
     pattern: /reloader/i,
-    stops: 'restarts after a change of a Secret or ConfigMap',
     groups: [],
-    writes: [
-      {
-        operations: ['UPDATE'],
-        resources: inGroup('apps', 'daemonsets', 'deployments', 'statefulsets'),
-        paths: [
-          '/spec/template/spec/containers/*/env/[name=STAKATER_*]/**',
-          '/spec/template/metadata/annotations/reloader.stakater.com~1*',
-        ],
-      },
+    writes: [RELOAD],
+    limits: [
+      { ...RELOAD, paths: [...RELOAD.paths, '/spec/paused', '/metadata/annotations/*reloader.stakater.com~1*'] },
     ],
   },
   {
     name: 'velero',
     pattern: /velero/i,
-    stops: 'restores and volume snapshots',
     groups: [],
     writes: [
       { operations: ['CREATE'], resources: inGroup('*', '*') },

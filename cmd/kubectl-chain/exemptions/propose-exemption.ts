@@ -1,7 +1,7 @@
 import { canonicalText } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { shortUser } from '../../../src/governance/accounts.ts';
-import { usersIn, type ExemptionChange } from '../../../src/governance/exemptions.ts';
+import { grouped, usersIn, type ExemptionChange } from '../../../src/governance/exemptions.ts';
 import { isAbout } from '../../../src/governance/match.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
@@ -22,7 +22,8 @@ import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { readFlags, usage, writesAt, type ExemptionOptions } from './arguments.ts';
-import { distinct, isOutsideNamespaces, overlaps, without, writesText } from './selectors.ts';
+import { isCopied } from '../coverage/powers.ts';
+import { distinct, isOutsideNamespaces, overlaps, without, writesText } from '../coverage/selectors.ts';
 import { targetsOf, wantedEntries, type Request } from './wanted.ts';
 import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
 
@@ -53,8 +54,10 @@ export function proposeExemption(
     });
     const configuration = await configurationOf(session, options.policy);
     const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
-    const hasOldRules = configuration.appVersion < SINCE_VERSION.exemptions;
-    const request = { ...flags, session, kube, refused, hasOldRules };
+    kube.readOnce();
+    const { appVersion, policies } = configuration;
+    const inForce = policies.flatMap(({ spec }) => spec.exclude);
+    const request = { ...flags, session, kube, refused, allow: options.allow, appVersion, inForce };
     const changes =
       options.remove === true
         ? removal(request, configuration, options)
@@ -86,6 +89,9 @@ async function configurationOf(session: Session, names: readonly string[] | unde
   return { cluster, appVersion, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
 }
 
+/** A copied entry for CRDs, APIServices or kubelets, which reach the objects of every namespace. */
+const reachesInside = (entry: Selector): boolean => isCopied(entry) && entry.namespaces === undefined;
+
 async function addition(
   request: Request,
   configuration: Configuration,
@@ -94,9 +100,12 @@ async function addition(
   const { policies, appVersion } = configuration;
   const wanted = await wantedEntries(request);
   const writes = targetsOf(request).flatMap((target) => target.writes);
+  const namespaces = targetsOf(request).map(({ namespace }) => namespace);
   // A policy also refuses a write for what it does to other objects, such as the deletion of their namespace.
   const isGoverned = (entry: Selector, { spec }: Policy): boolean =>
-    spec.match.some((selector) => overlaps(selector, { namespaces: [''], ...entry })) ||
+    spec.match.some((selector) =>
+      overlaps(selector, reachesInside(entry) ? { namespaces } : { namespaces: [''], ...entry }),
+    ) ||
     writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
   const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
   if (governed.length === 0 && withoutQuorum !== true)
@@ -107,7 +116,8 @@ async function addition(
         governed.filter((entry) => isGoverned(entry, policy)),
         policy.spec.exclude,
       );
-      return policyChange(policy, { added, removed: [] }, appVersion);
+      const removed = policy.spec.exclude.filter((old) => isCopied(old) && uncovered([old], added).length === 0);
+      return policyChange(policy, { added, removed }, appVersion);
     }),
     ...(withoutQuorum === true ? await recordChange(request, configuration, wanted) : []),
   ];
@@ -161,7 +171,12 @@ function removal(
       (left, one) => left.flatMap((entry) => without(entry, one)),
       removed,
     );
-    return policyChange(policy, { added, removed }, appVersion);
+    const isReached =
+      entries.length === 0 && policy.spec.match.some((selector) => taken.some((one) => overlaps(selector, one)));
+    const outside = policy.spec.exclude.filter(
+      (entry) => isReached && reachesInside(entry) && entry.users?.every((user) => users.includes(user)),
+    );
+    return policyChange(policy, { added, removed: distinct([...removed, ...outside]) }, appVersion);
   });
   const operators = taken.reduce(withoutOperators, cluster.operators ?? []);
   if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }, appVersion));
@@ -186,5 +201,5 @@ function policyChange(
   const next = parsePolicySpec(withExemptions(spec, change), appVersion);
   return appVersion < SINCE_VERSION.exemptions
     ? [{ type: 'policy-put', name, spec: next, replaces: digest }]
-    : [{ type: 'exemption-put', policy: name, ...change }];
+    : [{ type: 'exemption-put', policy: name, added: change.added.map(grouped), removed: change.removed.map(grouped) }];
 }

@@ -1,3 +1,4 @@
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { shortUser } from '../../../src/governance/accounts.ts';
 import { usersIn, type ExemptionChange } from '../../../src/governance/exemptions.ts';
@@ -6,9 +7,10 @@ import type { Policy, Selector } from '../../../src/governance/policy.ts';
 import { policyKey } from '../../../src/execution/state-keys.ts';
 import { when, yamlDiff, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import type { ReviewContext } from '../config/review-context.ts';
-import { withStandIns } from '../config/stand-in-review.ts';
+import { withStandIns } from '../who-can/stand-in-review.ts';
 import { uncovered } from '../policies/policy-weakenings.ts';
-import { inGroup, overlaps, writesText } from './selectors.ts';
+import { controllerLines, inOneLine, isCopied, runsCode } from '../coverage/powers.ts';
+import { writesText } from '../coverage/selectors.ts';
 
 /** Undefined for entries that this version cannot read. */
 export async function reviewExemption(
@@ -21,8 +23,10 @@ export async function reviewExemption(
   const policy = await context.document<Policy>(policyKey(change.policy));
   const granted = uncovered(added, removed);
   const isStale = policy === undefined || uncovered(removed, policy.spec.exclude).length > 0;
-  const running = granted.filter(startsContainers);
-  const listed = (exclude: readonly Selector[]): unknown => (exclude.length === 0 ? undefined : { exclude });
+  const lost = uncovered(removed, added);
+  const running = granted.filter(runsCode);
+  const listed = (exclude: readonly Selector[]): unknown =>
+    exclude.length === 0 ? undefined : { exclude: exclude.map(inOneLine) };
   const review = {
     title: `change the exemptions of policy ${change.policy}`,
     weakenings: exemptionWeakenings(exemptions),
@@ -37,38 +41,30 @@ export async function reviewExemption(
       ),
     ],
     notes: when(
-      removed.length > 0,
-      `the removed writes of ${names(removed)} need votes again, unless another exemption covers them`,
+      lost.length > 0,
+      `the removed writes of ${names(lost)} need votes again, unless another exemption covers them`,
     ),
     diff: yamlDiff(listed(removed), listed(added)),
   };
-  return withStandIns(context, review, usersIn(granted), policy?.spec.clusters ?? ['*']);
+  return withStandIns(context, review, granted, policy?.spec.clusters ?? ['*']);
 }
 
 const names = (entries: readonly Selector[]): string => usersIn(entries).map(shortUser).join(', ');
 
 export function exemptionWeakenings({ added, removed }: ExemptionChange): readonly string[] {
-  return uncovered(added, removed).map((entry) => `without votes, ${names([entry])} may ${writesText(entry)}`);
+  const granted = uncovered(added, removed);
+  const single = granted.filter((entry) => !isCopied(entry));
+  return [
+    ...controllerLines(granted),
+    ...single.map((entry) => `without votes, ${names([entry])} may ${writesText(entry)}`),
+  ];
 }
 
 function readable(change: ChangeOf<'exemption-put'>): ExemptionChange | undefined {
   try {
-    return parseExemptions(change);
+    return parseExemptions(change, APP_VERSION_NEWEST);
   } catch (error) {
     if (!isChainError(error)) throw error;
     return undefined;
   }
 }
-
-const RUNNING: Selector = {
-  operations: ['CREATE', 'UPDATE', 'CONNECT'],
-  resources: [
-    ...inGroup('', 'pods', 'pods/exec', 'pods/ephemeralcontainers', 'replicationcontrollers'),
-    ...inGroup('apps', 'daemonsets', 'deployments', 'replicasets', 'statefulsets'),
-    ...inGroup('batch', 'cronjobs', 'jobs'),
-  ],
-};
-const INERT_PATH = /^\/(metadata|status|spec\/(replicas|suspend|template\/metadata))(\/|$)|\/env\/\[name=STAKATER_/;
-
-const startsContainers = (entry: Selector): boolean =>
-  overlaps(RUNNING, entry) && entry.paths?.every((path) => INERT_PATH.test(path)) !== true;

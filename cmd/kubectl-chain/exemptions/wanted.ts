@@ -3,6 +3,7 @@ import { textAt } from '../../../src/change/json.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { accountOf, isDeployer, shortUser } from '../../../src/governance/accounts.ts';
+import { usersIn } from '../../../src/governance/exemptions.ts';
 import { partsOf } from '../../../src/governance/match.ts';
 import { matchesGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
@@ -16,19 +17,23 @@ import type { KubeApi } from '../cluster/kube-api.ts';
 import { checkNames } from '../policies/served-resources.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
-import { deployerError, usage, type Flags } from './arguments.ts';
-import { boundTo, covering, isLiteral, profileEntries, profileOf } from './narrowest.ts';
-import { isRelease, neededBy, unknownProgramError } from './programs.ts';
-import { distinct, isOutsideNamespaces, merged } from './selectors.ts';
-import { surveyOf, type Survey } from './survey.ts';
+import { Rbac } from '../cluster/rbac.ts';
+import { isCopied } from '../coverage/powers.ts';
+import { distinct, isOutsideNamespaces, merged } from '../coverage/selectors.ts';
+import { allowancesOf, deployerError, usage, type Flags } from './arguments.ts';
+import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, type Wish } from './exemption.ts';
+import { covering, isLiteral } from './narrowest.ts';
+import { surveyOf, type Site } from '../cluster/survey.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
   readonly kube: KubeApi;
   /** The writes of the named records and proposals. */
   readonly refused: readonly ChangeAttributes[];
-  /** The chain's rules are older than version 8. */
-  readonly hasOldRules: boolean;
+  readonly allow: readonly string[] | undefined;
+  readonly appVersion: number;
+  /** The entries of `exclude` in the policies that the command may change. */
+  readonly inForce: readonly Selector[];
 }
 
 /** Each user with each namespace: those of the flags, else those of the refusals, else that of the kube context. */
@@ -67,13 +72,29 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   if (request.namespaces.length > 0 && entries.length === 0 && refused.some(({ namespace }) => namespace === ''))
     throw usage('the refused object has no namespace: leave out -n');
   await Promise.all([checkServed(request), warnOfNamespaces(request)]);
+  const allowances = allowancesOf(
+    request.allow,
+    targets.map(({ user }) => user),
+    request.appVersion,
+  );
   const wanted: Selector[] = [];
-  for (const { user, namespace, writes } of targets)
-    if (entries.length === 0) wanted.push(...boundTo(await derived(request, user, namespace, writes), user, namespace));
-    else
-      for (const entry of entries)
-        wanted.push(...boundTo([entry], user, (await isNamespaced(request.kube, entry)) ? namespace : ''));
-  return merged(wanted);
+  for (const { user, namespace, writes } of targets) {
+    const allowed = [...allowances(user), ...allowedBy(copiesFor(request.inForce, user, namespace))];
+    const wish = { user, allowed, writes, profile: request.profile };
+    if (entries.length === 0) wanted.push(...(await derived(request, wish, namespace)));
+    for (const entry of entries)
+      wanted.push(boundTo(entry, wish, (await isNamespaced(request.kube, entry)) ? namespace : '', request.appVersion));
+  }
+  warnOfImpersonation(request, wanted);
+  return [...distinct(wanted.filter(isCopied)), ...merged(wanted.filter((entry) => !isCopied(entry)))];
+}
+
+function warnOfImpersonation({ session, refused }: Request, wanted: readonly Selector[]): void {
+  const needingToken = usersIn(wanted.filter(({ credentials }) => credentials !== undefined));
+  for (const user of needingToken.filter((one) => refused.some((write) => write.user === one && !write.credential)))
+    session.terminal.stderr(
+      `warning: the refused request shows no token of ${shortUser(user)}, so somebody may have impersonated it. If its controller does that on purpose, add --allow impersonation\n`,
+    );
 }
 
 async function isNamespaced(kube: KubeApi, entry: Selector): Promise<boolean> {
@@ -84,53 +105,28 @@ async function isNamespaced(kube: KubeApi, entry: Selector): Promise<boolean> {
   return served?.isNamespaced ?? !isOutsideNamespaces(entry);
 }
 
-async function derived(
-  request: Request,
-  user: string,
-  namespace: string,
-  writes: readonly ChangeAttributes[],
-): Promise<readonly Selector[]> {
-  if (request.profile === undefined && isDeployer(user)) throw deployerError(user);
-  // Without a namespace, the entries of a profile would hold in all of them.
-  if (namespace === '') return covering([], writes);
-  const survey = await surveyFor(request, user, namespace);
-  const supported = (entries: readonly Selector[]): readonly Selector[] =>
-    request.hasOldRules ? entries.flatMap(forOldRules) : entries;
-  if (writes.length === 0) {
-    const needed = neededBy(survey, user, request.profile);
-    if (needed.length === 0) throw unknownProgramError([survey], user);
-    return supported(needed);
-  }
-  // Its other requests tell what the controller is. They get no entries of their own: somebody else may have sent them under its name.
-  const seen = [...writes, ...survey.logged];
-  const profile = request.profile ?? profileOf(survey, user, seen);
-  if (profile === undefined && writes.some((write) => isRelease(write) && !write.generatedName))
-    throw deployerError(user);
-  const note =
-    profile === undefined
-      ? `${shortUser(user)} is not a known controller, so this covers only writes like the refused ones; if it needs more, give --profile or --resource`
-      : `this covers all that ${shortUser(user)} needs by the profile ${profile.name}; for less, give --resource`;
+async function derived(request: Request, wish: Wish, namespace: string): Promise<readonly Selector[]> {
+  const { user, writes = [] } = wish;
+  if (wish.profile === undefined && isDeployer(user)) throw deployerError(user);
+  // Without a namespace, other entries would hold in all of them.
+  if (namespace === '') return covering([], writes).map((entry) => boundTo(entry, wish, '', request.appVersion));
+  const site = await siteOf(request, namespace);
+  const { entries, note } = exemptionOf(site, wish);
+  if (entries.length === 0) throw unknownControllerError(site, user, [namespace]);
   request.session.terminal.stderr(`note: ${printable(note)}\n`);
-  return covering(profile === undefined ? [] : supported(profileEntries(survey, user, profile, seen)), writes);
+  return entries;
 }
 
-/** These rules know neither owners nor types of Secrets. Of an operator's objects, only Pods and claims are worth an entry for all of their kind. */
-function forOldRules({ owners, secretTypes: _secretTypes, ...entry }: Selector): readonly Selector[] {
-  if (owners === undefined) return [entry];
-  const resources = entry.resources?.filter(({ resource }) => /^(pods|persistentvolumeclaims)\b/.test(resource)) ?? [];
-  return resources.length === 0 ? [] : [{ ...entry, resources }];
-}
-
-async function surveyFor({ session, kube }: Request, user: string, namespace: string): Promise<Survey> {
+async function siteOf({ session, kube, appVersion }: Request, namespace: string): Promise<Site> {
   const empty = { namespace, objects: [], forbidden: [], errors: [] };
-  const inventory = namespace.includes('*')
-    ? empty
-    : await inventoryOf(kube, namespace).catch((error: unknown) => {
-        if (!isChainError(error)) throw error;
-        session.terminal.stderr(`note: cannot list the objects of ${namespace}: ${printable(error.message)}\n`);
-        return empty;
-      });
-  return surveyOf(kube, inventory, session, [user]);
+  try {
+    const inventory = namespace.includes('*') ? empty : await inventoryOf(kube, namespace);
+    return { ...(await surveyOf(kube, [namespace])), inventory, appVersion };
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    session.terminal.stderr(`note: cannot list the objects of ${namespace}: ${printable(error.message)}\n`);
+    return { rbac: new Rbac({}, ['roles']), clusterScoped: new Set(), inventory: empty, appVersion };
+  }
 }
 
 async function checkServed({ session, entries }: Request): Promise<void> {

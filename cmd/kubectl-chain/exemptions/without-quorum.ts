@@ -5,7 +5,8 @@ import { matchesAnyGlob, matchesGlob } from '../../../src/governance/pattern.ts'
 import type { Selector } from '../../../src/governance/policy.ts';
 import type { OperatorWrites } from '../../../src/types/chain.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
-import { distinct, inGroup, without, WRITE } from './selectors.ts';
+import { distinct, inGroup, without, WRITE } from '../coverage/selectors.ts';
+import { withoutRights } from './exemption.ts';
 
 const REASON = 'must work without a quorum';
 
@@ -17,7 +18,7 @@ export async function asOperators(
 ): Promise<{ readonly operators: readonly OperatorWrites[]; readonly rest: readonly Selector[] }> {
   const operators: OperatorWrites[] = [];
   const rest: Selector[] = [];
-  for (const entry of entries) {
+  for (const entry of entries.flatMap(withoutRights)) {
     const { users: [user = ''] = [], operations = WRITE, resources = [], names, namespaces, owners } = entry;
     const ownerKinds = owners && (await kindsOf(kube, owners));
     const isExpressible =
@@ -28,6 +29,7 @@ export async function asOperators(
       ...(names && { names }),
       ...(namespaces && { namespaces }),
       ...(ownerKinds && { ownerKinds }),
+      ...(entry.credentials && { credential: 'token' as const }),
       reason: REASON,
     };
     const left = [];

@@ -6,7 +6,7 @@ import { kubeContext } from '../cluster/kubeconfig.ts';
 import { writePlan } from '../committee/write-plan.ts';
 import { install } from '../gate/install.ts';
 import { checkGovernable, warnOfMissing } from '../govern/namespaces.ts';
-import type { GovernOptions } from '../govern/plan-policies.ts';
+import type { GovernOptions } from '../govern/dialogue.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -41,8 +41,8 @@ export async function init(
   const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
     throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
-  if (govern === undefined && (given.mode ?? given.exempt ?? given.cover) !== undefined)
-    throw usage('--mode, --exempt and --cover need --govern NAMESPACE');
+  if (govern === undefined && (given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined)
+    throw usage('--allow, --mode, --exempt and --cover need --govern NAMESPACE');
   const isAboutNode = [me, member, role, address, storageClass, given.onCall, given.mayFreeze].some(
     (flag) => flag !== undefined,
   );

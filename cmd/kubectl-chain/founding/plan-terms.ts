@@ -1,12 +1,13 @@
-import { usersIn } from '../../../src/governance/exemptions.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { configPolicyDefault, paramsDefault } from '../../../src/operate/genesis-command.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import type { ClusterRecord, HookGroup } from '../../../src/types/chain.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { hookGroups } from '../committee/genesis-plan.ts';
-import { standInReview } from '../config/stand-in-review.ts';
+import { standInReview } from '../who-can/stand-in-review.ts';
 import { warnOfMissing } from '../govern/namespaces.ts';
-import { planPolicies, type GovernOptions } from '../govern/plan-policies.ts';
+import type { GovernOptions } from '../govern/dialogue.ts';
+import { planPolicies } from '../govern/plan-policies.ts';
 import { standardSpec } from '../govern/standard-spec.ts';
 import { isOpenShift } from '../node/plan.ts';
 import { printable } from '../terminal/printable.ts';
@@ -43,12 +44,13 @@ export async function planTerms(
   if (protect.length > 0 && govern.includes(name))
     refuse(`--govern ${name} and --protect both write the policy ${name}`, 'Give all namespaces to --govern.');
   await warnOfMissing(terminal, kube, protect);
+  const bindings = planBindings(terminal, orgs, options);
   const terms = {
     appVersion: gate.appVersion,
     orgs,
     clusters: [cluster],
-    bindings: planBindings(terminal, orgs, options),
-    policies: [...protecting, ...(await governing(terminal, orgs, cluster, options))],
+    bindings,
+    policies: [...protecting, ...(await governing(terminal, { orgs, bindings }, cluster, options))],
     configPolicy: configPolicyDefault,
     params: { ...paramsDefault, ...(beginsWithReceipts(terminal, options) && { receipts: true as const }) },
     namespace: namespaceOf(options),
@@ -66,10 +68,11 @@ function beginsWithReceipts(terminal: Terminal, options: Options): boolean {
 
 async function governing(
   terminal: Terminal,
-  orgs: readonly Founder[],
+  people: Pick<Terms, 'orgs' | 'bindings'>,
   cluster: ClusterRecord,
   options: Options,
 ): Promise<Terms['policies']> {
+  const { orgs } = people;
   const namespaces = [...new Set(options.govern)];
   if (namespaces.length === 0) return [];
   const joined = joinedGenesis(terminal, options);
@@ -80,8 +83,15 @@ async function governing(
         'Add a colleague with `prepare --member`, or the request of another organisation.',
       );
     const drafts = namespaces.map((name) => ({ name, spec: standardSpec(name, orgs) }));
-    const policies = await planPolicies(terminal, options, { drafts, orgs, cluster, others: [] });
-    const exempt = usersIn(policies.flatMap(({ spec }) => spec.exclude));
+    const policies = await planPolicies(terminal, options, {
+      drafts,
+      orgs,
+      cluster,
+      others: [],
+      people,
+      appVersion: APP_VERSION_NEWEST,
+    });
+    const exempt = policies.flatMap(({ spec }) => spec.exclude);
     const { warnings, notes } = await standInReview(new KubeApi(terminal, options), exempt);
     for (const line of [...warnings.map((one) => `warning: ${one}`), ...notes]) terminal.stderr(`${printable(line)}\n`);
     return policies;

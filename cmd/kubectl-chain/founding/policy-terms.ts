@@ -7,7 +7,7 @@ import { when } from '../config/change-review.ts';
 import { holeLines } from '../coverage/hole-lines.ts';
 import { governsAll, standardSpec } from '../govern/standard-spec.ts';
 import { votesText } from '../govern/required-votes.ts';
-import { FREE_WRITES } from '../policies/namespace-policy.ts';
+import { freeWrites } from '../policies/namespace-policy.ts';
 import { policyWeakenings, selectorText } from '../policies/policy-weakenings.ts';
 import { zoneNotes } from '../policies/zone-notes.ts';
 import type { Terms } from './exchange.ts';
@@ -33,12 +33,16 @@ export function policyGaps(terms: Terms, { name, spec }: Named): readonly string
     return [
       'it leaves open all but workloads, also their ConfigMaps, Secrets and Services; --govern covers a whole namespace',
     ];
-  const standard = standardSpec(name, terms.orgs);
+  const standard = standardSpec(name, terms.orgs, terms.appVersion);
   const isWhole = governsAll(parsed, name);
   const reference = isWhole ? standard : { ...standard, match: parsed.match, exclude: [] };
   return [
     ...(isWhole
-      ? [`free are ${FREE_WRITES.map(({ title }) => title).join('; ')}`]
+      ? [
+          `free are ${freeWrites(name, terms.appVersion)
+            .map(({ title }) => title)
+            .join('; ')}`,
+        ]
       : [`everything is free, but for: ${parsed.match.map(selectorText).join('; ')}`]),
     ...when(
       parsed.baseline !== undefined,

@@ -1,20 +1,22 @@
 import { clusterOperators } from '../../../src/change/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { observersNeeded } from '../../../src/execution/active-config.ts';
-import { userBindingsKey } from '../../../src/execution/state-keys.ts';
 import type { FormerOperators } from '../../../src/modules/committee/former-operators.ts';
 import { formerOperatorsKey } from '../../../src/modules/committee/state-keys.ts';
 import { expectedHooksKey } from '../../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../../src/modules/findings/types.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
-import type { JsonObject } from '../../../src/types/json.ts';
 import { gateScopesOf } from '../chain/gate-scopes.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, withReadSession, type Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { listOf } from '../cluster/list-of.ts';
+import { listerOf } from '../cluster/list-of.ts';
+import { surveyOf } from '../cluster/survey.ts';
+import { coveredNamespaces } from '../coverage/holes.ts';
+import { peopleOf, readFacts } from '../who-can/facts.ts';
 import { describeFinding, findingLine, openFindings } from '../findings/findings.ts';
+import { controllerLayers } from './controller-layer.ts';
 import { driverLayer } from './driver-layer.ts';
 import { guardLayers } from './guard-layers.ts';
 import { hookLayers } from './hook-layers.ts';
@@ -22,7 +24,7 @@ import type { Layer, LayerJson } from './layer.ts';
 import { observerLayers } from './observer-layers.ts';
 import { clusterReports, type ClusterReport } from './observer-reports.ts';
 import { policyLayers } from './policy-layers.ts';
-import { rbacLayers } from './rbac-layers.ts';
+import { rbacLayers, whoCanLayers } from './rbac-layers.ts';
 import { MutatorReports } from './mutator-reports.ts';
 import { templateLayer } from './template-layer.ts';
 import { zoneLayers } from './zone-layer.ts';
@@ -53,7 +55,8 @@ export async function check(terminal: Terminal, words: readonly string[], option
   const wanted = words.join(' ').replace(/^layer\//, '');
   const code = await withReadSession(terminal, options, async (session) => {
     const layers = (await layersOf(session, options)).map((layer): LayerJson => ({ summary: layer.found, ...layer }));
-    const isBroken = ({ state, required }: LayerJson): boolean => required && state !== 'ok';
+    // What the user may not read is no failure: observers see it, and report it in the layers `canaries` and `findings`.
+    const isBroken = ({ state, required }: LayerJson): boolean => required && state === 'missing';
     if (wanted !== '') {
       const layer = layers.find((one) => one.layer === wanted);
       if (layer === undefined)
@@ -62,7 +65,7 @@ export async function check(terminal: Terminal, words: readonly string[], option
         });
       if (isTable(options)) terminal.stdout(layerText(layer));
       else await printOne(terminal, options, view, layer);
-      return isBroken(layer) ? exitCode.refused : exitCode.ok;
+      return layer.required && layer.state !== 'ok' ? exitCode.refused : exitCode.ok;
     }
     await printList(terminal, options, view, layers);
     for (const one of layers) {
@@ -70,6 +73,11 @@ export async function check(terminal: Terminal, words: readonly string[], option
       for (const warning of warnings) terminal.stderr(`warning: ${printable(`${layer}: ${warning}`)}\n`);
       if (isTable(options)) for (const note of notes) terminal.stderr(`note: ${printable(`${layer}: ${note}`)}\n`);
     }
+    const unread = layers.filter(({ state, required }) => required && state === 'unknown').map(({ layer }) => layer);
+    if (unread.length > 0)
+      terminal.stderr(
+        `note: you cannot inspect ${unread.join(', ')} yourself, so the result relies on the observers\n`,
+      );
     return layers.some(isBroken) ? exitCode.refused : exitCode.ok;
   });
   return code ?? exitCode.refused;
@@ -87,24 +95,34 @@ function layerText(layer: LayerJson): string {
 async function layersOf(session: Session, options: ListOptions): Promise<readonly Layer[]> {
   const record = await clusterOf(session);
   const [guardName, formerName] = [expectedHooksKey(record.name), formerOperatorsKey(record.name)];
-  const { values } = await session.reader.state([guardName, formerName, userBindingsKey(record.name)]);
-  const boundUsers = documentOf<readonly string[]>(values, userBindingsKey(record.name)) ?? [];
+  const { values } = await session.reader.state([guardName, formerName]);
   const guard = documentOf<ExpectedHooks>(values, guardName);
   const operators = clusterOperators(record.operators, documentOf<FormerOperators>(values, formerName)?.operators);
   const validators = (await session.reader.validatorSets()).at(-1)?.validators.length ?? 0;
   const reports = await observersOf(session, record);
   const kube = new KubeApi(session.terminal, options);
   kube.readOnce();
-  const list = (path: string): Promise<readonly JsonObject[] | undefined> => listOf(kube, path);
+  const list = listerOf(kube);
+  const policies = await policiesInForce(session);
+  const rules = { cluster: record, policies };
+  const covered = coveredNamespaces(rules);
+  const facts = await readFacts(kube, rules, await peopleOf(session, record.name), await surveyOf(kube, covered));
   const scopes = await gateScopesOf(session.reader, record);
   return [
     ...(await hookLayers(list, record, { guard, operators, scopes }, validators)),
     ...zoneLayers(record, scopes),
-    ...(await policyLayers(session, kube, record, await policiesInForce(session))),
+    ...(await policyLayers(session, kube, record, policies)),
     ...observerLayers(record, guard, validators, reports),
-    await driverLayer(list, record, await policiesInForce(session)),
+    await driverLayer(list, record, policies),
     await templateLayer(list, new MutatorReports(reports, observersNeeded(validators, record))),
-    ...(await rbacLayers(list, record.name, await policiesInForce(session), boundUsers)),
+    ...controllerLayers(facts),
+    ...whoCanLayers(facts, covered),
+    ...rbacLayers(
+      facts.rbac,
+      record.name,
+      policies,
+      facts.people.bindings.map(({ user }) => user),
+    ),
     ...(await guardLayers(kube, record)),
     await findings(session, record),
   ];

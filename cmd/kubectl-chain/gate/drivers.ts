@@ -4,7 +4,7 @@
  */
 import { at, isList, textAt } from '../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
-import type { List } from './layer.ts';
+import type { List } from '../cluster/list-of.ts';
 
 interface DriverType {
   readonly role: 'network driver' | 'storage driver' | 'node provisioner';

@@ -3,6 +3,8 @@ import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ValidatingWebhookConfiguration } from '../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { listOf } from '../cluster/list-of.ts';
+import { ADMISSION } from '../installed-gate/configurations.ts';
 import { installedGuard } from '../installed-gate/gate-update.ts';
 import type { Layer } from './layer.ts';
 
@@ -13,7 +15,8 @@ export async function guardLayers(kube: KubeApi, record: ClusterRecord): Promise
 
 async function guardPolicy(kube: KubeApi): Promise<Layer> {
   const isInstalled = (await installedGuard(kube)) !== 'none';
-  return {
+  const isUnread = !isInstalled && (await listOf(kube, `${ADMISSION}/validatingadmissionpolicies`)) === undefined;
+  const layer: Layer = {
     layer: 'guard policy',
     state: isInstalled ? 'ok' : 'missing',
     required: false,
@@ -23,6 +26,7 @@ async function guardPolicy(kube: KubeApi): Promise<Layer> {
     notCovered:
       "somebody who announces a change as install does, or removes the policy's binding first; the API server does not prevent this, but observers find it",
   };
+  return isUnread ? { ...layer, state: 'unknown', found: 'admission policies cannot be read' } : layer;
 }
 
 /**

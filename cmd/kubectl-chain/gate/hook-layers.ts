@@ -17,7 +17,8 @@ import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { GateScopes } from '../../../src/types/zone.ts';
 import { describeWrites } from '../cluster-records/operator-exemptions.ts';
-import type { Layer, List } from './layer.ts';
+import type { List } from '../cluster/list-of.ts';
+import type { Layer } from './layer.ts';
 
 const CONFIGURATIONS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 /** Shorter parts of a path can be guessed. */
@@ -47,7 +48,9 @@ export async function hookLayers(
     ...scope(record),
     ...names.map((name) => hookLayer(name, configurations, expectation)),
     operatorsLayer(expectation.operators, installed),
-    caller(installed.filter((entry) => textAt(entry, 'name') !== hookEntryName(RECORD_HOOK))),
+    configurations === undefined
+      ? UNREAD_CALLER
+      : caller(installed.filter((entry) => textAt(entry, 'name') !== hookEntryName(RECORD_HOOK))),
     witnesses(record, validators),
   ];
 }
@@ -101,6 +104,14 @@ function hookLayer(
   return { ...layer, state: 'missing', summary, found: `${summary}: ${fields || 'clientConfig or matchConditions'}` };
 }
 
+const UNREAD_CALLER: Layer = {
+  layer: 'caller',
+  state: 'unknown',
+  required: false,
+  found: 'webhook configurations cannot be read',
+  notCovered: 'somebody who has the credentials of the API server can call the webhooks too',
+};
+
 /** How the nodes recognise the API server. */
 function caller(entries: readonly JsonObject[]): Layer {
   const urls = entries.map(
@@ -113,7 +124,8 @@ function caller(entries: readonly JsonObject[]): Layer {
       ...layer,
       state: 'ok',
       found: 'the API server calls the webhooks under a secret path',
-      notCovered: 'somebody who may read the webhook configuration knows the path',
+      notCovered:
+        'somebody who may read the webhook configuration knows the path, and so does whoever got an error while no node answered',
     };
   return {
     ...layer,

@@ -1,5 +1,3 @@
-import type { JsonObject } from '../../../src/types/json.ts';
-
 /** One layer of the protection. `required`: it should exist in every cluster. The others make a bypass more difficult, or its detection more reliable. */
 export interface LayerJson {
   readonly layer: string;
@@ -17,6 +15,3 @@ export interface LayerJson {
 
 /** The summary may be absent if `found` is short. */
 export type Layer = Omit<LayerJson, 'summary'> & Partial<Pick<LayerJson, 'summary'>>;
-
-/** All objects of a list; undefined without permission to read them. */
-export type List = (path: string) => Promise<readonly JsonObject[] | undefined>;

@@ -1,27 +1,17 @@
-import { EXCLUSIONS, usersOf } from '../../../src/change/index.ts';
-import { textAt } from '../../../src/change/json.ts';
+import { EXCLUSIONS } from '../../../src/change/index.ts';
+import { accountOf } from '../../../src/governance/accounts.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
-import type { JsonObject } from '../../../src/types/json.ts';
-import { allows, type Permission } from '../cluster/rbac.ts';
+import { MASTERS, type Permission, type Rbac } from '../cluster/rbac.ts';
+import type { Facts } from '../who-can/facts.ts';
+import { impersonating } from '../who-can/stand-ins.ts';
+import { NEVER_SEEN, summaryLines } from '../who-can/summary.ts';
 import { CREDENTIAL_ROUTES, routesWithoutVotes, type CredentialRoute } from './credential-routes.ts';
-import type { Layer, List } from './layer.ts';
+import type { Layer } from './layer.ts';
 
-const RBAC = '/apis/rbac.authorization.k8s.io/v1';
-const ACCOUNT = /^system:serviceaccount:(.+):(.+)$/;
-const MASTERS = 'Group system:masters';
-
-/** Subjects whose normal task is to create Pods and tokens. */
-const CONTROL_PLANE: ReadonlySet<string> = new Set(
-  EXCLUSIONS.flatMap(({ actor }) => {
-    if ('group' in actor) return [`Group ${actor.group}`];
-    return usersOf(actor).map((user) => {
-      const [, namespace, name] = ACCOUNT.exec(user) ?? [];
-      return name === undefined ? `User ${user}` : `ServiceAccount ${namespace}/${name}`;
-    });
-  }),
-);
+/** Their normal task is to request certificates. */
+const KUBELETS = EXCLUSIONS.flatMap(({ actor }) => ('group' in actor ? [`Group ${actor.group}`] : []));
 
 const IMPERSONATE: Permission = {
   verbs: ['impersonate'],
@@ -34,45 +24,43 @@ const CHANGE_ADMISSION: Permission = {
   resources: ['validatingwebhookconfigurations', 'validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
 };
 
-/** The permissions in RBAC with which people can go around the gate. */
-export async function rbacLayers(
-  list: List,
-  cluster: ClusterId,
-  policies: readonly Policy[],
-  boundUsers: readonly string[],
-): Promise<readonly Layer[]> {
-  const [roles, bindings, local, localRoles] = await Promise.all([
-    list(`${RBAC}/clusterroles`),
-    list(`${RBAC}/clusterrolebindings`),
-    list(`${RBAC}/rolebindings`),
-    list(`${RBAC}/namespaces/kube-system/roles`),
-  ]);
-  // A permission in kube-system alone is enough to control the ServiceAccounts of the control plane.
-  const inSystem = (local ?? []).filter((binding) => textAt(binding, 'metadata', 'namespace') === 'kube-system');
-  const rbac =
-    roles === undefined || bindings === undefined
-      ? undefined
-      : { roles, bindings, inSystem, localRoles: localRoles ?? [] };
-  const own = policies.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster));
-  const everywhere = rbac && { ...rbac, localBindings: local ?? [] };
+/** Every cluster has administrators, so this layer informs, and never fails. */
+export function whoCanLayers(facts: Facts, covered: readonly string[]): readonly Layer[] {
+  if (covered.length === 0) return [];
+  const notes = summaryLines(facts, covered);
+  const isPartial = facts.unread.length > 0;
   return [
-    impersonation(rbac, own),
-    await authors(list, everywhere, own, boundUsers),
-    credentials(rbac, routesWithoutVotes(cluster, own)),
-    webhookRights(rbac),
-    masters(rbac),
+    {
+      layer: 'who can',
+      state: isPartial ? 'unknown' : 'missing',
+      required: false,
+      summary: `some can act alone${isPartial ? ', and not all can be listed' : ''}`,
+      found: notes.map((line) => line.trim()).join(' | '),
+      notCovered: NEVER_SEEN,
+      notes,
+    },
   ];
 }
 
-interface RbacObjects {
-  readonly roles: readonly JsonObject[];
-  readonly bindings: readonly JsonObject[];
-  /** Bindings and Roles of kube-system. */
-  readonly inSystem: readonly JsonObject[];
-  readonly localRoles: readonly JsonObject[];
+/** Single permissions with which people can go around the gate, whatever is governed. */
+export function rbacLayers(
+  read: Rbac,
+  cluster: ClusterId,
+  policies: readonly Policy[],
+  boundUsers: readonly string[],
+): readonly Layer[] {
+  const rbac = read.unread.length === 0 ? read : undefined;
+  const own = policies.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster));
+  return [
+    impersonation(rbac, own),
+    authors(rbac, own, boundUsers),
+    credentials(rbac, routesWithoutVotes(cluster, own)),
+    webhookRights(rbac),
+    masters(read),
+  ];
 }
 
-function impersonation(rbac: RbacObjects | undefined, policies: readonly Policy[]): Layer {
+function impersonation(rbac: Rbac | undefined, policies: readonly Policy[]): Layer {
   const layer = 'impersonation';
   const selectors = policies.flatMap(({ spec }) => [...spec.match, ...spec.exclude]);
   const named = [...new Set(selectors.flatMap(({ users = [], groups = [] }) => [...users, ...groups]))].sort();
@@ -80,33 +68,21 @@ function impersonation(rbac: RbacObjects | undefined, policies: readonly Policy[
   const notCovered = `members of system:masters may impersonate anybody; somebody who uses a name of the control plane can make ${EXCLUSIONS.length} listed kinds of writes without a vote, and those that a policy excludes for that name; the audit log shows these`;
   if (rbac === undefined)
     return { layer, state: 'unknown', required: false, found: `RBAC cannot be read${byName}`, notCovered };
-  const who = holders(rbac, [...rbac.bindings, ...rbac.inSystem], [IMPERSONATE]);
+  const who = holders(rbac, [IMPERSONATE], 'kube-system');
   const found = who.length === 0 ? 'nobody but system:masters may impersonate' : `may impersonate: ${who.join(', ')}`;
   const state = who.length === 0 ? 'ok' : 'missing';
   return { layer, state, required: false, summary: holdersOf(who, 'impersonate'), found: found + byName, notCovered };
 }
 
 /** Whoever can use the name of a bound user makes its owner the author, and can then vote on the own change. */
-async function authors(
-  list: List,
-  rbac: (RbacObjects & { readonly localBindings: readonly JsonObject[] }) | undefined,
-  policies: readonly Policy[],
-  users: readonly string[],
-): Promise<Layer> {
+function authors(rbac: Rbac | undefined, policies: readonly Policy[], users: readonly string[]): Layer {
   const layer = 'authors';
   const notCovered =
     'members of system:masters may impersonate anybody; tokens, Pods and certificates give a name too; the audit log shows proposals that were opened by impersonation';
   if (rbac === undefined) return { layer, state: 'unknown', required: false, found: 'RBAC cannot be read', notCovered };
-  const hasAccounts = users.some((user) => ACCOUNT.test(user));
-  const roles = (hasAccounts ? await list(`${RBAC}/roles`) : undefined) ?? [];
   const usersBySubject = new Map<string, readonly string[]>();
   for (const user of users) {
-    const [, namespace, name = user] = ACCOUNT.exec(user) ?? [];
-    // Users belong to no namespace, so no RoleBinding gives this right for them.
-    const isLocal = (object: JsonObject): boolean => textAt(object, 'metadata', 'namespace') === namespace;
-    const permission = { ...IMPERSONATE, resources: [namespace === undefined ? 'users' : 'serviceaccounts'], name };
-    const bindings = [...rbac.bindings, ...rbac.localBindings.filter(isLocal)];
-    for (const subject of holders({ ...rbac, localRoles: roles.filter(isLocal) }, bindings, [permission]))
+    for (const subject of holders(rbac, [impersonating(user)], accountOf(user)?.namespace))
       if (subject !== `User ${user}`) usersBySubject.set(subject, [...(usersBySubject.get(subject) ?? []), user]);
   }
   const who = [...usersBySubject.keys()].sort();
@@ -129,7 +105,7 @@ async function authors(
 }
 
 /** A write with an actor's own credentials looks like its work: with access to these credentials, nobody needs the permission to impersonate. */
-function credentials(rbac: RbacObjects | undefined, open: readonly CredentialRoute[]): Layer {
+function credentials(rbac: Rbac | undefined, open: readonly CredentialRoute[]): Layer {
   const nameOf = ({ group, resource }: CredentialRoute): string => (group === '' ? resource : `${resource}.${group}`);
   const votes =
     open.length === 0
@@ -139,9 +115,7 @@ function credentials(rbac: RbacObjects | undefined, open: readonly CredentialRou
     const verbs = operations.includes('UPDATE') ? ['create', 'update', 'patch'] : ['create'];
     return { verbs, group, resources: [resource] };
   });
-  const who =
-    rbac &&
-    holders(rbac, [...rbac.bindings, ...rbac.inSystem], permissions).filter((subject) => !CONTROL_PLANE.has(subject));
+  const who = rbac && holders(rbac, permissions, 'kube-system').filter((subject) => !KUBELETS.includes(subject));
   const may =
     who === undefined
       ? 'RBAC cannot be read'
@@ -160,12 +134,12 @@ function credentials(rbac: RbacObjects | undefined, open: readonly CredentialRou
   };
 }
 
-function webhookRights(rbac: RbacObjects | undefined): Layer {
+function webhookRights(rbac: Rbac | undefined): Layer {
   const layer = 'webhook rights';
   const notCovered =
     'members of system:masters may do this too; somebody who may bind or escalate roles can give this right to anybody, if the gate admits it';
   if (rbac === undefined) return { layer, state: 'unknown', required: false, found: 'RBAC cannot be read', notCovered };
-  const who = holders(rbac, rbac.bindings, [CHANGE_ADMISSION]);
+  const who = holders(rbac, [CHANGE_ADMISSION]);
   const found =
     who.length === 0
       ? 'nobody but system:masters may change webhook configurations or admission policies'
@@ -174,10 +148,9 @@ function webhookRights(rbac: RbacObjects | undefined): Layer {
   return { layer, state, required: false, summary: holdersOf(who, 'change the gate'), found, notCovered };
 }
 
-function masters(rbac: RbacObjects | undefined): Layer {
-  const bound = rbac?.bindings.filter((binding) => subjectsOf(binding).includes(MASTERS)) ?? [];
-  const by =
-    bound.length === 0 ? '' : `; bound by ${bound.map((binding) => textAt(binding, 'metadata', 'name')).join(', ')}`;
+function masters(rbac: Rbac): Layer {
+  const bound = rbac.grantsIn('').filter(({ subjects }) => subjects.includes(MASTERS));
+  const by = bound.length === 0 ? '' : `; bound by ${bound.map(({ name }) => name).join(', ')}`;
   return {
     layer: 'system:masters',
     state: 'unknown',
@@ -193,26 +166,9 @@ function holdersOf(who: readonly string[], permission: string): string {
   return `${who.length === 0 ? 'only system:masters' : `${who.length} besides system:masters`} may ${permission}`;
 }
 
-/** Subjects of the bindings whose role has one of these permissions, without subjects that have all permissions. */
-function holders(
-  { roles, localRoles }: RbacObjects,
-  bindings: readonly JsonObject[],
-  permissions: readonly Permission[],
-): readonly string[] {
-  const able = (kind: string, of: readonly JsonObject[]): readonly string[] =>
-    of
-      .filter((role) => permissions.some((permission) => allows((role['rules'] ?? []) as JsonObject[], permission)))
-      .map((role) => `${kind} ${textAt(role, 'metadata', 'name')}`);
-  const giving = new Set([...able('ClusterRole', roles), ...able('Role', localRoles)]);
-  const subjects = bindings
-    .filter((binding) => giving.has(`${textAt(binding, 'roleRef', 'kind')} ${textAt(binding, 'roleRef', 'name')}`))
-    .flatMap(subjectsOf);
-  return [...new Set(subjects)].filter((subject) => subject !== MASTERS).sort();
-}
-
-function subjectsOf(binding: JsonObject): readonly string[] {
-  return ((binding['subjects'] ?? []) as JsonObject[]).map((subject) => {
-    const namespace = textAt(subject, 'namespace');
-    return `${textAt(subject, 'kind')} ${namespace === '' ? '' : `${namespace}/`}${textAt(subject, 'name')}`;
-  });
-}
+/** These layers write a ServiceAccount as NAMESPACE/NAME. */
+const holders = (rbac: Rbac, permissions: readonly Permission[], namespace?: string): readonly string[] =>
+  rbac
+    .holders(permissions, namespace)
+    .map((subject) => subject.replace(/^(ServiceAccount [^:]+):/, '$1/'))
+    .sort();

@@ -1,6 +1,7 @@
 import { coversCreation, mutatorsOf, TEMPLATED } from '../../../src/change/index.ts';
 import { listMutatorObjects } from '../cluster/mutators.ts';
-import type { Layer, List } from './layer.ts';
+import type { List } from '../cluster/list-of.ts';
+import type { Layer } from './layer.ts';
 import type { MutatorReports } from './mutator-reports.ts';
 
 const NEVER_COMPARED =

@@ -1,10 +1,11 @@
 import { Option, type Command } from 'commander';
 import type { CommandDefinition } from '../terminal/command-definition.ts';
 import { collect, proposalFlags } from '../terminal/flags.ts';
+import { allowFlag } from '../exemptions/commands.ts';
 
 /** Of `propose govern` and `init --govern`. */
 export const governFlags = (command: Command): Command =>
-  command
+  allowFlag(command)
     .addOption(
       new Option('--mode <mode>', 'warn: refuse nothing, and record what would need votes (default: enforce)').choices([
         'enforce',
@@ -13,7 +14,7 @@ export const governFlags = (command: Command): Command =>
     )
     .option(
       '--exempt <namespace:name>',
-      'ServiceAccount of a listed controller that should keep working without votes; repeat for several',
+      'ServiceAccount or user of a listed controller: what its RBAC allows today needs no votes; repeat for several',
       collect,
     )
     .option(
@@ -33,6 +34,7 @@ export const governCommands: readonly CommandDefinition[] = [
     ],
     flags: (command) =>
       governFlags(proposalFlags(command))
+        .option('--keep-rules', 'do not add what newer rules offer to an older policy')
         .option('--replace', "replace the policy that has the namespace's name with the standard policy")
         .addOption(
           new Option(

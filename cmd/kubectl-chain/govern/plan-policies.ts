@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
@@ -6,28 +5,22 @@ import { POLICIES_MAX, type Policy, type Selector } from '../../../src/governanc
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
-import type { Session } from '../chain/session.ts';
 import { inventoryOf, type Inventory } from '../cluster/inventory.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
 import { missingIn, when } from '../config/change-review.ts';
+import { distinct } from '../coverage/selectors.ts';
 import { COVERS, waysIn } from '../coverage/ways-in.ts';
-import { exemptionsFor, programLines, programsIn } from '../exemptions/programs.ts';
-import { surveyOf, type Survey } from '../exemptions/survey.ts';
-import type { SigningOptions } from '../output/options.ts';
-import { printable } from '../terminal/printable.ts';
+import { surveyOf } from '../cluster/survey.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { readFacts, type People } from '../who-can/facts.ts';
+import { summaryLines } from '../who-can/summary.ts';
+import { withControllers } from './choose-controllers.ts';
+import { say, type GovernOptions } from './dialogue.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from './required-votes.ts';
-import { withTemplates, type TemplateMode } from './store-templates.ts';
+import { withTemplates } from './store-templates.ts';
 import { freeLines, inventoryLines, warnModeLines } from './summary.ts';
-
-export interface GovernOptions extends SigningOptions {
-  readonly mode?: 'enforce' | 'warn';
-  readonly exempt?: readonly string[];
-  readonly cover?: readonly string[];
-  readonly templates?: TemplateMode;
-}
 
 /** A policy that has the name of its namespace. */
 export type Named = Pick<Policy, 'name' | 'spec'>;
@@ -43,15 +36,12 @@ interface Plan {
   readonly storeCluster?: string | undefined;
   /** The drafts that continue a policy in force. */
   readonly continued?: readonly string[];
-  /** Absent before the chain exists. */
-  readonly session?: Session;
+  readonly appVersion: number;
+  readonly people: People;
 }
 
 /** Each is a run of kubectl that holds a whole namespace in memory. */
 const LISTED_AT_ONCE = 2;
-
-const say = (terminal: Terminal, lines: readonly string[]): void =>
-  terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
 
 /** Inspects the cluster, says what the policies will do there, and returns them with the user's choices. */
 export async function planPolicies(terminal: Terminal, options: GovernOptions, plan: Plan): Promise<readonly Named[]> {
@@ -64,6 +54,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
       'Add the namespaces to an existing policy: `kubectl chain propose policy`.',
     );
   const kube = new KubeApi(terminal, { requestTimeout: '30s', ...options });
+  kube.readOnce();
   const namespaces = plan.drafts.map(({ name }) => name);
   let policies: readonly Named[] = plan.drafts.map(({ name, spec: { mode: _mode, ...spec } }) => ({ name, spec }));
   const inventories = await inventoriesOf(terminal, kube, namespaces, options);
@@ -92,10 +83,18 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     return { name, spec };
   });
   if (inventories !== undefined) {
-    const surveys: Survey[] = [];
-    for (const inventory of inventories) surveys.push(await surveyOf(kube, inventory, plan.session));
-    policies = await withExemptions(terminal, policies, surveys, options);
+    const survey = await surveyOf(kube, namespaces);
+    const sites = inventories.map((inventory) => ({ ...survey, inventory, appVersion: plan.appVersion }));
+    const specs = await withControllers(
+      terminal,
+      policies.map(({ spec }) => spec),
+      sites,
+      options,
+    );
+    policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], plan.appVersion) }));
     policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
+    const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };
+    say(terminal, summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
   }
   if (options.mode !== 'warn') return policies;
   say(terminal, warnModeLines(namespaces));
@@ -110,7 +109,7 @@ async function inventoriesOf(
   options: GovernOptions,
 ): Promise<readonly Inventory[] | undefined> {
   const without = (reason: string): undefined => {
-    if ((options.exempt ?? options.cover) !== undefined)
+    if ((options.exempt ?? options.allow ?? options.cover) !== undefined)
       refuse(`--exempt and --cover must read the cluster: ${reason}`, 'Choose its kube context with --context.');
     say(terminal, [
       `warning: cannot check that ${namespaces.join(', ')} exists, nor which controllers would stop there: ${reason}`,
@@ -124,30 +123,6 @@ async function inventoriesOf(
     if (!isChainError(error, 'CLI_KUBECTL') && !isChainError(error, 'CLI_KUBECTL_MISSING')) throw error;
     return without(error.message);
   }
-}
-
-/** Whoever wrote an object has stated the hints in it, so only a flag or an answer exempts a controller. */
-async function withExemptions(
-  terminal: Terminal,
-  policies: readonly Named[],
-  surveys: readonly Survey[],
-  { exempt, yes, dryRun }: GovernOptions,
-): Promise<readonly Named[]> {
-  const chosen = exemptionsFor(surveys, exempt ?? []);
-  const asks = terminal.isInteractive && exempt === undefined && yes !== true && dryRun !== true;
-  const result: Named[] = [];
-  for (const [i, survey] of surveys.entries()) {
-    let policy = extended(policies[i] as Named, 'exclude', chosen[i] ?? []);
-    say(terminal, programLines(survey, policy.spec.exclude));
-    for (const { user, exemption } of asks ? programsIn(survey) : []) {
-      const exempted = extended(policy, 'exclude', exemption);
-      if (user === undefined || isDeepStrictEqual(exempted, policy)) continue;
-      const reply = await terminal.ask(`exempt ${printable(user)} in ${policy.name}, as listed? [y/N] `, false);
-      if (/^y(es)?$/i.test(reply.trim())) policy = exempted;
-    }
-    result.push(policy);
-  }
-  return result;
 }
 
 async function withCovers(
@@ -175,7 +150,6 @@ async function withCovers(
     result.push(
       extended(
         policy,
-        'match',
         covered.flatMap(({ match }) => match),
       ),
     );
@@ -184,8 +158,7 @@ async function withCovers(
 }
 
 /** Without the entries that it has already, so that a repetition changes nothing. */
-function extended({ name, spec }: Named, part: 'match' | 'exclude', added: readonly Selector[]): Named {
-  const all = parsePolicySpec({ ...spec, [part]: [...spec[part], ...added] }, APP_VERSION_NEWEST)[part];
-  const distinct = all.filter((one, i) => all.findIndex((other) => isDeepStrictEqual(one, other)) === i);
-  return { name, spec: { ...spec, [part]: distinct } };
+function extended({ name, spec }: Named, added: readonly Selector[]): Named {
+  const { match } = parsePolicySpec({ ...spec, match: [...spec.match, ...added] }, APP_VERSION_NEWEST);
+  return { name, spec: { ...spec, match: distinct(match) } };
 }

@@ -1,6 +1,8 @@
+import { isObservedOnly } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { canVote, voters } from '../../../src/governance/electors.ts';
+import { groupedSpec } from '../../../src/governance/exemptions.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../src/governance/zone.ts';
@@ -20,14 +22,19 @@ import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
 import { missingIn } from '../config/change-review.ts';
 import { proposeConfig, putIfChanged } from '../config/propose-config.ts';
 import type { SigningOptions } from '../output/options.ts';
+import { uncovered } from '../policies/policy-weakenings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { peopleOf } from '../who-can/facts.ts';
 import { checkGovernable, refuse } from './namespaces.ts';
-import { planPolicies, type GovernOptions, type Named } from './plan-policies.ts';
+import type { GovernOptions } from './dialogue.ts';
+import { withNewerRules } from './newer-rules.ts';
+import { planPolicies, type Named } from './plan-policies.ts';
 import type { Electorate } from './required-votes.ts';
 import { governsAll, standardSpec } from './standard-spec.ts';
 
 interface Options extends SigningOptions, GovernOptions {
   readonly replace?: boolean;
+  readonly keepRules?: boolean;
   readonly clusterNames?: readonly string[];
 }
 
@@ -45,10 +52,18 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
     const orgs = await electorate(session);
     const inForce = await policiesInForce(session);
     const before = (name: string): Policy | undefined => inForce.find((policy) => policy.name === name);
-    const drafts = namespaces.map((name) => ({
-      name,
-      spec: draftOf(terminal, name, before(name)?.spec, orgs, options),
-    }));
+    const drafts = namespaces.map((name) => {
+      const standard = withFreeMutators(
+        standardSpec(name, orgs, version),
+        inForce.filter((one) => one.name !== name),
+      );
+      const spec = draftOf(terminal, name, before(name)?.spec, standard, options);
+      return { name, spec: options.keepRules === true ? spec : withNewerRules(terminal, name, spec, version) };
+    });
+    if (version < SINCE_VERSION.addOns)
+      terminal.stderr(
+        "warning: under this chain's rules, status reports need votes, so some Pods never start: run `kubectl chain propose upgrade` first\n",
+      );
     const clusters = await reachedClusters(session, drafts, options);
     checkGovernable(namespaces, [
       ...clusters.flatMap(recoveryNamespaces),
@@ -64,7 +79,8 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       others,
       storeCluster: documentOf<StoreRecord>((await session.reader.state([STORE_KEY])).values, STORE_KEY)?.cluster,
       continued: options.replace === true ? [] : inForce.map(({ name }) => name),
-      session: { ...session, options: { ...session.options, clusterName: cluster.name } },
+      appVersion: version,
+      people: await peopleOf(session, cluster.name),
     });
     return [
       ...clusters.flatMap((record) => gateExtension(terminal, record, planned)),
@@ -72,7 +88,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
         const replaces = before(name)?.digest ?? null;
         return replaces === policyDigest(nativeBackend.sha256, name, spec)
           ? []
-          : [{ type: 'policy-put', name, spec, replaces }];
+          : [{ type: 'policy-put', name, spec: groupedSpec(spec), replaces }];
       }),
     ];
   });
@@ -92,17 +108,25 @@ async function electorate(session: Session): Promise<Electorate> {
   return orgs;
 }
 
+/** A mutator that rewrites itself, and that the other governed namespaces leave free, must not become a finding because of this one. */
+function withFreeMutators(spec: PolicySpec, inForce: readonly Policy[]): PolicySpec {
+  const [first, ...others] = inForce.filter((one) => one.spec.mode !== 'warn' && governsAll(one.spec, one.name));
+  const shared = (first?.spec.exclude ?? [])
+    .filter(({ resources }) => resources?.every(({ group }) => isObservedOnly(group)))
+    .filter((entry) => others.every((other) => uncovered([entry], other.spec.exclude).length === 0));
+  return { ...spec, exclude: [...spec.exclude, ...shared] };
+}
+
 /** A repetition starts from the policy in force, so that no exemption, edit or cluster is lost. */
 function draftOf(
   terminal: Terminal,
   name: string,
   before: PolicySpec | undefined,
-  orgs: Electorate,
+  standard: PolicySpec,
   options: Options,
 ): PolicySpec {
   const { clusterNames, replace } = options;
-  if (before === undefined || replace === true)
-    return { ...standardSpec(name, orgs), ...(clusterNames && { clusters: clusterNames }) };
+  if (before === undefined || replace === true) return { ...standard, ...(clusterNames && { clusters: clusterNames }) };
   if (!governsAll(before, name))
     refuse(
       `a policy ${name} exists, and does not govern the whole namespace ${name}`,

@@ -3,19 +3,20 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Policy, Selector } from '../../../src/governance/policy.ts';
 import type { Inventory } from '../cluster/inventory.ts';
 import { counted, when } from '../config/change-review.ts';
-import { FREE_WRITES, NEVER_ASKED } from '../policies/namespace-policy.ts';
+import { someOf } from '../coverage/listing.ts';
+import { isCopied } from '../coverage/powers.ts';
+import { freeWrites, NEVER_ASKED } from '../policies/namespace-policy.ts';
 import { selectorText } from '../policies/policy-weakenings.ts';
 
 const NAMED_MAX = 8;
 
-const shortList = (items: readonly string[]): string =>
-  items.slice(0, NAMED_MAX).join(', ') + (items.length > NAMED_MAX ? `, and ${items.length - NAMED_MAX} more` : '');
+const shortList = (items: readonly string[]): string => someOf(items, NAMED_MAX);
 
 export function inventoryLines({ namespace, objects, forbidden, errors }: Inventory): readonly string[] {
   const kinds = [...Map.groupBy(objects, ({ resource }) => resource.kind)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .map(([kind, { length }]) => `${kind} ${length}`);
-  const effect = 'they are governed too, but neither they nor their controllers are counted here';
+  const effect = 'they are governed too, but are not counted here';
   return [
     `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${shortList(kinds)})`}`,
     ...when(forbidden.length > 0, `warning: you may not list ${shortList(forbidden)} in ${namespace}: ${effect}`),
@@ -32,22 +33,27 @@ const freeList = (heading: string, excluded: readonly string[]): readonly string
   ].map((title) => `  - ${title}`),
 ];
 
-const STANDARD_TITLES = FREE_WRITES.map(({ title }) => title);
+const STANDARD_TITLES = freeWrites('').map(({ title }) => title);
 
-export const FREE_LINES = freeList('Free, without votes:', STANDARD_TITLES);
+const HEADING = 'Free, without votes:';
+
+export const FREE_LINES = freeList(HEADING, STANDARD_TITLES);
 
 /** One list if all policies have the standard exclusions, otherwise one for each. */
 export function freeLines(policies: readonly Pick<Policy, 'name' | 'spec'>[]): readonly string[] {
-  const lists = policies.map(({ name, spec }) => ({ name, titles: spec.exclude.map((one) => titleOf(one, name)) }));
-  if (lists.every(({ titles }) => isDeepStrictEqual(new Set(titles), new Set(STANDARD_TITLES)))) return FREE_LINES;
+  const lists = policies.map(({ name, spec }) => ({
+    name,
+    titles: spec.exclude.filter((one) => !isCopied(one)).map((one) => titleOf(one, name)),
+  }));
+  const first = lists[0]?.titles ?? [];
+  const isShared = lists.every(({ titles }) => isDeepStrictEqual(new Set(titles), new Set(first)));
+  if (isShared && first.every((title) => STANDARD_TITLES.includes(title))) return freeList(HEADING, first);
   return lists.flatMap(({ name, titles }) => freeList(`Free in ${name}, without votes:`, titles));
 }
 
 function titleOf(exclusion: Selector, namespace: string): string {
   const text = selectorText(exclusion);
-  return (
-    FREE_WRITES.find(({ selector }) => selectorText({ ...selector, namespaces: [namespace] }) === text)?.title ?? text
-  );
+  return freeWrites(namespace).find(({ selector }) => selectorText(selector) === text)?.title ?? text;
 }
 
 export function warnModeLines(namespaces: readonly string[]): readonly string[] {

@@ -46,7 +46,7 @@ export type NodeValues = Readonly<{
   env: readonly { name: string }[];
   extraVolumes: readonly { name: string }[];
   extraVolumeMounts: readonly { name: string; mountPath: string }[];
-  networkPolicy: { enabled: boolean };
+  networkPolicy: { enabled: boolean; webhookFrom: readonly object[] };
   monitoring: { enabled: boolean; labels: Labels; alerts: boolean; dashboard: boolean };
   shared: boolean;
   nodesInNamespace: number;

@@ -1,25 +1,55 @@
-import type { Selector } from '../../../src/governance/policy.ts';
+import { MUTATOR_GROUP, MUTATOR_RESOURCES } from '../../../src/change/index.ts';
+import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
+import type { PolicySpec, Selector } from '../../../src/governance/policy.ts';
+import { HELM_RELEASE } from '../../../src/governance/rights.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 
 const core = (resource: string): Pick<Selector, 'resources'> => ({ resources: [{ group: '', resource }] });
 
 /** They can rewrite every Pod after its template was approved. */
-const MUTATORS = ['mutatingwebhookconfigurations', 'mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'];
+const MUTATORS = MUTATOR_RESOURCES.map((resource) => ({ group: MUTATOR_GROUP, resource }));
 
-/** The writes in a governed namespace that need no votes. They are recorded. */
-export const FREE_WRITES: readonly { readonly title: string; readonly selector: Selector }[] = [
-  {
-    title: 'evicting a Pod that its controller replaces, as often as its PodDisruptionBudget allows',
-    selector: { operations: ['CREATE'], ...core('pods/eviction'), traits: ['replaced-pod'] },
-  },
-  {
-    title: "Helm's release Secrets",
-    selector: { ...core('secrets'), names: ['sh.helm.release.v1.*'], secretTypes: ['helm.sh/release.v1'] },
-  },
-  {
-    title: 'creating the empty namespace',
-    selector: { operations: ['CREATE'], ...core('namespaces'), traits: ['empty-namespace'] },
-  },
-];
+interface FreeWrite {
+  readonly title: string;
+  readonly selector: Selector;
+  /** The first version of the rules that has it; absent: all that have governed namespaces. */
+  readonly since?: number;
+}
+
+/** What needs no votes under the policy of a namespace. */
+export function freeWrites(namespace: string, appVersion = APP_VERSION_NEWEST): readonly FreeWrite[] {
+  const namespaces = [namespace];
+  const all: readonly FreeWrite[] = [
+    {
+      title: 'evicting a Pod that its controller replaces, as often as its PodDisruptionBudget allows',
+      selector: { operations: ['CREATE'], ...core('pods/eviction'), namespaces, traits: ['replaced-pod'] },
+    },
+    {
+      title: "Helm's release Secrets",
+      selector: { ...core('secrets'), namespaces, names: ['sh.helm.release.v1.*'], secretTypes: [HELM_RELEASE] },
+    },
+    {
+      title: 'creating the empty namespace',
+      selector: { operations: ['CREATE'], ...core('namespaces'), namespaces, traits: ['empty-namespace'] },
+    },
+    { title: 'status reports', selector: { namespaces, traits: ['status-report'] }, since: SINCE_VERSION.addOns },
+    {
+      title: 'changes of mutators that make no difference to governed objects',
+      selector: { traits: ['harmless-mutator'] },
+      since: SINCE_VERSION.addOns,
+    },
+  ];
+  return all.filter(({ since = 1 }) => since <= appVersion);
+}
+
+/** Whoever has removed only one of the two entries has chosen so. */
+export const predatesAddOns = ({ exclude }: PolicySpec): boolean =>
+  !exclude.some(({ traits = [] }) => traits.includes('status-report') || traits.includes('harmless-mutator'));
+
+/** An exemption of ServiceAccounts that their impersonation gets too, although no vote has said so. */
+export const isByAccountName = ({ users, credentials, rights }: Selector): boolean =>
+  (credentials ?? rights) === undefined && users?.every((user) => user.startsWith(ACCOUNT_PREFIX)) === true;
 
 /** What anybody with the permission may do there without a record, under any policy: no webhook is called. Resources are globs of `GROUP/RESOURCE`. */
 export const NEVER_ASKED: readonly { readonly title: string; readonly resources: readonly string[] }[] = [
@@ -32,14 +62,17 @@ export const NEVER_ASKED: readonly { readonly title: string; readonly resources:
 ];
 
 /** The policy of `propose govern` and `init --govern`, as people would write it. */
-export function namespacePolicy(namespace: string, require: object): { readonly name: string; readonly spec: object } {
-  const mutators = MUTATORS.map((resource) => ({ group: 'admissionregistration.k8s.io', resource }));
+export function namespacePolicy(
+  namespace: string,
+  require: object,
+  appVersion = APP_VERSION_NEWEST,
+): { readonly name: string; readonly spec: object } {
   return {
     name: namespace,
     spec: {
       clusters: ['*'],
-      match: [{ namespaces: [namespace] }, { resources: mutators, scopes: ['Cluster'] }],
-      exclude: FREE_WRITES.map(({ selector }) => ({ ...selector, namespaces: [namespace] })),
+      match: [{ namespaces: [namespace] }, { resources: MUTATORS, scopes: ['Cluster'] }],
+      exclude: freeWrites(namespace, appVersion).map(({ selector }) => selector),
       require,
       binding: 'result',
       baseline: 'adopt',

@@ -4,6 +4,7 @@ import type { PolicySpec, ResourcePattern, Selector } from '../../../src/governa
 import { strictest } from '../../../src/governance/requirement.ts';
 import { counted, missingIn, when } from '../config/change-review.ts';
 import { approversText, impliesApprovers } from '../../../src/governance/approvers.ts';
+import { controllerLines, isCopied } from '../coverage/powers.ts';
 
 /** One check for each field, so that a new field cannot be forgotten. */
 type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly string[] };
@@ -43,8 +44,14 @@ const SPEC: Checks<PolicySpec> = {
       `fewer clusters: ${listed(old.clusters)} -> ${listed(next.clusters)}`,
     ),
   match: (old, next) => uncovered(old.match, next.match).map((lost) => narrowed(lost, old.match, next.match)),
-  exclude: (old, next) =>
-    uncovered(next.exclude, old.exclude).map((added) => `new exclusion, without votes: ${selectorText(added)}`),
+  exclude: (old, next) => {
+    const added = uncovered(next.exclude, old.exclude);
+    const single = added.filter((entry) => !isCopied(entry));
+    return [
+      ...single.map((entry) => `new exclusion, without votes: ${selectorText(entry)}`),
+      ...controllerLines(added),
+    ];
+  },
   when: (old, next) =>
     when(
       next.when !== undefined && next.when !== old.when,
@@ -120,14 +127,16 @@ const COVERS: { readonly [Field in keyof Selector]-?: (wide: Entry<Field>, narro
   owners: matchesGlob,
   scopes: (wide, narrow) => wide === narrow,
   traits: (wide, narrow) => wide === narrow,
+  rights: (wide, narrow) => wide === narrow,
+  credentials: (wide, narrow) => wide === narrow,
 };
 const FIELDS = Object.keys(COVERS) as readonly (keyof Selector)[];
 
 function coversField(field: keyof Selector, wide: Selector, narrow: Selector): boolean {
   const covers = COVERS[field] as (wide: unknown, narrow: unknown) => boolean;
   const [wider, narrower]: readonly (readonly unknown[] | undefined)[] = [wide[field], narrow[field]];
-  // An entry for a trait also excludes indirect effects, so an entry without one does not cover it.
-  if (field === 'traits' && wider === undefined) return narrower === undefined;
+  // An entry for a trait or right also excludes indirect effects, so an entry without one does not cover it.
+  if ((field === 'traits' || field === 'rights') && wider === undefined) return narrower === undefined;
   return wider === undefined || (narrower?.every((entry) => wider.some((one) => covers(one, entry))) ?? false);
 }
 

@@ -7,6 +7,7 @@ import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import type { FileDocument } from '../../../src/files/documents.ts';
 import { withChainDeadlines } from '../../../src/files/duration.ts';
 import { canVote, voters } from '../../../src/governance/electors.ts';
+import { groupedSpec } from '../../../src/governance/exemptions.ts';
 import { checkFeasible, checkSecondVoter } from '../../../src/governance/feasibility.ts';
 import { checkPolicyName, parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec, ResourcePattern } from '../../../src/governance/policy.ts';
@@ -81,7 +82,7 @@ export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promi
         terminal.stderr(
           `warning: policy ${name} has changed since this file was printed: compare it with kubectl chain policies ${name} -o yaml\n`,
         );
-      return { type: 'policy-put', name, spec, replaces };
+      return { type: 'policy-put', name, spec: groupedSpec(spec), replaces };
     });
     const deletions = removed.map((name): ConfigChange => {
       const replaces = requireVersion(before(name)?.digest ?? null, `policy/${name}`);

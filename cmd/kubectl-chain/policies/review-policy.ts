@@ -1,6 +1,5 @@
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
-import { usersIn } from '../../../src/governance/exemptions.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
@@ -12,11 +11,12 @@ import { listedDocuments } from '../chain/state-documents.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
 import { compare } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
-import { withStandIns } from '../config/stand-in-review.ts';
+import { withStandIns } from '../who-can/stand-in-review.ts';
 import { baselineNotes } from './baseline-notes.ts';
 import { policyWeakenings, uncovered } from './policy-weakenings.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../teams/review-team.ts';
+import { controllerLines, inOneLine } from '../coverage/powers.ts';
 
 /** Undefined for a spec that this version cannot read. */
 export async function reviewPolicy(
@@ -39,6 +39,7 @@ export async function reviewPolicy(
     replaces,
     after,
     versionOf: (spec) => policyDigest(nativeBackend.sha256, name, spec),
+    shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
     async *candidates() {
       yield* canonical((await context.document<Policy>(policyVersionKey(replaces ?? '')))?.spec);
       const { genesis } = await context.session.reader.genesis();
@@ -47,7 +48,9 @@ export async function reviewPolicy(
         if (earlier.type === 'policy-put' && earlier.name === name) yield* canonical(earlier.spec);
     },
     effects: (before) => {
-      const notes = [...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
+      // Otherwise the weakenings name the new ones.
+      const controllers = before === undefined || before.mode === 'warn' ? controllerLines(after?.exclude ?? []) : [];
+      const notes = [...controllers, ...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
       if (before === undefined)
         return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone, notes };
       return {
@@ -57,7 +60,7 @@ export async function reviewPolicy(
       };
     },
   });
-  const exempted = usersIn(uncovered(after?.exclude ?? [], inForce?.exclude ?? []));
+  const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
   const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
   return withStandIns(context, staffed, exempted, after?.clusters ?? []);
 }

@@ -4,6 +4,7 @@ import { versionActivatedBy } from '../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { parseExemptions } from '../../../src/governance/policy-parse.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import { observersNeeded } from '../../../src/execution/active-config.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
@@ -172,7 +173,7 @@ export class Configuration {
       case 'exemption-put': {
         const before = this.policies.at(change.policy, timeMs);
         if (before === undefined) return {};
-        const exemptions = parseExemptions(change);
+        const exemptions = parseExemptions(change, APP_VERSION_NEWEST);
         const spec = withExemptions(before.spec, exemptions);
         const put = { type: 'policy-put', name: before.name, spec, replaces: before.digest } as const;
         return { ...this.#apply(put, timeMs, proposal), weakenings: exemptionWeakenings(exemptions) };

@@ -101,6 +101,7 @@ const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'st
 const pluginFolders = [
   ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],
   'coverage',
+  'who-can',
   ...[
     'teams',
     'policies',

@@ -30,7 +30,10 @@ export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadataOf(node) },
     ...when(isObserver(values), ...observerBindings(node)),
     nodeService(node),
-    ...when(values.networkPolicy.enabled, networkPolicy(metadataOf(node), selectorOf(node), open)),
+    ...when(
+      values.networkPolicy.enabled,
+      networkPolicy(metadataOf(node), selectorOf(node), open, values.networkPolicy.webhookFrom),
+    ),
     ...monitoringObjects(node),
     ...brokerObjects(node),
     configMap(node),

@@ -152,10 +152,20 @@ export function singleton(
   };
 }
 
-/** Opens these ports to everybody, and the metrics, which are plain HTTP, to the cluster. */
-export function networkPolicy(metadata: ObjectMeta, matchLabels: Labels, open: readonly string[]): KubeObject {
+/** Opens these ports to everybody, and the metrics, which are plain HTTP, to the cluster. `webhookFrom` limits the port `webhook`, unless it is empty. */
+export function networkPolicy(
+  metadata: ObjectMeta,
+  matchLabels: Labels,
+  open: readonly string[],
+  webhookFrom: readonly object[] = [],
+): KubeObject {
   const ports = (names: readonly string[]) => names.map((port) => ({ port, protocol: 'TCP' }));
-  const ingress = [{ ports: ports(open) }, { from: [{ namespaceSelector: {} }], ports: ports(['metrics']) }];
+  const isLimited = webhookFrom.length > 0;
+  const ingress = [
+    { ports: ports(open.filter((port) => !isLimited || port !== 'webhook')) },
+    ...when(isLimited, { from: webhookFrom, ports: ports(['webhook']) }),
+    { from: [{ namespaceSelector: {} }], ports: ports(['metrics']) },
+  ];
   const spec = { podSelector: { matchLabels }, policyTypes: ['Ingress'], ingress };
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec };
 }

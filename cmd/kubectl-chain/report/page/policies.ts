@@ -15,6 +15,8 @@ const TRAITS: Readonly<Record<Trait, string>> = {
   'replaced-pod': 'the Pod is replaced automatically',
   'empty-namespace': 'the namespace is empty',
   'no-namespaced-objects': 'it stores nothing in a namespace',
+  'status-report': 'it only reports a status',
+  'harmless-mutator': 'it makes no difference to governed objects',
 };
 const AUTHOR_RULES = {
   org: "The author's organisation does not count.",
@@ -103,6 +105,8 @@ function selectorSentence(selector: Selector): string {
     scopes: selector.scopes === undefined ? '' : ' outside of namespaces',
     paths: part('in the field', selector.paths),
     users: part('by', selector.users),
+    credentials: part('with its own', selector.credentials),
+    rights: part('under the right to', selector.rights),
     groups: part('by members of', selector.groups),
     traits: part(
       'if',

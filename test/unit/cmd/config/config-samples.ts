@@ -77,7 +77,7 @@ export function descriptorContent(validator: Validator): NodeDescriptor {
 export const signed = (content: NodeDescriptor): string =>
   utf8Decode(signDescriptor(content, keysOf(content.validator).map(signerByKey), sha256));
 
-const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners'>> = {
+const selector: Required<Omit<Selector, 'scopes' | 'traits' | 'owners' | 'rights' | 'credentials'>> = {
   operations: ['UPDATE'],
   resources: [{ group: 'apps', resource: 'deployments' }],
   namespaces: ['prod-web'],

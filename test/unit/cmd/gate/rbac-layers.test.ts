@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { Rbac } from '../../../../cmd/kubectl-chain/cluster/rbac.ts';
 import { CREDENTIAL_ROUTES } from '../../../../cmd/kubectl-chain/gate/credential-routes.ts';
 import type { Layer } from '../../../../cmd/kubectl-chain/gate/layer.ts';
 import { rbacLayers } from '../../../../cmd/kubectl-chain/gate/rbac-layers.ts';
@@ -21,13 +22,13 @@ beforeEach(() => {
     clusterroles: [role('deployer', ['patch'], ['deployments'], ['apps']), role('runner', ['create'], ['pods']), role('reader', ['get'], ['*'])],
     clusterrolebindings: [bound('ClusterRole', 'deployer', user('ci')), bound('ClusterRole', 'runner', controller), bound('ClusterRole', 'reader', user('bob'))],
     rolebindings: [bound('Role', 'minter', user('ann'), 'kube-system'), bound('Role', 'minter', user('eve'), 'dev')],
-    'namespaces/kube-system/roles': [role('minter', ['create', 'impersonate'], ['serviceaccounts/token', 'serviceaccounts'])],
+    roles: [{ ...role('minter', ['create', 'impersonate'], ['serviceaccounts/token', 'serviceaccounts']), metadata: { name: 'minter', namespace: 'kube-system' } }],
   };
 }); // prettier-ignore
 
 async function layer(name: string, ...policies: readonly Policy[]): Promise<Layer | undefined> {
   const list = async (path: string): Promise<readonly JsonObject[] | undefined> => lists[path.slice(RBAC.length + 1)];
-  return (await rbacLayers(list, 'prod' as ClusterId, policies, BOUND)).find((one) => one.layer === name);
+  return rbacLayers(await Rbac.read(list), 'prod' as ClusterId, policies, BOUND).find((one) => one.layer === name);
 }
 
 /** All permissions that give access to a name of the control plane. */

@@ -1,14 +1,19 @@
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../src/governance/accounts.ts';
+import { usersIn } from '../../../src/governance/exemptions.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
+import type { Selector } from '../../../src/governance/policy.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import { clusterNameOf, withClusterContext } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
-import { readRbac, type Rbac } from '../cluster/rbac.ts';
-import { standInsOf } from '../cluster/stand-ins.ts';
+import { listerOf } from '../cluster/list-of.ts';
+import { Rbac } from '../cluster/rbac.ts';
+import { someOf } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
-import { when, type ChangeReview, type PartialReview } from './change-review.ts';
-import type { ReviewContext } from './review-context.ts';
+import { when, type ChangeReview, type PartialReview } from '../config/change-review.ts';
+import type { ReviewContext } from '../config/review-context.ts';
+import { byRbacAlone, standInsOf } from './stand-ins.ts';
+import { SUBJECTS_MAX } from './summary.ts';
 
 type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
 
@@ -16,10 +21,10 @@ type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
 export async function withStandIns(
   context: ReviewContext,
   review: PartialReview,
-  exempted: readonly string[],
+  exempted: readonly Selector[],
   clusters: readonly string[],
 ): Promise<PartialReview> {
-  const users = [...new Set(exempted)].filter((user) => !context.describedUsers.has(user));
+  const users = usersIn(exempted).filter((user) => !context.describedUsers.has(user));
   if (!context.isPending || users.length === 0) return review;
   for (const user of users) context.describedUsers.add(user);
   const session = withClusterContext(context.session);
@@ -30,7 +35,7 @@ export async function withStandIns(
   const others = all.filter((name) => name !== here);
   const canAsk = others.length < all.length && (session.options.server ?? session.context.server) !== '';
   const kube = canAsk ? new KubeApi(session.terminal, { requestTimeout: '10s', ...session.options }) : undefined;
-  const { warnings, notes } = await standInReview(kube, users);
+  const { warnings, notes } = await standInReview(kube, exempted, users);
   const elsewhere = `the exemption holds in the clusters ${others.join(', ')}, whose RBAC was not read: choose one with --cluster-name`;
   return {
     ...review,
@@ -39,10 +44,15 @@ export async function withStandIns(
   };
 }
 
-export async function standInReview(kube: KubeApi | undefined, users: readonly string[]): Promise<Remarks> {
+export async function standInReview(
+  kube: KubeApi | undefined,
+  exempted: readonly Selector[],
+  users = usersIn(exempted),
+): Promise<Remarks> {
   if (users.length === 0) return { warnings: [], notes: [] };
-  const rbac = kube && (await readRbac(kube));
-  const known = (rbac ?? []).flatMap((grant) => grant.users).map(shortUser);
+  const read = kube && (await Rbac.read(listerOf(kube)).catch(orUndefined));
+  const rbac = read?.unread.length === 0 ? read : undefined;
+  const known = (rbac?.users ?? []).map(shortUser);
   const warnings: string[] = [];
   for (const user of users) {
     const name = shortUser(user);
@@ -53,12 +63,7 @@ export async function standInReview(kube: KubeApi | undefined, users: readonly s
           known.filter((other) => other !== name),
         )}: whoever creates it gets the exemption`,
       );
-    if (
-      rbac !== undefined &&
-      !accountOf(user) &&
-      !user.includes('*') &&
-      !rbac.some((grant) => grant.users.includes(user))
-    )
+    if (rbac !== undefined && !accountOf(user) && !user.includes('*') && !rbac.users.includes(user))
       warnings.push(
         `no role binding names the user ${user}: check the spelling. A ServiceAccount is ${ACCOUNT_PREFIX}NAMESPACE:NAME`,
       );
@@ -67,7 +72,18 @@ export async function standInReview(kube: KubeApi | undefined, users: readonly s
     if (isDeployer(user))
       warnings.push(`${name} looks like a deployer: whoever can change its repository or pipeline gets the exemption`);
   }
-  return { warnings, notes: users.flatMap((user) => standInLines(rbac, user)) };
+  const linesOf = (user: string): readonly string[] =>
+    standInLines(
+      rbac,
+      user,
+      exempted.every((entry) => entry.users?.includes(user) !== true || entry.credentials !== undefined),
+    );
+  // The same people can act as most controllers.
+  const notes = [...Map.groupBy(users, (user) => JSON.stringify(linesOf(user))).values()].flatMap((same) => {
+    const [first, ...others] = linesOf(same[0] as string);
+    return [`who can act as ${same.map(shortUser).join(', ')}: ${first}`, ...others];
+  });
+  return { warnings, notes };
 }
 
 /** False if the API server does not tell. */
@@ -78,23 +94,22 @@ async function isMissing(kube: KubeApi, user: string): Promise<boolean> {
   return (await read.then((found) => found === undefined, orUndefined)) === true;
 }
 
-function standInLines(rbac: Rbac | undefined, user: string): readonly string[] {
-  const heading = `who can act as ${shortUser(user)}`;
+function standInLines(rbac: Rbac | undefined, user: string, needsToken: boolean): readonly string[] {
   const isAccount = user.startsWith(ACCOUNT_PREFIX);
   if (rbac === undefined)
     return [
-      `${heading}: whoever may impersonate it, or ${isAccount ? 'create tokens, Pods or Secrets in its namespace' : 'has its credentials'}. RBAC could not be read, so they are not listed`,
+      `whoever may impersonate it${needsToken ? ' with a uid' : ''}, or ${isAccount ? 'create tokens, Pods or Secrets in its namespace' : 'has its credentials'}. RBAC could not be read, so they are not listed`,
     ];
-  const standIns = standInsOf(rbac, user);
+  const standIns = standInsOf(byRbacAlone(rbac), user, needsToken ? 'uid' : 'name');
   const byWays = Map.groupBy(new Set(standIns.flatMap(({ subjects }) => subjects)), (subject) =>
     standIns.flatMap(({ way, subjects }) => (subjects.includes(subject) ? [way] : [])).join(', '),
   );
   return [
-    `${heading}: system:masters, the control plane, whoever has its credentials, and by RBAC${byWays.size === 0 ? ' nobody else' : ':'}`,
-    ...[...byWays].map(([ways, subjects]) => `  ${subjects.join(', ')} (through ${ways})`),
+    `system:masters, the control plane, whoever has its credentials, and by RBAC${byWays.size === 0 ? ' nobody else' : ':'}`,
+    ...[...byWays].map(([ways, subjects]) => `  ${someOf(subjects.toSorted(), SUBJECTS_MAX)} (through ${ways})`),
     ...when(
       isAccount && byWays.size > 0,
-      '  new tokens, Pods and Secrets need votes only if a policy governs its namespace; impersonation never does',
+      '  new tokens, Pods and Secrets need votes only if a policy governs its namespace',
     ),
   ];
 }

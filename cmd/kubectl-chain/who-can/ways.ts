@@ -1,0 +1,36 @@
+import type { Subject } from '../cluster/rbac.ts';
+
+/** The most dangerous first. The keys are in the JSON for scripts. */
+export const WAYS = {
+  gate: { title: 'remove the gate', remedy: 'revoke; observers report it' },
+  escalation: { title: 'take any role', remedy: 'revoke bind and escalate' },
+  'chain-node': { title: "take over the chain's node", remedy: 'revoke, or run the node on a host' },
+  'policy-hole': { title: 'write what no policy governs', remedy: 'propose govern' },
+  exemption: { title: 'use an exemption', remedy: 'narrow it, or propose exemption --remove' },
+  mutator: { title: 'add a mutator', remedy: 'revoke; observers report it' },
+  'mutator-backend': { title: "take over a mutator's server", remedy: 'propose govern --cover backends' },
+  'privileged-pod': { title: 'run a privileged Pod', remedy: 'enforce Pod Security there, or govern it' },
+  kubelet: { title: 'enter Pods through the kubelet', remedy: 'grant nodes/metrics instead of nodes/proxy' },
+  impersonation: { title: 'impersonate somebody who can', remedy: 'revoke impersonate' },
+  token: { title: 'get the token of somebody who can', remedy: "revoke, or govern the account's namespace" },
+  certificate: { title: 'issue a client certificate', remedy: 'limit approve to other signers' },
+  'break-glass': { title: 'break the glass, and get votes later', remedy: 'remove the role emergency' },
+  volumes: { title: 'rebind or delete volumes', remedy: 'propose govern --cover volumes' },
+  nodes: { title: 'stop Pods by tainting or deleting Nodes', remedy: 'revoke' },
+  status: { title: 'report a false status', remedy: 'revoke, unless it is that controller' },
+  'forged-request': { title: 'forge records, and use up approvals', remedy: 'limit who reaches the webhook port' },
+} as const;
+
+export type WayName = keyof typeof WAYS;
+
+/** What a way needs of its subject: the `name` alone, a `uid` too, or its own `credential`, because impersonation does not nest. */
+export type Proof = 'name' | 'uid' | 'credential';
+
+export interface Way {
+  readonly subject: Subject;
+  readonly way: WayName;
+  /** Default: the title. */
+  readonly how?: string;
+  /** Default: `name`. Null: nobody can take it in the subject's place. */
+  readonly needs?: Proof | null;
+}

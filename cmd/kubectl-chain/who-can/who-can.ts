@@ -1,0 +1,55 @@
+import { policiesInForce } from '../chain/policies-in-force.ts';
+import { clusterOf, withClusterContext, withReadSession } from '../chain/session.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import { checkNamespace } from '../cluster/resource-types.ts';
+import { surveyOf } from '../cluster/survey.ts';
+import { when } from '../config/change-review.ts';
+import { coveredNamespaces } from '../coverage/holes.ts';
+import { overlaps } from '../coverage/requests.ts';
+import type { ListOptions } from '../output/options.ts';
+import { printList, type View } from '../output/print.ts';
+import { didYouMean } from '../terminal/nearest.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { peopleOf, readFacts } from './facts.ts';
+import { whoCanChange, type Answer } from './search.ts';
+import { NEVER_SEEN, unreadLines } from './summary.ts';
+
+const view: View<Answer> = {
+  kind: 'Way',
+  name: ({ subject }) => subject.replace(/^\w+ /, (kind) => `${kind.trim().toLowerCase()}/`),
+  columns: [
+    { header: 'SUBJECT', cell: ({ subject }) => subject },
+    { header: 'WAY', cell: ({ how }) => how },
+    { header: 'REMEDY', cell: ({ remedy }) => remedy },
+    { header: 'OTHER WAYS', cell: ({ otherWays }) => otherWays.join(','), isWide: true },
+  ],
+};
+
+export async function whoCan(terminal: Terminal, [word]: readonly string[], options: ListOptions): Promise<void> {
+  checkNamespace(word ?? options.namespace);
+  await withReadSession(terminal, options, async (opened) => {
+    const session = withClusterContext(opened);
+    const namespace = word ?? options.namespace ?? session.context.namespace;
+    const rules = { cluster: await clusterOf(session), policies: await policiesInForce(session) };
+    const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
+    const facts = await readFacts(
+      kube,
+      rules,
+      await peopleOf(session, rules.cluster.name),
+      await surveyOf(kube, [namespace]),
+    );
+    await printList(terminal, options, view, whoCanChange(facts, namespace), { namespace, unread: facts.unread });
+    const covered = coveredNamespaces(rules);
+    const remarks = [
+      ...when(
+        overlaps(namespace, covered).length === 0,
+        `warning: no enforced policy covers the workloads of ${namespace}${didYouMean(namespace, covered)}`,
+      ),
+      ...unreadLines(facts).map((line) => `warning: ${line}`),
+      `note: this cannot show ${NEVER_SEEN}`,
+      "note: not listed are the control plane, and what governed namespaces leave free for every editor: evictions, Helm's release Secrets, Leases and Events",
+    ];
+    terminal.stderr(remarks.map((line) => `${printable(line)}\n`).join(''));
+  });
+}
