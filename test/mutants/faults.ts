@@ -1,4 +1,5 @@
 import type { Fault } from './fault.ts';
+import { addOnFaults } from './faults/add-ons.ts';
 import { approvalFaults } from './faults/approvals.ts';
 import { consensusFaults } from './faults/consensus.ts';
 import { logFaults } from './faults/log.ts';
@@ -14,4 +15,5 @@ export const faults: readonly Fault[] = [
   ...zoneFaults,
   ...approvalFaults,
   ...namespaceFaults,
+  ...addOnFaults,
 ];
