@@ -19,6 +19,8 @@ export const BINARY_NAMES = [
   'argocd',
   'flux',
   'kustomize-controller',
+  'keda',
+  'reloader',
   'cometbft',
   'cometbft-amd64',
   'cometbft-arm64',
@@ -58,11 +60,14 @@ const HELM4_VERSION = '4.3.2';
 const ARGOCD_VERSION = '0.0.0-20260914071520-c9c369efcc5b';
 const FLUX_VERSION = '0.78.0';
 const KUSTOMIZE_CONTROLLER_VERSION = '1.9.4';
+const KEDA_VERSION = '2.20.2';
+const RELOADER_VERSION = '1.4.22';
 const COMETBFT_VERSION = '0.38.27';
 const KREW_VERSION = '0.4.3';
 
 /** Binaries of one module share the packages that they need, so each is compiled once. */
 const CONTROL_PLANE_MODULE = join(import.meta.dirname, 'kubernetes');
+const CONTROLLERS_MODULE = join(REPOSITORY_DIR, 'test', 'peers', 'controllers');
 
 /** Where a Kubernetes release build writes its version. Without these the binaries report v0.0.0. */
 const KUBERNETES_VERSION_PACKAGES = ['k8s.io/component-base/version', 'k8s.io/client-go/pkg/version'];
@@ -178,6 +183,22 @@ export function describeBinary(name: BinaryName): Binary {
         version: KUSTOMIZE_CONTROLLER_VERSION,
         moduleDir: join(REPOSITORY_DIR, 'test', 'peers', 'kustomize-controller'),
         goPackage: 'github.com/fluxcd/kustomize-controller',
+        ldflags: STRIPPED,
+        isOptimised: false,
+      };
+    case 'keda':
+      return {
+        version: KEDA_VERSION,
+        moduleDir: CONTROLLERS_MODULE,
+        goPackage: 'github.com/kedacore/keda/v2/cmd/operator',
+        ldflags: STRIPPED,
+        isOptimised: false,
+      };
+    case 'reloader':
+      return {
+        version: RELOADER_VERSION,
+        moduleDir: CONTROLLERS_MODULE,
+        goPackage: 'github.com/stakater/Reloader',
         ldflags: STRIPPED,
         isOptimised: false,
       };
