@@ -1,4 +1,4 @@
-import { EXCLUSIONS, usersOf } from '../../../src/change/index.ts';
+import { canaryName, EXCLUSIONS, usersOf } from '../../../src/change/index.ts';
 import { listAt, textAt } from '../../../src/change/json.ts';
 import { ACCOUNT_PREFIX, accountOf, shortUser } from '../../../src/governance/accounts.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
@@ -133,7 +133,7 @@ function grantsOf({ clusterroles = [], roles = [], clusterrolebindings = [], rol
   const rules = new Map(
     [...clusterroles, ...roles].map((role) => [
       Object.values(placeOf(role)).join('/'),
-      listAt(role, 'rules') as readonly PolicyRule[],
+      (listAt(role, 'rules') as readonly PolicyRule[]).filter((rule) => !isForCanaries(rule)),
     ]),
   );
   return [...clusterrolebindings, ...rolebindings].map((binding) => {
@@ -142,6 +142,13 @@ function grantsOf({ clusterroles = [], roles = [], clusterrolebindings = [], rol
     const subjects = listAt(binding, 'subjects').flatMap((subject) => subjectIn(subject, place.namespace, role));
     return { ...place, role, subjects, rules: rules.get(`${home}/${role}`) ?? [] };
   });
+}
+
+/** Observers may write these ConfigMaps, which nothing reads. */
+function isForCanaries({ resources, resourceNames = [] }: PolicyRule): boolean {
+  const isCanary = (name: string): boolean =>
+    name.startsWith(canaryName('')) || name.startsWith(canaryName('', 'open'));
+  return resourceNames.length > 0 && resourceNames.every(isCanary) && resources?.join() === 'configmaps';
 }
 
 function subjectIn(subject: Json, namespace: string, role: string): readonly Subject[] {

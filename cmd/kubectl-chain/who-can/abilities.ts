@@ -1,4 +1,3 @@
-import { partsOf } from '../../../src/governance/match.ts';
 import { userOf, VERBS, type Permission, type Rbac, type Subject } from '../cluster/rbac.ts';
 import { BUILT_IN_WORKLOADS } from '../coverage/acts.ts';
 import { ANY, enforcer, EVERYBODY, requestOf, type Probe } from '../coverage/requests.ts';
@@ -17,14 +16,9 @@ export const POD_CONTROL: readonly Probe[] = [
   ...['pods/exec', 'pods/attach'].map((resource): Probe => ({ operation: 'CONNECT', group: '', resource })),
 ];
 
+/** `create` counts with `resourceNames` too: a server-side apply creates under a name. */
 export function permissionFor({ operation, group, resource, name }: Probe): Permission {
-  const isUnnamed = operation === 'CREATE' && partsOf(resource)[1] === undefined;
-  return {
-    verbs: VERBS[operation],
-    group,
-    resources: [resource],
-    name: isUnnamed ? '' : name?.includes(ANY) ? undefined : name,
-  };
+  return { verbs: VERBS[operation], group, resources: [resource], name: name?.includes(ANY) ? undefined : name };
 }
 
 /** Who gets a request through both RBAC and the gate. */

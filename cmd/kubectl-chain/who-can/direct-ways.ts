@@ -22,7 +22,8 @@ const requests = (operations: readonly Operation[], group: string, ...resources:
 
 /** Whoever can make one of these decides what a server in that namespace runs, or reads when it starts. */
 const SERVER_CONTROL = [...POD_CONTROL, ...requests(['UPDATE'], '', 'configmaps', 'secrets')];
-const RELABELLING = requests(['UPDATE'], '', 'namespaces').map((probe) => ({
+/** A Namespace keeps the labels that come through its subresources. */
+const RELABELLING = requests(['UPDATE'], '', 'namespaces', 'namespaces/status', 'namespaces/finalize').map((probe) => ({
   ...probe,
   paths: ['/metadata/labels/*'],
 }));
@@ -127,7 +128,8 @@ function privilegedPods({ namespaces }: Facts, abilities: Abilities, governed: s
     const isRestricted = !['', 'privileged'].includes(textAt(labels, 'pod-security.kubernetes.io/enforce'));
     const relabellers = new Set(isRestricted ? controllersOf(abilities, RELABELLING, namespace) : []);
     for (const subject of controllersOf(abilities, POD_STARTS, namespace))
-      if (!places.has(subject) && (!isRestricted || relabellers.has(subject))) places.set(subject, namespace);
+      if (!places.has(subject) && (!isRestricted || relabellers.has(subject)))
+        places.set(subject, isRestricted ? `${namespace}, after lifting Pod Security` : namespace);
   }
   for (const subject of abilities.who(POD_STARTS, ANY))
     if (!places.has(subject) && founders.has(subject)) places.set(subject, 'a new namespace');
@@ -169,7 +171,8 @@ function statusReports({ rules, rbac, clusterScoped }: Facts, namespace: string)
 }
 
 /** The secret path is in the error that every writer gets while no node answers. A forged request stores nothing in the cluster. */
-function forgedRequests({ gate, chainNamespace, networkPolicies, rbac }: Facts): readonly Way[] {
+function forgedRequests({ gate, chainNamespace, networkPolicies, rbac, unread }: Facts): readonly Way[] {
+  if (gate === undefined && unread.includes('webhook configurations')) return [];
   const [entry] = entriesOf(gate);
   const [url, path] = [textAt(entry, 'clientConfig', 'url'), textAt(entry, 'clientConfig', 'service', 'path')];
   const needsCertificate = (url + path).endsWith('/admit');
@@ -177,11 +180,9 @@ function forgedRequests({ gate, chainNamespace, networkPolicies, rbac }: Facts):
   // An admission request is a POST.
   const posting = { verbs: VERBS.CREATE, group: '', resources: ['pods/proxy', 'services/proxy'] };
   const proxied = chainNamespace === undefined ? [] : rbac.holders([posting], chainNamespace);
+  const isKnownOpen = url !== '' || !(unread.includes('networkpolicies') || isWebhookLimited(networkPolicies));
   return [
-    ...open(
-      { way: 'forged-request', needs: null },
-      url === '' && isWebhookLimited(networkPolicies) ? [] : ['Network *'],
-    ),
+    ...open({ way: 'forged-request', needs: null }, isKnownOpen ? ['Network *'] : []),
     ...open({ way: 'forged-request' }, proxied),
   ];
 }

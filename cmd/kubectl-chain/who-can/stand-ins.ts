@@ -2,7 +2,7 @@
 import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
 import { matchesGlob } from '../../../src/governance/pattern.ts';
 import { RBAC_GROUP, TOKEN_SECRET } from '../../../src/governance/rights.ts';
-import type { Permission, Rbac, Subject } from '../cluster/rbac.ts';
+import { allows, type Permission, type PolicyRule, type Rbac, type Subject } from '../cluster/rbac.ts';
 import type { Probe } from '../coverage/requests.ts';
 import { Abilities, POD_CONTROL } from './abilities.ts';
 import type { Proof } from './ways.ts';
@@ -109,10 +109,15 @@ function secretReaders(abilities: Abilities, user: string, namespace: string): r
 export function escalators(abilities: Abilities, namespace: string): readonly Subject[] {
   const resources = namespace === '' ? ['clusterroles'] : ['clusterroles', 'roles'];
   const permission = { verbs: ['bind', 'escalate'], group: RBAC_GROUP, resources };
+  const isEscalating = (rule: PolicyRule): boolean => allows([rule], permission) && !bindsOnlyView(rule);
   return abilities
     .who(namespace === '' ? CLUSTER_BINDING : BINDING, namespace)
-    .filter((subject) => abilities.rbac.may(subject, permission, namespace));
+    .filter((subject) => abilities.rbac.grantsTo(subject, namespace).some(({ rules }) => rules.some(isEscalating)));
 }
+
+/** The built-in role `view` opens no way. Any other named role counts, whatever it allows. */
+const bindsOnlyView = ({ verbs, resources, resourceNames }: PolicyRule): boolean =>
+  verbs?.join() === 'bind' && resources?.join() === 'clusterroles' && resourceNames?.join() === 'view';
 
 function certificateIssuers(abilities: Abilities): readonly Subject[] {
   const signers = ['kube-apiserver-client', 'kube-apiserver-client-kubelet', '*'].map((signer) => ({
