@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import { Rbac } from '../../../../cmd/kubectl-chain/cluster/rbac.ts';
+import { whoCanChange, type Answer } from '../../../../cmd/kubectl-chain/who-can/search.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+
+const on = (verb: string, resource: string) => (name: string) => ({
+  apiGroups: [''],
+  verbs: [verb],
+  resources: [resource],
+  resourceNames: [name],
+});
+const tokenOf = on('create', 'serviceaccounts/token');
+const impersonate = on('impersonate', 'serviceaccounts');
+const readSecret = on('get', 'secrets');
+const GATE = { apiGroups: ['*'], verbs: ['delete'], resources: ['validatingwebhookconfigurations'] };
+const NODES = { apiGroups: [''], verbs: ['delete'], resources: ['nodes'] };
+
+/** For accounts of the namespace ops, by name. Rules with names hold there, the others in the whole cluster. */
+function search(accounts: Readonly<Record<string, readonly JsonObject[]>>): Record<string, Answer> {
+  const grants = Object.entries(accounts).flatMap(([name, rules]) =>
+    rules.map((rule, i) => {
+      const metadata = { name: `${name}-${i}` };
+      const binding = {
+        metadata: { ...metadata, namespace: 'resourceNames' in rule ? 'ops' : '' },
+        roleRef: { kind: 'ClusterRole', ...metadata },
+        subjects: [{ kind: 'ServiceAccount', namespace: 'ops', name }],
+      };
+      return { role: { metadata, rules: [rule] }, binding };
+    }),
+  );
+  const facts = {
+    rbac: new Rbac({
+      clusterroles: grants.map(({ role }) => role),
+      rolebindings: grants.map(({ binding }) => binding),
+    }),
+    rules: { cluster: { name: 'production' as ClusterId }, policies: [] },
+    people: { orgs: [], bindings: [] },
+    clusterScoped: new Set<string>(),
+    namespaces: new Map<string, undefined>(),
+    gate: undefined,
+    chainNamespace: undefined,
+    networkPolicies: [],
+    mutatingWebhooks: [],
+    tokenSecrets: new Map([['system:serviceaccount:ops:root', ['root-token']]]),
+    unread: [],
+  };
+  const prefix = 'ServiceAccount ops:';
+  const answers = whoCanChange(facts, 'shop').filter(({ subject }) => subject.startsWith(prefix));
+  return Object.fromEntries(answers.map((answer) => [answer.subject.slice(prefix.length), answer]));
+}
+
+test('each link of a chain of stand-ins is listed with its next step', () => {
+  expect(
+    search({ c: [tokenOf('b')], b: [impersonate('a')], a: [readSecret('root-token')], root: [GATE] }),
+  ).toMatchObject({
+    root: { how: 'remove the gate' },
+    a: { how: 'read a token of ops:root from a Secret' },
+    b: { how: 'impersonate ops:a' },
+    c: { how: 'request a token of ops:b' },
+  });
+});
+
+test('impersonation does not nest, but reaches a longer way of the same subject', () => {
+  const nested = { root: [GATE], a: [impersonate('root')], b: [impersonate('a')], c: [tokenOf('root')] };
+  expect(search(nested)).not.toHaveProperty('b');
+  expect(search({ ...nested, a: [...nested.a, tokenOf('c')] })).toHaveProperty('b.how', 'impersonate ops:a');
+});
+
+test('the shortest way is shown, and of equally short ones the most dangerous', () => {
+  const found = search({
+    root: [NODES, GATE],
+    direct: [tokenOf('root'), NODES],
+    a: [tokenOf('root')],
+    near: [impersonate('a'), tokenOf('a'), tokenOf('root')],
+  });
+  expect(found).toMatchObject({
+    root: { way: 'gate', otherWays: ['nodes'] },
+    direct: { way: 'nodes', otherWays: ['token'] },
+    near: { how: 'request a token of ops:root', otherWays: ['impersonation'] },
+  });
+});
+
+test('a cycle is listed only if it leads somewhere', () => {
+  const cycle = { a: [tokenOf('a'), tokenOf('b')], b: [tokenOf('c')], c: [tokenOf('a')] };
+  expect(search(cycle)).toEqual({});
+  expect(Object.keys(search({ ...cycle, c: [...cycle.c, GATE] }))).toEqual(['c', 'a', 'b']);
+});
