@@ -11,6 +11,7 @@ const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) =
   metering: async () => (await import('./metering/metering.ts')).benchMetering,
   store: async () => (await import('./store/store.ts')).benchStore,
   cli: async () => (await import('./cli.ts')).benchCli,
+  'who-can': async () => (await import('./who-can.ts')).benchWhoCan,
 };
 
 const [name = '', ...args] = process.argv.slice(2);
