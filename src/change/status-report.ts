@@ -8,11 +8,12 @@ const INTENT: ReadonlyMap<string, string> = new Map([
   ['/pods', 'phase'],
   ['/persistentvolumes', 'phase'],
   ['apps/statefulsets', 'currentRevision'],
-  ['batch/jobs', 'conditions'],
   ['batch/cronjobs', 'lastScheduleTime'],
   ['policy/poddisruptionbudgets', 'disruptionsAllowed'],
   ['/resourcequotas', 'hard'],
 ]);
+/** Its controller counts in the status which Pods have run, and ends the Job by that. */
+const ALL_INTENT = 'batch/jobs';
 /** Network drivers report a Pod's addresses in its annotations. */
 const ANNOTATED = '/pods';
 
@@ -29,7 +30,7 @@ export function isStatusReport(
     ),
     status: field === undefined ? null : (at(object, 'status', field) ?? null),
   });
-  return jsonEqual(intentOf(before), intentOf(after));
+  return kind !== ALL_INTENT && jsonEqual(intentOf(before), intentOf(after));
 }
 
 const unchanged = (path: string): string => `object.${path} == oldObject.${path}`;
@@ -39,6 +40,6 @@ export const STATUS_REPORT_CEL = [
   `request.?subResource.orValue('') == 'status'`,
   unchanged('?spec'),
   ...['labels', 'finalizers', 'ownerReferences', 'generateName'].map((field) => unchanged(`metadata.?${field}`)),
-  `[request.resource.group + '/' + request.resource.resource].all(r, (r == '${ANNOTATED}' || ${unchanged('metadata.?annotations')})`,
+  `[request.resource.group + '/' + request.resource.resource].all(r, r != '${ALL_INTENT}' && (r == '${ANNOTATED}' || ${unchanged('metadata.?annotations')})`,
   `[${JSON.stringify(Object.fromEntries(INTENT))}[?r].orValue('')].all(f, f == '' || ${unchanged('?status[?f]')}))`,
 ].join(' && ');

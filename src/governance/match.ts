@@ -31,10 +31,10 @@ export function matchedPolicies(policies: readonly Policy[], change: ChangeAttri
  * The policy of every namespace governs the cluster's mutators. One that asks for the same votes as an older one adds nothing, and would only end the
  * approvals that name the older one alone. The trait marks the policies of app version 9 and later.
  */
-function yieldsTo({ spec, sinceHeight = 0 }: Policy, older: Policy): boolean {
+function yieldsTo({ spec, sinceHeight = 0, firstHeight = sinceHeight }: Policy, older: Policy): boolean {
   return (
     spec.exclude.some(({ traits }) => traits?.includes('harmless-mutator')) &&
-    (older.sinceHeight ?? Infinity) < sinceHeight &&
+    (older.firstHeight ?? older.sinceHeight ?? Infinity) < firstHeight &&
     haveSameTerms(spec, older.spec)
   );
 }

@@ -81,6 +81,8 @@ export interface Policy {
   readonly formerDigests?: readonly Hash[];
   /** The height at which it came into force; absent for a version that is not read from the policies in force. */
   readonly sinceHeight?: number;
+  /** `sinceHeight` before the first edit under app version 9 or later. */
+  readonly firstHeight?: number;
 }
 
 /** All policies in force are read for each change; more would let a vote slow every block. */

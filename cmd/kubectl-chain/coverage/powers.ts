@@ -1,9 +1,10 @@
 /** What an exemption lets its user do, in a few words. */
 import { ACCOUNT_PREFIX, shortUser } from '../../../src/governance/accounts.ts';
 import { usersIn } from '../../../src/governance/exemptions.ts';
+import { partsOf } from '../../../src/governance/match.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import { RBAC_GROUP, type Right } from '../../../src/governance/rights.ts';
-import { BUILT_IN_WORKLOADS } from './acts.ts';
+import { BUILT_IN_WORKLOADS, CUSTOM_WORKLOADS } from './acts.ts';
 import { someOf } from './listing.ts';
 import { distinct, inGroup, isOutsideNamespaces, overlaps, resourceText, writesText } from './selectors.ts';
 
@@ -14,7 +15,7 @@ interface Power {
 }
 
 const core = (...resources: readonly string[]): Selector => ({ resources: inGroup('', ...resources) });
-const WORKLOADS = BUILT_IN_WORKLOADS.map(({ group, resource }) => ({ group, resource }));
+const WORKLOADS = [...BUILT_IN_WORKLOADS, ...CUSTOM_WORKLOADS, ...inGroup('apps', 'controllerrevisions')];
 
 const RUN: Power = { text: 'run any image', writes: { operations: ['CREATE', 'UPDATE'], resources: WORKLOADS } };
 const ENTER: Power = {
@@ -35,13 +36,16 @@ const POWERS: readonly Power[] = [
   { text: 'change Secrets', writes: core('secrets') },
   { text: 'change ConfigMaps', writes: core('configmaps') },
   // An update can name an owner that does not exist.
-  { text: 'delete volumes', writes: { operations: ['UPDATE', 'DELETE'], ...core('persistentvolumeclaims') } },
+  {
+    text: 'delete volumes',
+    writes: { operations: ['UPDATE', 'DELETE'], ...core('persistentvolumeclaims', 'persistentvolumeclaims/status') },
+  },
   {
     text: 'redirect traffic',
     writes: {
       resources: [
-        ...inGroup('', 'services', 'endpoints'),
-        ...['*networking.k8s.io', 'discovery.k8s.io'].flatMap((group) => inGroup(group, '*')),
+        ...inGroup('', 'services', 'services/status', 'endpoints'),
+        ...['*networking.k8s.io', 'discovery.k8s.io'].flatMap((group) => inGroup(group, '*', '*/status')),
       ],
     },
   },
@@ -77,8 +81,12 @@ export const knownPowers = (entries: readonly Selector[]): readonly string[] =>
 /** `run any image, change Secrets`. */
 export function powersText(entries: readonly Selector[]): string {
   const known = knownPowers(entries);
-  if (known.length > 0) return known.join(', ');
-  return `change ${someOf(entries.flatMap(({ resources = [] }) => resources.map(resourceText)))}`;
+  const others = entries.flatMap((entry) =>
+    (entry.resources ?? [])
+      .filter((one) => knownPowers([{ ...entry, resources: [one] }]).length === 0)
+      .map(({ group, resource }) => resourceText({ group, resource: partsOf(resource)[0] })),
+  );
+  return [...known, ...(others.length > 0 ? [`change ${someOf(distinct(others))}`] : [])].join(', ');
 }
 
 /** The entries that copy the RBAC of controllers. */
@@ -86,9 +94,8 @@ export const isCopied = ({ rights }: Selector): boolean => rights !== undefined;
 
 /** One line for each user of the copied entries. */
 export function controllerLines(entries: readonly Selector[]): readonly string[] {
-  const copied = entries.filter(isCopied);
-  return usersIn(copied).map((user) => {
-    const own = copied.filter(({ users }) => users?.includes(user));
+  return usersIn(entries.filter(isCopied)).map((user) => {
+    const own = entries.filter(({ users }) => users?.includes(user));
     const isAnywhere = own.some((entry) => entry.namespaces === undefined && !isOutsideNamespaces(entry));
     const namespaces = isAnywhere ? ['any namespace'] : distinct(own.flatMap((entry) => entry.namespaces ?? []));
     const isByName = user.startsWith(ACCOUNT_PREFIX) && own.some(({ credentials }) => credentials === undefined);

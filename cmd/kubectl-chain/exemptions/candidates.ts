@@ -2,6 +2,7 @@
 import { accountOf, isDeployer } from '../../../src/governance/accounts.ts';
 import { RIGHTS, type Right } from '../../../src/governance/rights.ts';
 import { subjectOf, userOf } from '../cluster/rbac.ts';
+import { observerRole } from '../installed-gate/observer-rbac.ts';
 import { allowedWrites, type Write } from './copy-rbac.ts';
 import type { Survey } from '../cluster/survey.ts';
 
@@ -20,7 +21,7 @@ export function candidatesIn(survey: Survey, namespace: string): readonly Candid
   const subjects = survey.rbac
     .grantsIn(namespace)
     // Observers send only dry runs.
-    .flatMap((grant) => (grant.role === 'kubectl-chain-observer' ? [] : grant.subjects));
+    .flatMap((grant) => (grant.role === observerRole ? [] : grant.subjects));
   return [...new Set(subjects)]
     .sort()
     .flatMap((subject) => userOf(subject) ?? [])

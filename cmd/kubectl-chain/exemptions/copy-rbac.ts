@@ -21,7 +21,7 @@ export interface Write extends ResourcePattern {
 const each = (right: Right, operations: readonly Operation[], patterns: readonly ResourcePattern[]): Write[] =>
   patterns.flatMap((pattern) => operations.map((operation) => ({ ...pattern, right, operation })));
 
-const STREAMS = ['pods/exec', 'pods/attach', 'pods/portforward', 'pods/proxy', 'services/proxy', 'nodes/proxy'];
+const STREAMS = ['pods/exec', 'pods/attach', 'pods/portforward', 'pods/proxy', 'services/proxy'];
 const DEFINITIONS = [
   ...inGroup('apiextensions.k8s.io', 'customresourcedefinitions'),
   ...inGroup('apiregistration.k8s.io', 'apiservices'),

@@ -56,8 +56,7 @@ export function proposeExemption(
     const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
     kube.readOnce();
     const { appVersion, policies } = configuration;
-    const inForce = policies.flatMap(({ spec }) => spec.exclude);
-    const request = { ...flags, session, kube, refused, allow: options.allow, appVersion, inForce };
+    const request = { ...flags, session, kube, refused, allow: options.allow, appVersion, policies };
     const changes =
       options.remove === true
         ? removal(request, configuration, options)
@@ -89,7 +88,7 @@ async function configurationOf(session: Session, names: readonly string[] | unde
   return { cluster, appVersion, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
 }
 
-/** A copied entry for CRDs, APIServices or kubelets, which reach the objects of every namespace. */
+/** A copied entry for CRDs or APIServices, which reach the objects of every namespace. */
 const reachesInside = (entry: Selector): boolean => isCopied(entry) && entry.namespaces === undefined;
 
 async function addition(

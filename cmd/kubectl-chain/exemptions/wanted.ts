@@ -7,7 +7,7 @@ import { usersIn } from '../../../src/governance/exemptions.ts';
 import { partsOf } from '../../../src/governance/match.ts';
 import { matchesGlob } from '../../../src/governance/pattern.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
-import type { Selector } from '../../../src/governance/policy.ts';
+import type { Policy, Selector } from '../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
@@ -19,7 +19,7 @@ import { didYouMean } from '../terminal/nearest.ts';
 import { printable } from '../terminal/printable.ts';
 import { Rbac } from '../cluster/rbac.ts';
 import { isCopied } from '../coverage/powers.ts';
-import { distinct, isOutsideNamespaces, merged } from '../coverage/selectors.ts';
+import { distinct, isOutsideNamespaces, merged, overlaps } from '../coverage/selectors.ts';
 import { allowancesOf, deployerError, usage, type Flags } from './arguments.ts';
 import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, type Wish } from './exemption.ts';
 import { covering, isLiteral } from './narrowest.ts';
@@ -32,8 +32,8 @@ export interface Request extends Flags {
   readonly refused: readonly ChangeAttributes[];
   readonly allow: readonly string[] | undefined;
   readonly appVersion: number;
-  /** The entries of `exclude` in the policies that the command may change. */
-  readonly inForce: readonly Selector[];
+  /** Those that the command may change. */
+  readonly policies: readonly Policy[];
 }
 
 /** Each user with each namespace: those of the flags, else those of the refusals, else that of the kube context. */
@@ -79,7 +79,10 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
   );
   const wanted: Selector[] = [];
   for (const { user, namespace, writes } of targets) {
-    const allowed = [...allowances(user), ...allowedBy(copiesFor(request.inForce, user, namespace))];
+    const inForce = request.policies
+      .filter(({ spec }) => spec.match.some((entry) => overlaps(entry, { namespaces: [namespace] })))
+      .flatMap(({ spec }) => spec.exclude);
+    const allowed = [...allowances(user), ...allowedBy(copiesFor(inForce, user, namespace))];
     const wish = { user, allowed, writes, profile: request.profile };
     if (entries.length === 0) wanted.push(...(await derived(request, wish, namespace)));
     for (const entry of entries)

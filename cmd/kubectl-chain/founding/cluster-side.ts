@@ -6,7 +6,7 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import type { HookGroup } from '../committee/genesis-plan.ts';
 import { authoritiesOf } from '../gate/founded-gate.ts';
-import { observerRole } from '../gate/observer-rbac.ts';
+import { observerRole } from '../installed-gate/observer-rbac.ts';
 import {
   hookName,
   podWebhookPort,

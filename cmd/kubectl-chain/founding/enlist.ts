@@ -12,7 +12,7 @@ import { proposeConfig } from '../config/propose-config.ts';
 import { accessChanges } from '../gate/access-changes.ts';
 import { hookFlags, rememberGate } from '../gate/founded-gate.ts';
 import { install } from '../gate/install.ts';
-import { observerAccess } from '../gate/observer-rbac.ts';
+import { observerAccess } from '../installed-gate/observer-rbac.ts';
 import { applying, write } from '../installed-gate/writes.ts';
 import { assignDuties } from '../node/duties.ts';
 import { installedNodes, type InstalledNode } from '../node/installed.ts';

@@ -7,7 +7,7 @@ import type { KubeApi } from '../cluster/kube-api.ts';
 import { itemsOf, nameOf } from '../installed-gate/configurations.ts';
 import { metadataMap } from '../installed-gate/gate-update.ts';
 import { deleting, documents, type Write } from '../installed-gate/writes.ts';
-import { observerAccess, observerRole, type AccessManifest } from './observer-rbac.ts';
+import { observerAccess, observerRole, type AccessManifest } from '../installed-gate/observer-rbac.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const RBAC = `/apis/${RBAC_GROUP}/v1`;

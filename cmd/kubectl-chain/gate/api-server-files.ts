@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { addressOf } from './gate-flags.ts';
-import { observersGroup } from './observer-rbac.ts';
+import { observersGroup } from '../installed-gate/observer-rbac.ts';
 
 /** Static webhooks cannot refer to a Service. */
 export function checkStatic(urls: ReadonlyMap<string, string>): void {

@@ -27,7 +27,7 @@ import { checkStatic } from './api-server-files.ts';
 import { currentGate } from './founded-gate.ts';
 import { settingsOf, type GateOptions } from './gate-flags.ts';
 import { installedMirrors, mirrorManifests } from './mirror-manifests.ts';
-import { observerAccess } from './observer-rbac.ts';
+import { observerAccess } from '../installed-gate/observer-rbac.ts';
 
 /** A new Service needs seconds to get routes, and a failover to find its nodes. */
 const PROBE_TIMEOUT_MS = 45_000;

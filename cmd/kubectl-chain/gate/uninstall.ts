@@ -9,7 +9,7 @@ import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { roleIn, roleNamespaces } from './access-changes.ts';
 import { installedMirrors } from './mirror-manifests.ts';
-import { observerRole } from './observer-rbac.ts';
+import { observerRole } from '../installed-gate/observer-rbac.ts';
 import { leftProbes } from './probe.ts';
 
 interface UninstallOptions extends GlobalOptions {

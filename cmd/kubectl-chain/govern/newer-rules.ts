@@ -15,7 +15,10 @@ export function withNewerRules(terminal: Terminal, name: string, spec: PolicySpe
   say(terminal, [
     `warning: policy ${name} is older than the chain's rules, so this proposal also does the following; --keep-rules leaves it out:`,
     ...added.map(({ title }) => `  - it frees ${title}`),
-    ...when(accounts.length > 0, `  - impersonation no longer gives the exemptions of ${accounts.join(', ')}`),
+    ...when(
+      accounts.length > 0,
+      `  - impersonation no longer gives this policy's exemptions of ${accounts.join(', ')}`,
+    ),
     'note: after the vote, run `kubectl chain install`, so that status is also reported while the chain is down',
   ]);
   const withToken = (entry: Selector): Selector =>

@@ -10,6 +10,7 @@ import { policyDigest } from '../../../src/ledger/version-hash.ts';
 import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { STORE_KEY } from '../../../src/modules/store/state-keys.ts';
 import type { StoreRecord } from '../../../src/modules/store/types.ts';
+import { TX_BYTES_MAX } from '../../../src/schema/limits.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -82,7 +83,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       appVersion: version,
       people: await peopleOf(session, cluster.name),
     });
-    return [
+    return withinLimit([
       ...clusters.flatMap((record) => gateExtension(terminal, record, planned)),
       ...planned.flatMap(({ name, spec }): ConfigChange[] => {
         const replaces = before(name)?.digest ?? null;
@@ -90,8 +91,21 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
           ? []
           : [{ type: 'policy-put', name, spec: groupedSpec(spec), replaces }];
       }),
-    ];
+    ]);
   });
+}
+
+/** An envelope holds its payload in base64, beside the reason and the signature. */
+const CHANGES_BYTES_MAX = (TX_BYTES_MAX * 3) / 4 - 2_000;
+
+function withinLimit(changes: readonly ConfigChange[]): readonly ConfigChange[] {
+  const bytes = Buffer.byteLength(JSON.stringify(changes));
+  if (bytes > CHANGES_BYTES_MAX)
+    refuse(
+      `these policies have ${bytes} bytes, and a proposal holds ${CHANGES_BYTES_MAX}`,
+      'Name fewer namespaces at once, or add some of the controllers with `kubectl chain propose exemption`.',
+    );
+  return changes;
 }
 
 async function electorate(session: Session): Promise<Electorate> {

@@ -45,6 +45,7 @@ const schema = z.strictObject({
   name: z.string().min(1).optional(),
   digest: z.string().optional(),
   sinceHeight: z.number().optional(),
+  firstHeight: z.number().optional(),
   spec: z.unknown(),
 });
 

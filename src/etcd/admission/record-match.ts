@@ -56,8 +56,10 @@ export function admits(
   if (operation === 'UPDATE' && attributes.resourceVersion !== String(write.revision)) return false;
   if (operation === 'UPDATE' && subresource === 'scale') return isScale(record.attestation, write, context);
   if (operation === 'UPDATE' ? !keepsToFields(subresource, write) : subresource !== '') return false;
-  if (isConverted(version, write))
-    return hasStatedTraits(attributes, [write.before, write.after]) && fitsConverted(attributes, write);
+  if (isConverted(version, write)) {
+    const sides = subresource === 'status' ? normalSides(write).toReversed() : [write.before, write.after];
+    return hasStatedTraits(attributes, sides) && fitsConverted(attributes, write);
+  }
   const review = {
     ...reviewOf(write, version),
     subresource,

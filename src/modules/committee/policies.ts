@@ -19,7 +19,8 @@ export function putPolicy(
   proposal: number,
 ): void {
   checkPolicyName(name);
-  checkReplaces('policy-put', name, x.docs.get<PolicyDocument>(policyKey(name))?.digest, replaces);
+  const before = x.docs.get<PolicyDocument>(policyKey(name));
+  checkReplaces('policy-put', name, before?.digest, replaces);
   const spec = parsePolicySpec(rawSpec, x.appVersion);
   if (x.appVersion >= SINCE_VERSION.typedConditions) checkCondition(spec.when, x.appVersion);
   checkNamedMembers({ name, spec }, organisations(x.docs));
@@ -28,7 +29,9 @@ export function putPolicy(
     throw new ChainError('GOVERNANCE_TOO_MANY_POLICIES', { max: POLICIES_MAX });
   noteAdoption(x, name, spec, proposal);
   const digest = policyDigest(x.chain.sha256, name, spec);
-  x.docs.put(policyKey(name), { name, spec, digest, sinceHeight: x.height } satisfies PolicyDocument);
+  const age = before &&
+    x.appVersion >= SINCE_VERSION.addOns && { firstHeight: before.firstHeight ?? before.sinceHeight };
+  x.docs.put(policyKey(name), { name, spec, digest, sinceHeight: x.height, ...age } satisfies PolicyDocument);
 }
 
 export function deletePolicy(x: Execution, { type, name, replaces }: ConfigChanges['policy-delete']): void {

@@ -155,7 +155,7 @@ function attributionOf(
       attest: (change, body) => approvals.attest(change, body),
       isApproved: (change) => approvals.isApproved(change),
       isDormant: (resource, sides, version) => mutators.isDormant(resource, sides, version),
-      voted: (uid) => mutators.dormant.forget(uid),
+      voted: (object) => mutators.dormant.voted(object),
       needsVotes: (change) => holdsForAnybody(policies(), change),
       isPartOfGate: ({ object }) => isPartOfGate(object),
       isFound,

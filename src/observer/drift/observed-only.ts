@@ -50,7 +50,7 @@ export interface ObservedDeps {
   /** Whether the change of a mutator makes no difference as the cluster is now; undefined while that is not known. */
   readonly isDormant: (resource: string, sides: ObjectPair, version: bigint) => Promise<boolean | undefined>;
   /** A vote has accepted this version of the object. */
-  readonly voted: (uid: string) => Promise<void>;
+  readonly voted: (object: JsonObject) => Promise<void>;
   /** Whether an open finding on the log names the object. */
   readonly isFound: (uid: string) => boolean;
   /** Approvals that can be used for changes of this object. */
@@ -122,7 +122,7 @@ export async function judgeObserved(
     return seen !== undefined && text(seen) === text(changed);
   });
   if (found !== undefined) {
-    if (found.record.attestation.attributes.trait === undefined) await deps.observed.voted(tracked.uid);
+    if (found.record.attestation.attributes.trait === undefined) await deps.observed.voted(shown.object);
     return 'recorded';
   }
   const before = baseline === undefined ? null : (closest(baseline, shown)?.object ?? null);

@@ -1,6 +1,9 @@
 import {
+  approvedContent,
   at,
+  jsonEqual,
   keepsBehaviour,
+  listAt,
   mutableEntries,
   mutatorObject,
   mutatorsOf,
@@ -61,7 +64,24 @@ export class DormantChanges {
     return true;
   }
 
-  /** After a vote on the object, or its deletion. */
+  /** A review shows a diff, so a vote accepts only the webhooks that it changes. */
+  async voted(result: JsonObject): Promise<void> {
+    const name = PREFIX + uidOf(result);
+    const dormant = this.#deps.local.json<Dormant>(name);
+    if (dormant === undefined) return;
+    const [unvoted, voted] = [webhooksOf(dormant.object), webhooksOf(result)];
+    const kept = unvoted
+      .filter((one) => voted.some((other) => jsonEqual(one, other)))
+      .map((one) => textAt(one, 'name'));
+    if (kept.length === 0) return this.forget(uidOf(result));
+    const isKept = (webhook: Json): boolean => kept.includes(textAt(webhook, 'name'));
+    const since = dormant.since.map(({ entries, before }) => ({
+      entries,
+      before: { ...result, webhooks: voted.flatMap((one) => (isKept(one) ? sameName(one, before) : [one])) },
+    }));
+    this.#deps.local.save(name, JSON.stringify({ ...dormant, object: result, since }));
+  }
+
   async forget(uid: string): Promise<void> {
     if (this.#deps.local.text(PREFIX + uid) !== undefined) await this.#deps.local.delete(PREFIX + uid);
   }
@@ -104,6 +124,12 @@ export class DormantChanges {
       .reduce((a, b) => (a > b ? a : b));
   }
 }
+
+const webhooksOf = (object: JsonObject | null): readonly Json[] =>
+  listAt(approvedContent(object, new Set()), 'webhooks');
+
+const sameName = (webhook: Json, object: JsonObject | null): readonly Json[] =>
+  webhooksOf(object).filter((one) => textAt(one, 'name') === textAt(webhook, 'name'));
 
 /** A policy and one of its bindings, in any order. */
 const isPair = (...pair: readonly MutatorObject[]): boolean =>

@@ -62,6 +62,12 @@ export class MutatorHistory {
     if (this.#local.text(approvedKey(hash)) === undefined) this.#local.save(approvedKey(hash), 'true');
   }
 
+  /** Ends the approval of the object's present content. */
+  async revoke(uid: string): Promise<void> {
+    const edition = this.present.find((one) => one.uid === uid);
+    if (edition !== undefined) await this.#local.delete(approvedKey(edition.hash));
+  }
+
   /** Patterns of the namespaces for which it is neither approved nor adopted. */
   unapprovedIn({ hash, governed }: Edition): readonly string[] {
     return this.#local.text(approvedKey(hash)) === undefined ? governed : [];

@@ -88,12 +88,18 @@ export class Mutators {
 
   /** The caller must repeat this while the node observes. Throws CLUSTER_REQUEST. */
   async reportWoken(): Promise<void> {
+    if (this.#watch.isCurrent && this.#context.now() - this.#wokenMs >= wakeEveryMs) await this.#wake();
+  }
+
+  async #wake(): Promise<void> {
     const { now, findings } = this.#context;
-    if (!this.#watch.isCurrent || now() - this.#wokenMs < wakeEveryMs) return;
     this.#wokenMs = now();
     for (const [uid, version] of await this.dormant.woken())
       if (version <= (findings.acceptedThrough(uid) ?? 0n)) await this.dormant.forget(uid);
-      else this.#attribution().reject(uid, version);
+      else {
+        this.#attribution().reject(uid, version);
+        await this.#history.revoke(uid);
+      }
   }
 
   /** Attribution has no problem with this version. For a governed mutator, this means that it is approved or adopted. */
@@ -120,6 +126,8 @@ export class Mutators {
     if (!isNew && this.verdicts.unexcusedAt(uid) !== undefined) return false;
     if (!isNew && this.#isConfirmed(uid)) return decide(false);
     if (!(await this.#watch.hasRead(resourceVersion))) return undefined;
+    // A dormant mutator must not excuse what it has done since the last check.
+    await this.#wake();
     const live = await readObject(this.#context.http, NAMESPACES, { namespace: '', name: namespace });
     const { isExcused, suspects } = excuseOf(this.#history, mutated, at(live, 'metadata', 'labels'));
     const isJudged = suspects.every((edition) => this.#attribution().hasReached(asFound(edition)));

@@ -43,6 +43,7 @@ test.each([
   ['the phase of a Pod', write('/pods', { status: { phase: 'Failed' } })],
   ['the revision of a StatefulSet', write('apps/statefulsets', { status: { currentRevision: 'old' } })],
   ['the conditions of a Job', write('batch/jobs', ready)],
+  ['the count of a Job', write('batch/jobs', { status: { succeeded: 1 } })],
   ['the last run of a CronJob', write('batch/cronjobs', { status: { lastScheduleTime: '2026-01-01T00:00:00Z' } })],
   ['the allowed disruptions', write('policy/poddisruptionbudgets', { status: { disruptionsAllowed: 9 } })],
   ['the limits of a quota', write('/resourcequotas', { status: { hard: { pods: '0' } } })],

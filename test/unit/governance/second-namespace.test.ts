@@ -21,6 +21,7 @@ test.each<[string, readonly string[], readonly Policy[]]>([
   ['the same terms in their stored order', ['shop'], [JSON.parse(canonicalText(shop)) as Policy, bank]],
   ['a first policy of rules 8', ['shop'], [since(1, 'shop', governing('shop', 8).spec), bank]],
   ['a second policy of rules 8', BOTH, [shop, since(2, 'bank', governing('bank', 8).spec)]],
+  ['an edit of the first policy', ['shop'], [{ ...since(3, 'shop'), firstHeight: 1 }, bank]],
   ['the same age', BOTH, [shop, since(1, 'bank')]],
   ['more approvals', BOTH, [shop, since(2, 'bank', { require: { ...bank.spec.require, approvals: 3 } })]],
   ['another approval scope', BOTH, [shop, since(2, 'bank', { binding: 'strict' })]],

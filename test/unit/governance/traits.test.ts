@@ -11,7 +11,7 @@ import { attestReview, bytesOf, context, review, secret, secretUpdate, sha256 } 
 import { change } from './policy-fixtures.ts';
 import { matching, resources, zonedCluster } from './random-policies.ts';
 
-const shop = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 8);
+const shop = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }, 8).spec, 8);
 const eviction = { ...change, ...EVICTION, namespace: 'shop' };
 const attested = (request: object, appVersion = 8) =>
   attestReview(bytesOf(request), { ...context, cluster: change.cluster, appVersion });

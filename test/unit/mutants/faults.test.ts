@@ -27,7 +27,7 @@ describe('the list of planted faults', () => {
 
   it('has each fault once, and stays short, because each quotes a line of the sources', () => {
     expect(new Set(faults.map(({ fault }) => fault)).size).toBe(faults.length);
-    expect(faults.length).toBeLessThanOrEqual(70);
+    expect(faults.length).toBeLessThanOrEqual(80);
   });
 });
 

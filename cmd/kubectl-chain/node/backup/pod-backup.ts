@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { readBackupArchive, type BackupManifest } from '../../../../src/files/backup-archive.ts';
 import { clientAccess } from '../../cluster/client-access.ts';
 import type { KubeApi } from '../../cluster/kube-api.ts';
-import { observerAccess } from '../../gate/observer-rbac.ts';
+import { observerAccess } from '../../installed-gate/observer-rbac.ts';
 import { getObjects } from '../installed.ts';
 import { fromFiles } from '../live-values.ts';
 import { genesisOf, type KubeObject } from '../objects/parts.ts';

@@ -147,7 +147,7 @@ const layersOf = async (): Promise<ReadonlyMap<string, Layer>> => {
 describe('check', () => {
   test('explains each layer and what it does not cover', async () => {
     const layers = await layersOf();
-    expect([...layers.keys()]).toEqual(['webhook hook-0', 'record hook', 'operators', 'caller', 'witnesses', 'policy names', 'workloads', 'ways in', 'observers', 'canaries', 'audit stream', 'drivers', 'templates', 'impersonation', 'authors', 'control-plane credentials', 'webhook rights', 'system:masters', 'guard policy', 'static guard', 'findings']);
+    expect([...layers.keys()]).toEqual(['webhook hook-0', 'record hook', 'operators', 'caller', 'witnesses', 'policy names', 'workloads', 'ways in', 'observers', 'canaries', 'audit stream', 'drivers', 'templates', 'who can', 'impersonation', 'authors', 'control-plane credentials', 'webhook rights', 'system:masters', 'guard policy', 'static guard', 'findings']);
     for (const { notCovered } of layers.values()) expect(notCovered).not.toBe('');
     expect(layers.get('webhook hook-0')?.state).toBe('ok');
     expect(layers.get('record hook')?.state).toBe('ok');

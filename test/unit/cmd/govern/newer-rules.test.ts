@@ -25,7 +25,7 @@ test('an older policy gains what the standard one has, keeps its edits, and the 
 test('the exemption of a ServiceAccount then asks for its token', () => {
   const { spec, said } = offered({ ...older, exclude: [keda] });
   expect(spec.exclude[0]).toEqual({ ...keda, credentials: ['token'] });
-  expect(said).toContain('impersonation no longer gives the exemptions of ops:keda');
+  expect(said).toContain("impersonation no longer gives this policy's exemptions of ops:keda");
 });
 
 test.each<Selector>([{ users: ['eks:network-policy'] }, { groups: ['dev'] }, { ...keda, rights: ['objects'] }])(

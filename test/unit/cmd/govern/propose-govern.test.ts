@@ -87,7 +87,7 @@ test.each([
     },
   ].map((object) => ({ resource, object }));
   const inventory = { namespace: 'shop', objects, forbidden: [], errors: [] };
-  const draft = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 8);
+  const draft = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 9);
   const situation = { flag: undefined, isInStore: true, isNew: true, governsMutators: true, inventory };
   expect(withTemplates('shop', draft, situation).spec.templates).toBe(chosen);
 });

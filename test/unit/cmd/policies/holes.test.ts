@@ -17,12 +17,12 @@ const rulesOf = (...specs: readonly object[]): Rules => ({
   cluster,
   policies: specs.map((spec, i) => ({
     name: `p${i}`,
-    spec: parsePolicySpec({ clusters: ['*'], require: { approvals: 2 }, ...spec }, 8),
+    spec: parsePolicySpec({ clusters: ['*'], require: { approvals: 2 }, ...spec }, 9),
   })),
 });
 const warned = (...specs: readonly object[]): string => holeLines(rulesOf(...specs)).warnings.join('\n');
 const of = (resource: string, group = '') => ({ resources: [{ group, resource }] });
-const governed = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 8);
+const governed = parsePolicySpec(namespacePolicy('shop', { approvals: 2 }).spec, 9);
 const excluding = (...exclude: readonly object[]): object => ({ ...governed, exclude });
 const deployments = (more: object = {}): object => ({
   match: [{ ...of('deployments', 'apps'), namespaces: ['shop'], ...more }],

@@ -46,13 +46,15 @@ function tolerates(
 const woken = async (): Promise<object> => Object.fromEntries(await dormant().woken());
 const [first, second] = [injector(BY_LABEL), injector({ ...BY_LABEL, failurePolicy: 'Ignore' }, 30)];
 
-test('P4 a webhook is dormant until a governed namespace has its label, and is then reported until a vote', async () => {
+test('P4 a webhook is dormant until a governed namespace has its label, and is then reported until a vote changes it', async () => {
   expect(await tolerates(null, first)).toBe(true);
   expect(await woken()).toEqual({});
   labelled = 'shop';
   expect(await woken()).toEqual({ injector: 50n });
   expect(await tolerates(first, second)).toBe(false);
-  await dormant().forget('injector');
+  await dormant().voted(first);
+  expect(await woken()).toEqual({ injector: 50n });
+  await dormant().voted(second);
   expect(await woken()).toEqual({});
 });
 
