@@ -106,6 +106,7 @@ describe('the installation', () => {
   step('bob', 'kubectl chain clusters main -o yaml', /failClosed: governed/);
   step('bob', 'kubectl chain params -o yaml', /receipts: true/);
   step('bob', 'kubectl chain policies', /shop .*enforce/);
+  step('alice', 'kubectl chain who-can shop', /User alice +remove the gate/);
   step('bob', 'kubectl chain engine', /embedded/);
   step('bob', 'kubectl chain version', /Node Version: \S+ \(acme\)/);
   step('bob', 'kubectl chain completion bash', /complete .*kubectl-chain/);

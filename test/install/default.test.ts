@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { podWebhookPort } from '../../cmd/kubectl-chain/node/objects/parts.ts';
 import { version } from '../../src/version.ts';
 import { readme } from './default/readme.ts';
 import { etcdctlOf, prepareCompany, startMachine } from './default/site.ts';
@@ -71,6 +72,24 @@ test('P1: a change is refused, and runs once two people have signed it', async (
 
 test('P1: another image needs another vote', async () => {
   expect(await bob(`! ${GOVERNED_CHANGE}`)).toContain('GOVERNANCE_VOTES_REQUIRED');
+});
+
+test('P1: who-can names Alice and the exempt controller, whose name gives an editor nothing', async () => {
+  const table = await alice('kubectl chain who-can shop');
+  expect(table).toMatch(/User alice@acme.example +remove the gate/);
+  expect(table).toMatch(/ServiceAccount shop:syncer +use its exemption: change ConfigMaps/);
+  expect(table).not.toContain('carol');
+  const asController = 'kubectl create configmap mine -n shop --as=system:serviceaccount:shop:syncer';
+  expect(await carol(`! ${asController}`)).toContain('GOVERNANCE_');
+});
+
+test("a member's port-forward does not reach the webhook, even with its secret path", async () => {
+  const query = 'validatingwebhookconfiguration/kubectl-chain -o jsonpath={.webhooks[0].clientConfig.service.path}';
+  const path = await site.people.must('alice', `kubectl get ${query}`);
+  const forward = `kubectl port-forward pod/acme-0 -n chain 18443:${podWebhookPort}`;
+  const post = `kubectl --kubeconfig=/dev/null -s https://127.0.0.1:18443 --token=none --insecure-skip-tls-verify create --raw ${path} -f /dev/null -v=8`;
+  const { out } = await site.people.run('carol', `coproc { exec ${forward}; }; read -u $COPROC; ${post}; kill $!`);
+  expect(out).toContain('not an authorised API server: loopback');
 });
 
 test('P2: the audit shows each attempt, and a change elsewhere', async () => {

@@ -35,7 +35,8 @@ describe('propose govern', () => {
       'create configmap rates',
       'create secret generic password',
       'create serviceaccount syncer',
-      `create rolebinding syncer --clusterrole=edit --serviceaccount=${NAMESPACE}:syncer`,
+      'create role syncer --verb=patch --resource=configmaps',
+      `create rolebinding syncer --role=syncer --serviceaccount=${NAMESPACE}:syncer`,
       'create rolebinding reader --clusterrole=view --user=reader',
     ])
       await kubectl(line);
@@ -47,7 +48,7 @@ describe('propose govern', () => {
     const { stderr } = await propose(`${NAMESPACE} makret --cover=rbac --dry-run`);
     expect(stderr).toContain('the namespace makret does not exist (did you mean market?)');
     expect(stderr).toMatch(/namespace market: found \d+ objects .*RoleBinding 2.*Secret 1/);
-    expect(stderr).toContain('add --exempt market:syncer');
+    expect(stderr).toContain('--exempt market:syncer   can change ConfigMaps');
     expect(stderr).toContain('with --cover accounts');
     expect(stderr).toMatch(/^\+ .*clusterrolebindings/m);
     expect(stderr).not.toMatch(/^\+ .*syncer/m);

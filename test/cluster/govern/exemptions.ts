@@ -7,18 +7,16 @@ import {
   container,
   CONTROLLERS,
   create,
-  createCustom,
-  CUSTOM_KINDS,
+  defineCustomKinds,
   deployment,
   NAMESPACE,
   patch,
   pathTo,
-  pluralOf,
   POD,
   scale,
   type OwnedBy,
   type Write,
-} from './controller-writes.ts';
+} from '../fixtures/controller-writes.ts';
 import { govern, world } from './shared-playground.ts';
 
 /** Where the controllers' accounts are. */
@@ -29,8 +27,7 @@ const ACCOUNTS = Object.keys(CONTROLLERS) as readonly Account[];
 
 describe('exemptions', { timeout: 300_000 }, () => {
   const tokens = new Map<string, string>();
-  const owners = new Map<string, object>();
-  const ownedBy: OwnedBy = (kind) => ({ ownerReferences: [owners.get(kind)] });
+  let ownedBy: OwnedBy;
   const release = container({ image: 'app:2' });
   let client: HttpsClient;
   let findingsBefore: number;
@@ -71,20 +68,8 @@ describe('exemptions', { timeout: 300_000 }, () => {
     client = createHttpsClient(playground.cluster.apiServerUrl, playground.cluster.caFile);
     findingsBefore = (await allFindings(committee.reader)).length;
     await Promise.all([NAMESPACE, HOME].map((name) => createNamespace(playground, name)));
+    ownedBy = await defineCustomKinds(playground);
     await Promise.all([
-      ...CUSTOM_KINDS.map(async ([group, kind]) => {
-        const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-        const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }];
-        const spec = { group, scope: 'Namespaced', names: { kind, plural: pluralOf(kind) }, versions };
-        await post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
-          metadata: { name: `${pluralOf(kind)}.${group}` },
-          spec,
-        });
-        const { path, body } = createCustom(kind, 'main');
-        await exists(path);
-        const uid = (await post(path, body)).metadata?.uid;
-        owners.set(kind, { apiVersion: `${group}/v1`, kind, name: 'main', uid, controller: true });
-      }),
       ...ACCOUNTS.map(async (name) => {
         await post(`/api/v1/namespaces/${HOME}/serviceaccounts`, { metadata: { name } });
         const { status } = await post(`/api/v1/namespaces/${HOME}/serviceaccounts/${name}/token`, { spec: {} });
@@ -107,10 +92,10 @@ describe('exemptions', { timeout: 300_000 }, () => {
 
   afterAll(() => client.close());
 
-  test('propose govern lists the programs that would stop', async () => {
+  test('propose govern names accounts with unlimited RBAC, but does not suggest them', async () => {
     const { stderr } = await plugin('alice', 'propose', 'govern', NAMESPACE, '--dry-run');
-    for (const name of ['manager', 'keda-operator', 'cert-manager', 'external-secrets'])
-      expect(stderr).toContain(`--exempt ${HOME}:${name}`);
+    for (const name of ACCOUNTS) expect(stderr).toMatch(new RegExp(`not suggested: .*${HOME}:${name}`));
+    expect(stderr).not.toContain(`--exempt ${HOME}:`);
   });
 
   test('six controllers cost one vote each, by the command in their first refusal, and other votes survive', async () => {
@@ -122,13 +107,14 @@ describe('exemptions', { timeout: 300_000 }, () => {
 
     const votes = [];
     for (const account of ACCOUNTS) {
-      const refusal = await send(account, CONTROLLERS[account](ownedBy).needs[0]);
+      const first = CONTROLLERS[account](ownedBy).needs.find(({ path }) => !path.endsWith('/status'));
+      const refusal = await send(account, first!);
       const [, pasted = refusal] = /kubectl chain propose exemption (.*)/.exec(refusal) ?? [];
       votes.push({ refused: proposalIn(refusal), exemption: await propose(...pasted.split(' ')) });
     }
     const { stderr: review } = await plugin('bob', 'vote', String(votes[1]?.exemption), '--approve', '--dry-run');
     expect(review).toContain(`who can act as ${HOME}:manager`);
-    expect(review).toMatch(/Group platform-team.* \(through impersonation, tokens, Pods, Secrets\)/);
+    expect(review).toMatch(/Group platform-team.* \(through tokens, Pods, Secrets\)/);
     expect(review).not.toContain('spectators');
     for (const { refused, exemption } of votes.toReversed()) {
       await accept(exemption);

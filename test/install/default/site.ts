@@ -30,7 +30,7 @@ export async function startMachine(dir: string): Promise<Machine> {
   return Machine.start(dir, images, [join(prefix, 'bin')]);
 }
 
-/** A cluster that is in use: Alice is its only cluster-admin, and Bob and Carol may edit `shop`. */
+/** A cluster that is in use: Alice is its only cluster-admin, Bob and Carol may edit `shop`, and a controller writes there. */
 export async function prepareCompany(machine: Machine, dir: string): Promise<Site> {
   await prepareSite(machine, dir, VOLUMES);
   const people = new People(machine, dir, 'people');
@@ -38,6 +38,9 @@ export async function prepareCompany(machine: Machine, dir: string): Promise<Sit
     'namespace shop',
     'namespace bank',
     'configmap prices -n shop --from-literal=tea=3',
+    'serviceaccount syncer -n shop',
+    'role syncer -n shop --verb=create --resource=configmaps',
+    'rolebinding syncer -n shop --role=syncer --serviceaccount=shop:syncer',
     'clusterrolebinding alice --clusterrole=cluster-admin --user=alice@acme.example',
     'rolebinding editors -n shop --clusterrole=edit --user=bob@acme.example --user=carol@acme.example',
   ])

@@ -4,6 +4,7 @@ import { hashOf, sha256 } from '../../unit/state-machine/test-chain.ts';
 import { FROZEN } from './frozen.ts';
 import { DAY_MS, EDGE, node, Recorder, versionOf } from './recorder.ts';
 import { writeRecording } from './recording.ts';
+import { ADD_ONS } from './scenes/add-ons.ts';
 import { CHANGES } from './scenes/changes.ts';
 import { COMMITTEE } from './scenes/committee.ts';
 import { ENGINE } from './scenes/engine.ts';
@@ -12,7 +13,7 @@ import { OVERSIGHT } from './scenes/oversight.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
 
-const SCENES = [...CHANGES, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...STORE, ...ENGINE, ...SAMPLES];
+const SCENES = [...CHANGES, ...ADD_ONS, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...STORE, ...ENGINE, ...SAMPLES];
 
 function found(appVersion: number): Recorder {
   const chain = new Recorder(appVersion);

@@ -1,0 +1,22 @@
+import { expect } from 'vitest';
+import { proposalIn } from '../harness/committee.ts';
+import { withCompany } from '../harness/with-playground.ts';
+
+export const world = withCompany();
+
+export const eventually = { timeout: 60_000, interval: 250 };
+
+/** All that a successful command of Alice prints. */
+export async function plugin(line: string, stdin?: object): Promise<string> {
+  const options = stdin && { stdin: JSON.stringify(stdin) };
+  const { code, stdout, stderr } = await world.playground.chain(null, [...line.split(' '), '--context=alice'], options);
+  expect(code, stdout + stderr).toBe(0);
+  return stdout + stderr;
+}
+
+/** Proposes a change of the configuration, and votes for it. Returns the review. */
+export async function decide(line: string): Promise<string> {
+  const shown = await plugin(`propose ${line} --key=alice --yes`);
+  await world.committee.approve(proposalIn(shown), ['alice', 'bob'], 'EXECUTED');
+  return shown;
+}
