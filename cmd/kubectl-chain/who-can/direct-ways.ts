@@ -1,10 +1,10 @@
 /** The ways to change a namespace under one's own name. */
 import { MUTATOR_GROUP, MUTATOR_RESOURCES, reachesAny, matchOfWebhook } from '../../../src/change/index.ts';
-import { listAt, textAt } from '../../../src/change/json.ts';
+import { at, jsonEqual, listAt, textAt } from '../../../src/change/json.ts';
 import { isEnforcedIn } from '../../../src/governance/match.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import type { Operation } from '../../../src/types/change.ts';
-import type { JsonObject } from '../../../src/types/json.ts';
+import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { allows, MASTERS, subjectOf, VERBS, type Subject } from '../cluster/rbac.ts';
 import { ACTS, BUILT_IN_WORKLOADS, EFFECTS, ownActs } from '../coverage/acts.ts';
 import { isFreeInPart } from '../coverage/holes.ts';
@@ -187,15 +187,20 @@ function forgedRequests({ gate, chainNamespace, networkPolicies, rbac, unread }:
   ];
 }
 
-/** Policies add up, so each rule that may include the port must name its sources. */
+const OTHER_PORTS = ['peer', 'api', 'metrics', 'cometbft', 'https'];
+
+/** The node's own policy names the port. Policies add up, so each rule that may include it must limit its sources. */
 function isWebhookLimited(policies: readonly JsonObject[]): boolean {
-  const others = ['peer', 'api', 'metrics', 'cometbft', 'https'];
+  const portsOf = (rule: Json): readonly string[] => listAt(rule, 'ports').map((port) => textAt(port, 'port'));
   const rules = policies
     .flatMap((policy) => listAt(policy, 'spec', 'ingress'))
-    .filter(
-      (rule) =>
-        listAt(rule, 'ports').length === 0 ||
-        listAt(rule, 'ports').some((port) => !others.includes(textAt(port, 'port'))),
-    );
-  return rules.length > 0 && rules.every((rule) => listAt(rule, 'from').length > 0);
+    .filter((rule) => portsOf(rule).length === 0 || portsOf(rule).some((port) => !OTHER_PORTS.includes(port)));
+  return (
+    rules.some((rule) => portsOf(rule).includes('webhook')) &&
+    rules.every((rule) => listAt(rule, 'from').length > 0 && !listAt(rule, 'from').some(isAnybody))
+  );
 }
+
+/** Everybody can label their own Pods, so a Pod selector limits nothing. */
+const isAnybody = (peer: Json): boolean =>
+  jsonEqual(at(peer, 'namespaceSelector'), {}) || textAt(peer, 'ipBlock', 'cidr').endsWith('/0');

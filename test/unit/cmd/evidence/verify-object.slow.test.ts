@@ -79,7 +79,7 @@ test.each([
   const { change, body } = attested(updateRequest('v0', 'v1', 'ci', 'dev'), 8);
   node.bodies.set(change.bodyHash, body);
   const { leaf: record } = chain.review(change);
-  chain.configure('alpha', [{ type: 'policy-put', ...namespacePolicy('dev', { approvals: 2 }), replaces: null }]);
+  chain.configure('alpha', [{ type: 'policy-put', ...namespacePolicy('dev', { approvals: 2 }, 8), replaces: null }]);
   const orgs = ['alpha', 'beta', 'gamma'];
   for (const org of orgs) chain.vote(org, 1);
   chain.advance(1_000).block();
