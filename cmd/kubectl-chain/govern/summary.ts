@@ -37,8 +37,6 @@ const STANDARD_TITLES = freeWrites('').map(({ title }) => title);
 
 const HEADING = 'Free, without votes:';
 
-export const FREE_LINES = freeList(HEADING, STANDARD_TITLES);
-
 /** One list if all policies have the standard exclusions, otherwise one for each. */
 export function freeLines(policies: readonly Pick<Policy, 'name' | 'spec'>[]): readonly string[] {
   const lists = policies.map(({ name, spec }) => ({

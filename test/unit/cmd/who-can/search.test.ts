@@ -16,6 +16,20 @@ const readSecret = on('get', 'secrets');
 const GATE = { apiGroups: ['*'], verbs: ['delete'], resources: ['validatingwebhookconfigurations'] };
 const NODES = { apiGroups: [''], verbs: ['delete'], resources: ['nodes'] };
 
+const FACTS = {
+  rbac: new Rbac({}),
+  rules: { cluster: { name: 'production' as ClusterId }, policies: [] },
+  people: { orgs: [], bindings: [] },
+  clusterScoped: new Set<string>(),
+  namespaces: new Map<string, undefined>(),
+  gate: undefined,
+  chainNamespace: undefined,
+  networkPolicies: [],
+  mutatingWebhooks: [],
+  tokenSecrets: new Map([['system:serviceaccount:ops:root', ['root-token']]]),
+  unread: [],
+};
+
 /** For accounts of the namespace ops, by name. Rules with names hold there, the others in the whole cluster. */
 function search(accounts: Readonly<Record<string, readonly JsonObject[]>>): Record<string, Answer> {
   const grants = Object.entries(accounts).flatMap(([name, rules]) =>
@@ -29,24 +43,12 @@ function search(accounts: Readonly<Record<string, readonly JsonObject[]>>): Reco
       return { role: { metadata, rules: [rule] }, binding };
     }),
   );
-  const facts = {
-    rbac: new Rbac({
-      clusterroles: grants.map(({ role }) => role),
-      rolebindings: grants.map(({ binding }) => binding),
-    }),
-    rules: { cluster: { name: 'production' as ClusterId }, policies: [] },
-    people: { orgs: [], bindings: [] },
-    clusterScoped: new Set<string>(),
-    namespaces: new Map<string, undefined>(),
-    gate: undefined,
-    chainNamespace: undefined,
-    networkPolicies: [],
-    mutatingWebhooks: [],
-    tokenSecrets: new Map([['system:serviceaccount:ops:root', ['root-token']]]),
-    unread: [],
-  };
+  const rbac = new Rbac({
+    clusterroles: grants.map(({ role }) => role),
+    rolebindings: grants.map(({ binding }) => binding),
+  });
   const prefix = 'ServiceAccount ops:';
-  const answers = whoCanChange(facts, 'shop').filter(({ subject }) => subject.startsWith(prefix));
+  const answers = whoCanChange({ ...FACTS, rbac }, 'shop').filter(({ subject }) => subject.startsWith(prefix));
   return Object.fromEntries(answers.map((answer) => [answer.subject.slice(prefix.length), answer]));
 }
 
@@ -85,4 +87,18 @@ test('a cycle is listed only if it leads somewhere', () => {
   const cycle = { a: [tokenOf('a'), tokenOf('b')], b: [tokenOf('c')], c: [tokenOf('a')] };
   expect(search(cycle)).toEqual({});
   expect(Object.keys(search({ ...cycle, c: [...cycle.c, GATE] }))).toEqual(['c', 'a', 'b']);
+});
+
+const from = (peer: JsonObject, port = 'webhook') => ({ ports: [{ port }], from: [peer] });
+const API_SERVERS = { ipBlock: { cidr: '192.0.2.0/28' } };
+
+test.each<[string, boolean, readonly JsonObject[]]>([
+  ['only the API servers', false, [from(API_SERVERS), { ports: [{ port: 'peer' }] }]],
+  ['every address', true, [from({ ipBlock: { cidr: '0.0.0.0/0' } })]],
+  ['every namespace', true, [from({ namespaceSelector: {} })]],
+  ['the API servers, and everything', true, [from(API_SERVERS), {}]],
+  ['the port of another server', true, [from(API_SERVERS, 'http')]],
+])('if a NetworkPolicy allows %s, anybody can forge requests: %s', (_what, isOpen, ingress) => {
+  const answers = whoCanChange({ ...FACTS, networkPolicies: [{ spec: { ingress } }] }, 'shop');
+  expect(answers.some(({ subject }) => subject === 'Network *')).toBe(isOpen);
 });
