@@ -72,6 +72,7 @@ export { hasAllocations, hasRandomSuffix, isTokenVolume } from './canonical/serv
 export { normalDifference } from './canonical/transition.ts';
 export { at, isList, isObject, jsonEqual, listAt, mapAt, textAt, withMember } from './json.ts';
 export { APP_ARMOR, appArmorProfileOf } from './workloads/app-armor.ts';
+export { withoutReports } from './status-report.ts';
 export { isGovernedMutator, workloadNamespaces } from './workloads/governed-mutators.ts';
 export { isMutator, keepsBehaviour, mutableEntries, reachesAny } from './workloads/mutator-reach.ts';
 export { selectsLabels } from './workloads/label-selector.ts';
@@ -82,6 +83,7 @@ export {
   MUTATOR_RESOURCES,
   mutatorObject,
   mutatorsOf,
+  NAME_LABEL,
   selectsCreation,
   type Mutator,
   type MutatorObject,

@@ -25,13 +25,20 @@ export function isStatusReport(
   const kind = `${target.group}/${target.resource}`;
   const field = INTENT.get(kind);
   const intentOf = (object: JsonObject): JsonObject => ({
-    ...mapAt(object, ['metadata'], (metadata) =>
-      kind === ANNOTATED && isObject(metadata) ? without(metadata, ['annotations']) : metadata,
-    ),
+    ...(kind === ANNOTATED ? withoutAnnotations(object) : object),
     status: field === undefined ? null : (at(object, 'status', field) ?? null),
   });
   return kind !== ALL_INTENT && jsonEqual(intentOf(before), intentOf(after));
 }
+
+/** Without all that a report can change. */
+export function withoutReports(object: JsonObject): JsonObject {
+  const rest = without(object, ['status']);
+  return object['apiVersion'] === 'v1' && object['kind'] === 'Pod' ? withoutAnnotations(rest) : rest;
+}
+
+const withoutAnnotations = (object: JsonObject): JsonObject =>
+  mapAt(object, ['metadata'], (metadata) => (isObject(metadata) ? without(metadata, ['annotations']) : metadata));
 
 const unchanged = (path: string): string => `object.${path} == oldObject.${path}`;
 

@@ -1,4 +1,4 @@
-import { comparableSides, CustomResource, DEFINITIONS, jsonEqual } from '../../../src/change/index.ts';
+import { comparableSides, CustomResource, DEFINITIONS, jsonEqual, withoutReports } from '../../../src/change/index.ts';
 import { pathOf } from '../../../src/codec/object-path.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
@@ -34,10 +34,10 @@ export async function comparedWithRecord(
     });
   if (definition === undefined) return sides;
   const place = { ...attributes, ...DEFINITIONS, namespace: '', name };
-  return comparableSides(
-    ...sides,
-    new CustomResource(definition, await replacedSince(session, identity, place, record.index)),
-  );
+  const custom = new CustomResource(definition, await replacedSince(session, identity, place, record.index));
+  const [now, then] = comparableSides(...sides, custom);
+  // As for built-in kinds: the record has not decided the status, whose reports may have none.
+  return custom.hasStatus(attributes.version) ? [withoutReports(now), withoutReports(then)] : [now, then];
 }
 
 /** The contents that admitted changes of an object have replaced after this record, as far as their bodies are kept. */

@@ -32,7 +32,7 @@ export function pointerOf(path: readonly Segment[]): string {
 }
 
 /** Escaped as RFC 6901 section 3 says. */
-export function tokenOf(segment: Segment): string {
+function tokenOf(segment: Segment): string {
   const text = typeof segment === 'string' ? segment : keyToken(segment);
   return text.replaceAll('~', '~0').replaceAll('/', '~1');
 }

@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withoutReports } from '../../change/index.ts';
+import type { JsonObject } from '../../types/json.ts';
 import type { Store } from '../../db/index.ts';
 import { contentHash, normalisedStored, type NormaliseDeps } from '../watch/normalised-object.ts';
 import type { ObjectVersion } from './tracked-object.ts';
@@ -10,6 +12,8 @@ const DELETED_KEPT_MS = 600_000;
 interface Judged {
   readonly revision: string;
   readonly hashes: readonly string[];
+  /** The same without what status reports change. Earlier releases stored none. */
+  readonly intents?: readonly string[];
   /** The version at which its problem was found, if it has one. */
   readonly foundAt?: string;
 }
@@ -29,19 +33,25 @@ export class AcceptedContents {
 
   /** Whether this version was accepted before. A revision that was judged stays so, however the API server reads it today. */
   matches(uid: string, version: ObjectVersion, acceptedThrough = 0n): boolean {
-    const judged = this.#local.json<Judged>(keyOf(uid));
+    const judged = this.#accepted(uid, acceptedThrough);
     if (judged === undefined) return false;
-    if (BigInt(judged.foundAt ?? 0) > acceptedThrough) return false;
     return (
       version.resourceVersion <= BigInt(judged.revision) ||
       this.#hashesOf(version).some((hash) => judged.hashes.includes(hash))
     );
   }
 
+  /** Whether only status reports have changed it since. */
+  matchesIntent(uid: string, version: ObjectVersion, acceptedThrough = 0n): boolean {
+    const intents = this.#accepted(uid, acceptedThrough)?.intents ?? [];
+    return this.#hashesOf(version, withoutReports).some((hash) => intents.includes(hash));
+  }
+
   save(uid: string, version: ObjectVersion, foundAt?: bigint): void {
     const text = JSON.stringify({
       revision: String(version.resourceVersion),
       hashes: this.#hashesOf(version),
+      intents: this.#hashesOf(version, withoutReports),
       foundAt: foundAt?.toString(),
     });
     if (this.#local.text(keyOf(uid)) !== text) this.#local.save(keyOf(uid), text);
@@ -57,12 +67,17 @@ export class AcceptedContents {
       .catch(() => undefined);
   }
 
+  #accepted(uid: string, acceptedThrough: bigint): Judged | undefined {
+    const judged = this.#local.json<Judged>(keyOf(uid));
+    return BigInt(judged?.foundAt ?? 0) > acceptedThrough ? undefined : judged;
+  }
+
   /** One for each served version. Values of Secrets enter only as keyed hashes. */
-  #hashesOf({ objects }: ObjectVersion): readonly string[] {
+  #hashesOf({ objects }: ObjectVersion, partOf = (object: JsonObject): JsonObject => object): readonly string[] {
     const context = this.#deps.context();
     return [...objects.values()].flatMap((shown) => {
       const normal = normalisedStored(this.#deps, shown, 'UPDATE', null);
-      return normal === null || context === undefined ? [] : [contentHash(normal, context)];
+      return normal === null || context === undefined ? [] : [contentHash(partOf(normal), context)];
     });
   }
 }

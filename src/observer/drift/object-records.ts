@@ -3,6 +3,7 @@ import {
   at,
   requestedReplicas,
   withoutPartialWrites,
+  withoutReports,
   type CustomResource,
   type PartialWrites,
 } from '../../change/index.ts';
@@ -23,6 +24,8 @@ import type { ObjectVersion, WatchedObject, TrackedObject } from './tracked-obje
 export interface RecordDeps extends NormaliseDeps, Pick<TraceDeps, 'records'> {
   /** The object's CRD, if it has been read. */
   readonly custom?: CustomResource | undefined;
+  /** Its status reports need no record. */
+  readonly ignoresReports?: boolean;
   readonly body: (record: AdmittedRecord) => Promise<BodyAnswer>;
   /** Called when a version is exactly what a record admitted. `isNext`: it is known to follow directly on the reviewed version. */
   readonly stored?: ((record: AdmittedRecord, isNext: boolean) => void) | undefined;
@@ -147,7 +150,7 @@ export function comparablePair(
       ? (changed ?? old)
       : normalisedStored(deps, { resource: seen.resource, object: changed }, 'UPDATE', old);
   if (stored === null || recorded === null) return { stored, recorded };
-  const sides = comparableSides(stored, recorded, deps.custom);
+  const sides = comparedSides(deps, stored, recorded);
   return { stored: sides[0], recorded: sides[1] };
 }
 
@@ -161,8 +164,13 @@ export function isSameContent(
   const results = [...version.objects].flatMap(([served, { resource, object }]) => {
     const before = base?.get(served)?.object;
     if (before === undefined) return [];
-    const [now, then] = withoutPartialWrites(partial, ...comparableSides(object, before, deps.custom));
+    const [now, then] = withoutPartialWrites(partial, ...comparedSides(deps, object, before));
     return [storedText(deps, { resource, object: now }) === storedText(deps, { resource, object: then })];
   });
   return results.length > 0 && results.every(Boolean);
+}
+
+function comparedSides(deps: RecordDeps, later: JsonObject, earlier: JsonObject): readonly [JsonObject, JsonObject] {
+  const [after, before] = comparableSides(later, earlier, deps.custom);
+  return deps.ignoresReports === true ? [withoutReports(after), withoutReports(before)] : [after, before];
 }

@@ -5,6 +5,7 @@ import { revisionOf } from '../../kube/resource-version.ts';
 import type { Owner } from '../../modules/admission/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import { objectPairOf } from '../watch/normalised-object.ts';
+import type { AcceptedContents } from './accepted-contents.ts';
 import { unlessForbidden } from './deletion.ts';
 import { judge, type JudgeDeps, type Judgement } from './judge.ts';
 import { judgeOrphan } from './orphans.ts';
@@ -21,7 +22,7 @@ export interface RecheckDeps {
  * revision before it. An upgrade or a changed CRD changes how a stored object is read, and no watch shows that until the object's next write.
  */
 export async function recheck(
-  deps: JudgeDeps & RecheckDeps,
+  deps: JudgeDeps & RecheckDeps & { readonly contents?: AcceptedContents },
   tracked: TrackedObject,
   version: ObjectVersion,
 ): Promise<Judgement> {
@@ -32,6 +33,13 @@ export async function recheck(
   const name = { ...DEFINITIONS, namespace: '', name: `${resource}.${group}` };
   const definition = group.includes('.') ? await deps.live(DEFINITIONS, name).catch(unlessForbidden) : undefined;
   const custom = definition && new CustomResource(definition, await formerDefinitions(deps, name, tracked, version));
+  const report = { ...tracked.name, operation: 'UPDATE', subresource: 'status', trait: 'status-report' } as const;
+  // Without the subresource, `status` is a field like any other.
+  const hasStatus = [...version.objects.keys()].some((served) => custom?.hasStatus(served) ?? true);
+  const ignoresReports = hasStatus && deps.needsNoRecord?.(report) === true;
+  const { uid, base } = tracked;
+  if (ignoresReports && base === undefined && deps.contents?.matchesIntent(uid, version, deps.acceptedThrough(uid)))
+    return 'derived';
   const reread = async ([served, shown]: [string, WatchedObject]): Promise<[string, WatchedObject]> => {
     const object = await readPrevious(deps, shown.resource, tracked.name, version);
     return [served, { ...shown, object: object ?? shown.object }];
@@ -39,7 +47,7 @@ export async function recheck(
   if (tracked.base !== undefined) tracked.base = new Map(await Promise.all([...tracked.base].map(reread)));
   const isScaled: JudgeDeps['isScaled'] = async (namespace, scaling) =>
     (await deps.isScaled(namespace, scaling)) || deps.wasScaled(tracked, version, scaling);
-  return judge({ ...deps, custom, isScaled }, tracked, version);
+  return judge({ ...deps, custom, isScaled, ignoresReports }, tracked, version);
 }
 
 /** The contents that the CRD has had since the object's last admitted change. Their defaults and their pruning may have been stored. */

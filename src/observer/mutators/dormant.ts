@@ -7,6 +7,7 @@ import {
   mutableEntries,
   mutatorObject,
   mutatorsOf,
+  NAME_LABEL,
   reachesAny,
   textAt,
   type AttestContext,
@@ -107,7 +108,8 @@ export class DormantChanges {
     const names = new Set(entries.flatMap(({ namespaces = [] }) => namespaces).filter((name) => !name.includes('*')));
     const namespaces = new Map<string, JsonObject | undefined>();
     for (const name of names) namespaces.set(name, await this.#deps.readNamespace(name));
-    const labelsOf = (name: string): Json | undefined => at(namespaces.get(name), 'metadata', 'labels');
+    const labelsOf = (name: string): Json | undefined =>
+      names.has(name) ? (at(namespaces.get(name), 'metadata', 'labels') ?? { [NAME_LABEL]: name }) : undefined;
 
     const own = sides.flatMap((side) => (side === null ? [] : [mutatorObject(resource, side, nativeBackend.sha256)]));
     // Also those that have ended: a binding may have existed only while a Pod was made.

@@ -4,18 +4,16 @@ import { createHttpsClient, type HttpsClient } from '../../../tools/control-plan
 import {
   container,
   create,
-  defineCustomKinds,
   deployment,
   NAMESPACE,
   patch,
   POD,
   SERVICE,
   TOKEN_SECRET,
-  type OwnedBy,
   type Write,
 } from '../fixtures/controller-writes.ts';
-import { asAdmin, call, createNamespace } from '../harness/objects.ts';
-import { decide, eventually, plugin, world } from './shared-playground.ts';
+import { asAdmin, call } from '../harness/objects.ts';
+import { decide, eventually, ownedBy, plugin, world } from './shared-playground.ts';
 import { ADD_ONS, address, EXEC, rule } from './ten-add-ons.ts';
 
 type Name = keyof typeof ADD_ONS;
@@ -38,7 +36,6 @@ const INTENT = [
 describe('ten add-ons', () => {
   const tokens = new Map<Name, string>();
   let client: HttpsClient;
-  let ownedBy: OwnedBy;
 
   const post = (path: string, body: unknown) => asAdmin(world.playground, 'POST', path, body as object);
   const as = async (user: string, write: Write) => (await call(world.playground, user, write.path, write)).message;
@@ -64,8 +61,6 @@ describe('ten add-ons', () => {
   beforeAll(async () => {
     const { playground } = world;
     client = createHttpsClient(playground.cluster.apiServerUrl, playground.cluster.caFile);
-    await createNamespace(playground, NAMESPACE);
-    ownedBy = await defineCustomKinds(playground);
     const accounts = NAMES.filter((name) => name !== PLATFORM);
     for (const { path, body } of [
       ...['default', ...accounts].map((name) => create('serviceaccounts', { name })),
@@ -99,8 +94,7 @@ describe('ten add-ons', () => {
   test('P9: a policy of earlier rules grants nothing more, and check says what it refuses', async () => {
     await world.committee.enforce(NAMESPACE, namespacePolicy(NAMESPACE, { approvals: 1 }, 8).spec);
     expect(await send('calico', address('192.0.2.9'))).toContain(REFUSED);
-    const { shown } = await world.playground.chain(null, ['check', 'controllers']);
-    expect(shown).toContain(`policy ${NAMESPACE} asks for votes on status reports`);
+    expect(await plugin('check controllers')).toContain(`policy ${NAMESPACE} asks for votes on status reports`);
   });
 
   test('propose govern offers the new rules and the controllers, but no person and no wildcard', async () => {
@@ -150,7 +144,7 @@ describe('ten add-ons', () => {
   test('wider RBAC gains nothing, and check names the command that exempts it', async () => {
     expect(await plugin('check controllers')).toContain('their exemptions cover their RBAC');
     await grant('keda-upgrade', userOf('keda-operator'), [rule('', 'configmaps', 'create')]);
-    const { shown } = await world.playground.chain(null, ['check', 'controllers']);
+    const shown = await plugin('check controllers -o=jsonpath={.found}');
     expect(shown).toMatch(/keda-operator has grown.*CREATE configmaps/);
     const write = create('configmaps', { name: 'scaler' });
     expect(await send('keda-operator', write)).toContain(REFUSED);
@@ -165,6 +159,7 @@ describe('ten add-ons', () => {
     try {
       await expect.poll(() => send('calico', address('192.0.2.2')), eventually).toBe('');
       expect(await send('manager', patch('databases/main/status', { status: { primary: 'db-2' } }))).toBe('');
+      expect(await send('cert-manager', patch('challenges/main/status', { status: { state: 'valid' } }))).toBe('');
       for (const [what, write] of INTENT) expect(await as('alice', write), what).toContain('failed calling webhook');
     } finally {
       await playground.startNode(0);

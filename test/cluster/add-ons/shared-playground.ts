@@ -1,8 +1,19 @@
 import { expect } from 'vitest';
+import { defineCustomKinds, NAMESPACE, type OwnedBy } from '../fixtures/controller-writes.ts';
 import { proposalIn } from '../harness/committee.ts';
+import { createNamespace } from '../harness/objects.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
-export const world = withCompany();
+let owners: OwnedBy;
+export const ownedBy: OwnedBy = (kind) => owners(kind);
+
+/** The custom resources are older than the gate, so some of them have no record. */
+export const world = withCompany({
+  beforeInstall: async (playground) => {
+    await createNamespace(playground, NAMESPACE, 'admin');
+    owners = await defineCustomKinds(playground);
+  },
+});
 
 export const eventually = { timeout: 60_000, interval: 250 };
 
