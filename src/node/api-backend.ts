@@ -69,7 +69,7 @@ interface Deps {
   /** Resolves to true when every block that was decided before the call is applied here, and to false if nobody knows after this time. */
   readonly readBarrier: (limitMs: number) => Promise<boolean>;
   /** Resolves to true when every change that any webhook allowed before the call is in the log, and to false if nobody knows. */
-  readonly allowedAreRecorded: () => Promise<boolean>;
+  readonly allowedAreRecorded: (limitMs?: number) => Promise<boolean>;
   /** SHA-256 of the certificates that callers of the API saw. */
   readonly apiCertificates: () => readonly Hash[];
   readonly now: () => number;
@@ -226,12 +226,13 @@ export class NodeApiBackend implements ApiBackend {
         result,
       };
     }
+    const deadlineMs = now() + submitWaitMs;
     if (kind === 'proposal') {
       checkProposal(reader, envelope);
       // Its voters must not vote on a state that an earlier change has replaced already.
-      if (!(await allowedAreRecorded())) throw notSettled();
+      if (!(await allowedAreRecorded(submitWaitMs / 2))) throw notSettled();
     }
-    const outcome = await submitter.submit(envelope, now() + submitWaitMs, 'inclusion');
+    const outcome = await submitter.submit(envelope, deadlineMs, 'inclusion');
     switch (outcome.kind) {
       case 'committed':
         return {

@@ -193,7 +193,7 @@ export class ChainNode {
         }),
       notReadyReason: () => host.notReadyReason(),
       readBarrier: (limitMs) => host.readBarrier(limitMs),
-      allowedAreRecorded: () => host.allowedAreRecorded(),
+      allowedAreRecorded: (limitMs) => host.allowedAreRecorded(limitMs),
       apiCertificates: () => this.#api.certificates,
       now,
     });
