@@ -105,6 +105,7 @@ function variants(value: unknown, replace: (leaf: unknown) => unknown[]): (reado
 /** Among them is a valid other value for every field. */
 function otherValues(value: unknown): unknown[] {
   if (typeof value !== 'string') return [typeof value === 'number' ? value + 1 : undefined];
+  if (value === 'token') return [undefined];
   const words = [
     'DELETE',
     'operator',

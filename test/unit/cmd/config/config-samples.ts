@@ -138,7 +138,14 @@ const SAMPLES: Samples = {
     const before = stored<ClusterRecord>(chain, clusterKey(CLUSTER));
     const writes = { user: 'driver', operations: ['CREATE'] as const, group: 'example.com', resources: ['blocks'] };
     const operators = [
-      { ...writes, names: ['one'], namespaces: ['net'], ownerKinds: ['Pool'], reason: 'addresses of pods' },
+      {
+        ...writes,
+        names: ['one'],
+        namespaces: ['net'],
+        ownerKinds: ['Pool'],
+        credential: 'token' as const,
+        reason: 'addresses of pods',
+      },
     ];
     const zones = { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['csi'] } as const;
     const cluster = { ...before, hooks: before.hooks.slice(0, 1), observers: [alpha], operators, ...zones };

@@ -124,7 +124,7 @@ const agent = {
   group: 'apps',
   resources: ['deployments'],
   namespaces: ['shop'],
-  reason: 'harmless',
+  reason: 'nothing to worry about',
 };
 
 test.each<[string, object, boolean?]>([
