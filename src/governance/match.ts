@@ -27,13 +27,17 @@ export function matchedPolicies(policies: readonly Policy[], change: ChangeAttri
   return matched.filter((policy) => !matched.some((other) => yieldsTo(policy, other)));
 }
 
+/** This entry also chooses the other rules for mutators of app version 9, so that older policies grant nothing more. */
+export const freesHarmlessMutators = ({ spec }: Pick<Policy, 'spec'>): boolean =>
+  spec.exclude.some(({ traits }) => traits?.includes('harmless-mutator'));
+
 /**
  * The policy of every namespace governs the cluster's mutators. One that asks for the same votes as an older one adds nothing, and would only end the
- * approvals that name the older one alone. The trait marks the policies of app version 9 and later.
+ * approvals that name the older one alone.
  */
 function yieldsTo({ spec, sinceHeight = 0, firstHeight = sinceHeight }: Policy, older: Policy): boolean {
   return (
-    spec.exclude.some(({ traits }) => traits?.includes('harmless-mutator')) &&
+    freesHarmlessMutators({ spec }) &&
     (older.firstHeight ?? older.sinceHeight ?? Infinity) < firstHeight &&
     haveSameTerms(spec, older.spec)
   );

@@ -17,6 +17,7 @@ import type { KeyOptions } from '../output/options.ts';
 import { canonicalise, reviewRequest } from '../prediction/canonical.ts';
 import { writeRequest } from '../prediction/predict-request.ts';
 import { controlPlaneWrites, type ObjectName } from '../records/latest-change.ts';
+import { mayChangeUnrecorded } from './harmless-change.ts';
 import type { Verification } from './verification.ts';
 
 export const adoptedText = ({ adopted, proposal }: ApprovedResult): string =>
@@ -82,6 +83,8 @@ export async function verifyBaseline(
       adopted: true,
       reason: `the object is ${adopted}; nobody voted on its content`,
     };
+  if (mayChangeUnrecorded(object, rules.policies))
+    return unknown('it has changed, perhaps harmlessly; observers report any other change');
   const writer = writerOf('');
   if (writer !== undefined) return unknown(`${writer} wrote values that the log does not have`);
   return { outcome: 'DRIFT', reason: `the object is not ${adopted}` };

@@ -24,6 +24,7 @@ import { approvalOf } from './approval.ts';
 import { hasHiddenValues, reviewOf, withAccountAsRecorded } from './as-recorded.ts';
 import { comparedWithRecord } from './compared-sides.ts';
 import { explainDifference, writesAfter } from './controller-writes.ts';
+import { differsHarmlessly } from './harmless-change.ts';
 import { isAutoRegistered, lossOf } from './lost-writes.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
@@ -290,6 +291,11 @@ async function verifyObject(
     return result(
       'BODY_UNAVAILABLE',
       `cannot compare: the record is in version ${attributes.version}, which the API server no longer serves, and the object looks different in ${textAt(live, 'apiVersion')}`,
+    );
+  if (unexplained.length > 0 && (await differsHarmlessly(session, attributes, [admitted, read])))
+    return result(
+      'MATCH',
+      `it does to governed objects what the record says; ${unexplained.join(', ')} needed no vote`,
     );
   if (unexplained.length > 0) {
     const differs = `the object differs from the record: ${unexplained.join(', ')}`;

@@ -1,6 +1,7 @@
-import { isObservedOnly } from '../../../src/change/index.ts';
+import { matchedPolicies } from '../../../src/governance/match.ts';
+import type { Policy } from '../../../src/governance/policy.ts';
 import { isFormOf, type ValidResults } from '../../../src/modules/admission/results/history.ts';
-import { isRunnable } from '../../../src/modules/admission/results/valid-result.ts';
+import { hasBaseline, isRunnable } from '../../../src/modules/admission/results/valid-result.ts';
 import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { exactDuration } from '../output/age.ts';
 import type { ProposalJson } from './proposal-json.ts';
@@ -20,10 +21,12 @@ export function baselineLines(
   all: readonly ProposedChange[],
   { attributes, commitment }: ProposedChange,
   { approved }: ValidResults,
+  policies: readonly Policy[],
 ): readonly string[] {
   const current = approved.find((one) => isFormOf(one, commitment.base)) ?? approved[0];
   const operations = all.map((one) => one.attributes.operation);
-  if (current?.adopted === undefined || commitment.passing || isObservedOnly(attributes.group)) return [];
+  if (current?.adopted === undefined || commitment.passing) return [];
+  if (!hasBaseline(attributes, matchedPolicies(policies, attributes))) return [];
   const isDeleted = attributes.operation === 'DELETE';
   if (isDeleted && (isRunnable(attributes) || operations.every((operation) => operation === 'DELETE'))) return [];
   const action = isDeleted ? 'create it again as it was adopted' : 'roll it back to its adopted baseline';

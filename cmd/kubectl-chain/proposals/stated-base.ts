@@ -1,4 +1,5 @@
 import {
+  isMutator,
   isObservedOnly,
   normalDifference,
   pathsOfChanges,
@@ -18,6 +19,7 @@ import type { Proposal, ProposedChange } from '../../../src/modules/proposals/ty
 import type { JsonObject } from '../../../src/types/json.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import type { Identity } from '../chain/identity.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
 import { approvedObjects } from './approved-object.ts';
@@ -74,6 +76,7 @@ export async function checkedBases(
   const states = await evaluateOnState(session.reader, (docs) =>
     linked.map(({ change }) => objectStateOf(docs, sha256, change.attributes)),
   );
+  const policies = linked.some(({ change }) => isMutator(change.attributes)) ? await policiesInForce(session) : [];
   const approved = approvedObjects(session, identity);
   const checked = new Map<number, CheckedBase>();
   await mapConcurrently([...linked.entries()], checkedAtOnceMax, async ([i, one]) => {
@@ -81,7 +84,7 @@ export async function checkedBases(
     const found = await checkAgainstState(proposal, one, state, approved);
     checked.set(one.index, {
       ...found,
-      lines: [...found.lines, ...baselineLines(proposal, all, one.change, state.results)],
+      lines: [...found.lines, ...baselineLines(proposal, all, one.change, state.results, policies)],
     });
   });
   const unlinked = waiting.filter(({ isLinked }) => !isLinked);

@@ -96,7 +96,7 @@ function listedObject(
     const { attributes, commitment } = attestRequest(request, context).attestation;
     const { base, replicas, ignored } = commitment;
     const isFree = !policyMatches(
-      { ...spec, match: [{}], exclude: spec.exclude.filter(({ paths }) => paths === undefined) },
+      { ...spec, match: [{}], exclude: spec.exclude.filter(({ paths, traits }) => (paths ?? traits) === undefined) },
       attributes,
     );
     if (typeof base !== 'string' || isFree) return undefined;

@@ -14,6 +14,9 @@ import type { Proposal, ProposedChange } from '../../modules/proposals/types.ts'
 import type { Mempool } from '../../replica/pool/mempool.ts';
 import { witnessesOf } from '../../replica/pool/witnesses.ts';
 
+/** By a vote, or as the rollback of one. */
+const ADMITTING = ['approved', 'adopted'];
+
 const { sha256 } = nativeBackend;
 /** The same time limit as for a decision of a webhook's node. */
 const decisionMs = 8_000;
@@ -81,7 +84,7 @@ export class ObservedApprovals {
   }
 
   isApproved(change: ProposedChange): boolean {
-    return this.#deps.app.evaluate(change).kind === 'approved';
+    return ADMITTING.includes(this.#deps.app.evaluate(change).kind);
   }
 
   /** Attests that this change is in the cluster, when it is this node's turn. Called again until it has a record. */
@@ -114,7 +117,7 @@ export class ObservedApprovals {
   async #submit(admission: AdmissionLedger, attestation: ChangeAttestation, own?: Uint8Array): Promise<void> {
     const body = own ?? (await this.#deps.findBody(attestation.bodyHash));
     // Without an approval, this would open a proposal.
-    if (body === undefined || admission.evaluate(attestation).kind !== 'approved') return;
+    if (body === undefined || !ADMITTING.includes(admission.evaluate(attestation).kind)) return;
     await admission.decide(attestation, body, Date.now() + decisionMs);
   }
 

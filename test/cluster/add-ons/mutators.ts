@@ -4,28 +4,8 @@ import { proposalIn } from '../harness/committee.ts';
 import { allFindings } from '../harness/findings.ts';
 import { call, proposalOf } from '../harness/objects.ts';
 import { until } from '../harness/outage.ts';
+import { injector, type Injector } from './injector.ts';
 import { decide, eventually, plugin, world } from './shared-playground.ts';
-
-const API_VERSION = 'admissionregistration.k8s.io/v1';
-
-/** It is never called, because no Pod is created. */
-const injector = (name: string, path: string, matchLabels = {}, labels = {}) => ({
-  apiVersion: API_VERSION,
-  kind: 'MutatingWebhookConfiguration',
-  metadata: { name, labels },
-  webhooks: [
-    {
-      name: 'inject.example.com',
-      admissionReviewVersions: ['v1'],
-      sideEffects: 'None',
-      failurePolicy: 'Ignore',
-      namespaceSelector: { matchLabels },
-      clientConfig: { service: { namespace: 'mesh', name: 'injector', path } },
-      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
-    },
-  ],
-});
-type Injector = ReturnType<typeof injector>;
 
 async function apply(body: Injector): Promise<void> {
   const { code, stderr } = await world.playground.kubectl('alice', ['apply', '--validate=false', '-f=-'], {
@@ -63,6 +43,8 @@ describe('mutators', () => {
   });
 
   test('P4: only an unvoted change that reaches a governed namespace is a finding', async () => {
+    await release(await approve(injector('adopted', '/v2')), injector('adopted', '/v2'));
+    await apply(injector('adopted', '/v1'));
     await apply(injector('mesh', '/v1'));
     await apply(injector('mesh', '/v1', {}, { version: '2' }));
     await apply(injector('by-name', '/v1', { 'kubernetes.io/metadata.name': 'lab' }));
@@ -82,5 +64,10 @@ describe('mutators', () => {
     await world.committee.approve(proposalOf(await label()), ['bob', 'carol']);
     expect((await label()).message).toBe('');
     await expect.poll(async () => new Set(await found()), eventually).toEqual(new Set(['unvoted', 'by-label']));
+  });
+
+  test('verify accepts a label that needed no vote', async () => {
+    const shown = await plugin('verify mutatingwebhookconfiguration/mesh --key=alice');
+    expect(shown).toMatch(/MATCH.*labels.* needed no vote/s);
   });
 });

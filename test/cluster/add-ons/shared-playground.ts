@@ -1,16 +1,19 @@
 import { expect } from 'vitest';
 import { defineCustomKinds, NAMESPACE, type OwnedBy } from '../fixtures/controller-writes.ts';
 import { proposalIn } from '../harness/committee.ts';
-import { createNamespace } from '../harness/objects.ts';
+import { asAdmin, createNamespace } from '../harness/objects.ts';
 import { withCompany } from '../harness/with-playground.ts';
+import { injector } from './injector.ts';
 
 let owners: OwnedBy;
 export const ownedBy: OwnedBy = (kind) => owners(kind);
 
-/** The custom resources are older than the gate, so some of them have no record. */
+/** An injector and the custom resources are older than the gate, so their creation has no record. */
 export const world = withCompany({
   beforeInstall: async (playground) => {
     await createNamespace(playground, NAMESPACE, 'admin');
+    const injectors = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
+    await asAdmin(playground, 'POST', injectors, injector('adopted', '/v1'));
     owners = await defineCustomKinds(playground);
   },
 });

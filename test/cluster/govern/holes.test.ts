@@ -94,6 +94,9 @@ describe('holes are named', () => {
   test('a governed namespace passes check, which says what is left', slow, async () => {
     await decide('govern', NS);
     await decide('policy', '--delete=workloads');
+    // The zone of the deleted policy stays closed until the next installation.
+    expect((await plugin(null, 'check')).stderr).toContain(`the installed gate refuses status reports in ${NS}`);
+    await world.playground.installHooks();
     // The observers must first see the wider zone, and list what it governs.
     const stderr = await vi.waitFor(
       async () => {

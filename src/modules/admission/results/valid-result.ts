@@ -1,8 +1,9 @@
-import { isObservedOnly } from '../../../change/index.ts';
+import { isMutator, isObservedOnly } from '../../../change/index.ts';
 import { freePathTest } from '../../../governance/free-paths.ts';
+import { freesHarmlessMutators } from '../../../governance/match.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import type { Hash } from '../../../types/brand.ts';
-import type { AttestedChange, ObjectPlace } from '../../../types/change.ts';
+import type { AttestedChange, ChangeAttributes, ObjectPlace } from '../../../types/change.ts';
 import { isFormOf, type ApprovedResult, type ApprovedRequirement } from './history.ts';
 import type { ObjectState } from './reviewed-base.ts';
 import { absentAt } from './witnessed.ts';
@@ -30,7 +31,7 @@ export function validResultOf(
   return valid.find(
     (result, i) =>
       (isCleared ? result.passing : leadsTo(change, result, matched, steps[i])) &&
-      (result.adopted === undefined || mayUseBaseline(change, i > 0)) &&
+      (result.adopted === undefined || mayUseBaseline(change, matched, i > 0)) &&
       !(isRun(change) && (result.runs ?? 0) >= RUNS_MAX) &&
       // Its voters saw a new object. If there was one already, they did not see what an UPDATE would replace.
       (operation === 'CREATE' || absentAt(witnessed, change.attributes) >= (result.created ?? -1)) &&
@@ -41,13 +42,18 @@ export function validResultOf(
 
 /**
  * A baseline is only the target of a rollback, or anybody could revert a rotated Secret. Before the first release it admits what leaves the content as it
- * is, such as the labels of a tool. Observers judge the kinds for which the API server calls no webhook, and accept only approvals.
+ * is, such as the labels of a tool.
  */
-function mayUseBaseline(change: AttestedChange, isRollback: boolean): boolean {
+function mayUseBaseline(change: AttestedChange, matched: readonly Policy[], isRollback: boolean): boolean {
   const { base, result, replicas, passing } = change.commitment;
-  if (isRun(change) || passing || isObservedOnly(change.attributes.group)) return false;
+  if (isRun(change) || passing || !hasBaseline(change.attributes, matched)) return false;
   return isRollback || (base === result && replicas?.asked === replicas?.was);
 }
+
+/** Of the kinds for which the API server calls no webhook, only an updated mutator rolls back to one. */
+export const hasBaseline = (change: ChangeAttributes, matched: readonly Policy[]): boolean =>
+  !isObservedOnly(change.group) ||
+  (isMutator(change) && change.operation === 'UPDATE' && matched.length > 0 && matched.every(freesHarmlessMutators));
 
 export const isRunnable = ({ group, resource }: ObjectPlace): boolean =>
   ['batch/jobs', '/pods'].includes(`${group}/${resource}`);
