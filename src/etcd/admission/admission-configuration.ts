@@ -74,7 +74,8 @@ export function isPermittedConfiguration(
   return reviews.some((review) => {
     const { attestation } = attest(review, rules);
     return (
-      !holdsForAnybody(governance.policies, attestation.attributes) || main.evaluate(attestation).kind === 'approved'
+      !holdsForAnybody(governance.policies, attestation.attributes) ||
+      ['approved', 'adopted'].includes(main.evaluate(attestation).kind)
     );
   });
 }

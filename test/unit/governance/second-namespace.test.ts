@@ -3,6 +3,7 @@ import { MUTATOR_GROUP } from '../../../src/change/index.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { matchedPolicies } from '../../../src/governance/match.ts';
 import type { Policy, PolicySpec } from '../../../src/governance/policy.ts';
+import { hasBaseline } from '../../../src/modules/admission/results/valid-result.ts';
 import { governing } from './governed-namespace.ts';
 import { change } from './policy-fixtures.ts';
 
@@ -35,4 +36,12 @@ test.each<[string, readonly string[], readonly Policy[]]>([
 test('P1 for other objects, no policy yields', () => {
   const policies = [shop, since(2, 'bank', { match: shop.spec.match })];
   expect(matchedPolicies(policies, { ...change, namespace: 'shop' })).toEqual(policies);
+});
+
+test('P9 a mutator rolls back to its baseline only by an update, and only if no policy is of earlier rules', () => {
+  const update = { ...mutator, operation: 'UPDATE' } as const;
+  expect(hasBaseline(update, [shop])).toBe(true);
+  expect(hasBaseline(update, [shop, governing('bank', 8)])).toBe(false);
+  expect(hasBaseline({ ...update, operation: 'CREATE' }, [shop])).toBe(false);
+  expect(hasBaseline({ ...update, resource: 'validatingwebhookconfigurations' }, [shop])).toBe(false);
 });
