@@ -81,7 +81,7 @@ export interface Policy {
   readonly formerDigests?: readonly Hash[];
   /** The height at which it came into force; absent for a version that is not read from the policies in force. */
   readonly sinceHeight?: number;
-  /** `sinceHeight` before the first edit under app version 9 or later. */
+  /** Since when it is enforced, if it has been edited under app version 9 or later. */
   readonly firstHeight?: number;
 }
 

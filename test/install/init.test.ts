@@ -135,11 +135,10 @@ test.each([
 });
 
 test('on a terminal, init asks about each program, and shows the chosen exemption before its last question', async () => {
-  for (const name of ['rates', 'stock']) {
-    await kubectl(`create configmap ${name} -n shop --from-literal=a=1 --field-manager=${name}`);
-    await kubectl(`create rolebinding ${name} -n shop --clusterrole=edit --serviceaccount=tools:${name}`);
-  }
-  world.replies = ['y', '', 'n'];
+  await kubectl('create role writer -n shop --verb=update --resource=configmaps');
+  for (const name of ['rates', 'stock'])
+    await kubectl(`create rolebinding ${name} -n shop --role=writer --serviceaccount=tools:${name}`);
+  world.replies = ['', 'y', '', 'n'];
   const { err } = await world.run('init', '--request', ...requests, '--govern=shop');
   world.replies = undefined;
   expect(err).toMatch(

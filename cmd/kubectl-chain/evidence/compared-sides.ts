@@ -12,6 +12,7 @@ import { KubeApi } from '../cluster/kube-api.ts';
 import { fetchBody } from '../records/bodies.ts';
 import type { LatestChange } from '../records/latest-change.ts';
 import { comparedForm } from './as-recorded.ts';
+import { hasFreeReports } from './harmless-change.ts';
 
 const DEFINITION_RECORDS_MAX = 500;
 
@@ -24,7 +25,10 @@ export async function comparedWithRecord(
   recorded: JsonObject | null,
 ): Promise<readonly [live: JsonObject, recorded: JsonObject]> {
   const sides = [comparedForm(live), comparedForm(recorded)] as const;
-  if (jsonEqual(...sides) || !attributes.group.includes('.')) return sides;
+  if (jsonEqual(...sides)) return sides;
+  const intents = async ([now, then]: typeof sides): Promise<typeof sides> =>
+    (await hasFreeReports(session, attributes)) ? [withoutReports(now), withoutReports(then)] : [now, then];
+  if (!attributes.group.includes('.')) return attributes.resource === 'pods' ? intents(sides) : sides;
   const name = `${attributes.resource}.${attributes.group}`;
   const definition = await new KubeApi(session.terminal, session.options)
     .get(pathOf(DEFINITIONS, '', name))
@@ -35,9 +39,8 @@ export async function comparedWithRecord(
   if (definition === undefined) return sides;
   const place = { ...attributes, ...DEFINITIONS, namespace: '', name };
   const custom = new CustomResource(definition, await replacedSince(session, identity, place, record.index));
-  const [now, then] = comparableSides(...sides, custom);
-  // As for built-in kinds: the record has not decided the status, whose reports may have none.
-  return custom.hasStatus(attributes.version) ? [withoutReports(now), withoutReports(then)] : [now, then];
+  const decoded = comparableSides(...sides, custom);
+  return custom.hasStatus(attributes.version) ? intents(decoded) : decoded;
 }
 
 /** The contents that admitted changes of an object have replaced after this record, as far as their bodies are kept. */

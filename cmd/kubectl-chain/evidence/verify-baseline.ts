@@ -17,6 +17,7 @@ import type { KeyOptions } from '../output/options.ts';
 import { canonicalise, reviewRequest } from '../prediction/canonical.ts';
 import { writeRequest } from '../prediction/predict-request.ts';
 import { controlPlaneWrites, type ObjectName } from '../records/latest-change.ts';
+import { openFindings } from '../findings/findings.ts';
 import { mayChangeUnrecorded } from './harmless-change.ts';
 import type { Verification } from './verification.ts';
 
@@ -83,7 +84,11 @@ export async function verifyBaseline(
       adopted: true,
       reason: `the object is ${adopted}; nobody voted on its content`,
     };
-  if (mayChangeUnrecorded(object, rules.policies))
+  const isFound = async (): Promise<boolean> =>
+    (await openFindings(session.reader, [cluster])).some(({ objects }) =>
+      objects.some((one) => one.resource === object.resource && one.name === name),
+    );
+  if (mayChangeUnrecorded(object, rules.policies) && !(await isFound()))
     return unknown('it has changed, perhaps harmlessly; observers report any other change');
   const writer = writerOf('');
   if (writer !== undefined) return unknown(`${writer} wrote values that the log does not have`);

@@ -30,6 +30,7 @@ export function putPolicy(
   noteAdoption(x, name, spec, proposal);
   const digest = policyDigest(x.chain.sha256, name, spec);
   const age = before &&
+    before.spec.mode !== 'warn' &&
     x.appVersion >= SINCE_VERSION.addOns && { firstHeight: before.firstHeight ?? before.sinceHeight };
   x.docs.put(policyKey(name), { name, spec, digest, sinceHeight: x.height, ...age } satisfies PolicyDocument);
 }

@@ -96,7 +96,13 @@ function listedObject(
     const { attributes, commitment } = attestRequest(request, context).attestation;
     const { base, replicas, ignored } = commitment;
     const isFree = !policyMatches(
-      { ...spec, match: [{}], exclude: spec.exclude.filter(({ paths, traits }) => (paths ?? traits) === undefined) },
+      {
+        ...spec,
+        match: [{}],
+        exclude: spec.exclude.filter(
+          ({ paths, traits }) => paths === undefined && !traits?.includes('harmless-mutator'),
+        ),
+      },
       attributes,
     );
     if (typeof base !== 'string' || isFree) return undefined;

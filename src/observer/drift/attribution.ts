@@ -238,7 +238,7 @@ export class Attribution implements ObjectSink {
   }
 
   /** An object that had no problem has lacked a record since this version of the cluster. The caller repeats this while it is so. */
-  reject(uid: string, resourceVersion: bigint): void {
+  reject(uid: string, resourceVersion: bigint, lastAccepted: JsonObject | null): void {
     const tracked = this.#uids.get(uid);
     const shown = tracked?.base?.values().next().value;
     if (tracked === undefined || shown === undefined || tracked.problem !== undefined || tracked.waiting.length > 0)
@@ -246,8 +246,10 @@ export class Attribution implements ObjectSink {
     const seen = { previous: null, isNew: false, isDeleted: false, isOld: false, seenMs: this.#deps.now() };
     const version = { ...seen, resourceVersion, objects: new Map(tracked.base) };
     this.#settle(keyOf(shown.resource, uid), tracked, version, 'no-record');
-    // So that its deletion is a repair.
-    tracked.baseline = undefined;
+    // So that restoring that content is a repair; without one, its deletion.
+    tracked.baseline = lastAccepted
+      ? new Map([[shown.resource.version, { ...shown, object: lastAccepted }]])
+      : undefined;
   }
 
   /** Judges the waiting versions. Versions without an answer yet stay in the queue. */

@@ -25,6 +25,8 @@ import type { Edition } from './history.ts';
 const PREFIX = 'mutators/dormant/';
 
 type Sides = readonly [before: JsonObject | null, after: JsonObject | null];
+/** Those that have been read; undefined if one does not exist. */
+type Namespaces = Map<string, JsonObject | undefined>;
 
 /** The unvoted changes of one object. */
 interface Dormant {
@@ -83,6 +85,18 @@ export class DormantChanges {
     this.#deps.local.save(name, JSON.stringify({ ...dormant, object: result, since }));
   }
 
+  /** For each sound version, so that an edit can repair a woken change. */
+  follow(object: JsonObject): void {
+    const name = PREFIX + uidOf(object);
+    const dormant = this.#deps.local.json<Dormant>(name);
+    if (dormant !== undefined) this.#deps.local.save(name, JSON.stringify({ ...dormant, object }));
+  }
+
+  /** The object before its unvoted changes; null if they have created it. */
+  lastAccepted(uid: string): JsonObject | null {
+    return this.#deps.local.json<Dormant>(PREFIX + uid)?.since[0]?.before ?? null;
+  }
+
   async forget(uid: string): Promise<void> {
     if (this.#deps.local.text(PREFIX + uid) !== undefined) await this.#deps.local.delete(PREFIX + uid);
   }
@@ -91,12 +105,13 @@ export class DormantChanges {
   async woken(): Promise<ReadonlyMap<string, bigint>> {
     const { local, editions } = this.#deps;
     const woken = new Map<string, bigint>();
+    const namespaces: Namespaces = new Map();
     for (const { resource, object, since } of local.names(PREFIX).flatMap((name) => local.json<Dormant>(name) ?? [])) {
       const uid = uidOf(object);
       if (!editions().some((one) => one.uid === uid && one.end === undefined)) await this.forget(uid);
       else
         for (const { entries, before } of since) {
-          const version = await this.#inForceAt(resource, [before, object], entries);
+          const version = await this.#inForceAt(resource, [before, object], entries, namespaces);
           if (version !== undefined) woken.set(uid, version);
         }
     }
@@ -104,12 +119,16 @@ export class DormantChanges {
   }
 
   /** Undefined if the change makes no difference; otherwise the newest version that this answer depends on. */
-  async #inForceAt(resource: string, sides: Sides, entries: readonly Selector[]): Promise<bigint | undefined> {
+  async #inForceAt(
+    resource: string,
+    sides: Sides,
+    entries: readonly Selector[],
+    read: Namespaces = new Map(),
+  ): Promise<bigint | undefined> {
     const names = new Set(entries.flatMap(({ namespaces = [] }) => namespaces).filter((name) => !name.includes('*')));
-    const namespaces = new Map<string, JsonObject | undefined>();
-    for (const name of names) namespaces.set(name, await this.#deps.readNamespace(name));
+    for (const name of names) if (!read.has(name)) read.set(name, await this.#deps.readNamespace(name));
     const labelsOf = (name: string): Json | undefined =>
-      names.has(name) ? (at(namespaces.get(name), 'metadata', 'labels') ?? { [NAME_LABEL]: name }) : undefined;
+      names.has(name) ? (at(read.get(name), 'metadata', 'labels') ?? { [NAME_LABEL]: name }) : undefined;
 
     const own = sides.flatMap((side) => (side === null ? [] : [mutatorObject(resource, side, nativeBackend.sha256)]));
     // Also those that have ended: a binding may have existed only while a Pod was made.
@@ -119,7 +138,7 @@ export class DormantChanges {
         ? reachesAny(entries, [match], labelsOf)
         : others.some(({ matches }) => reachesAny(entries, [match, ...matches], labelsOf));
     if (keepsBehaviour(sides, canReach)) return undefined;
-    return [...sides, ...namespaces.values()]
+    return [...sides, ...[...names].map((name) => read.get(name))]
       .map((object) => textAt(object, 'metadata', 'resourceVersion'))
       .concat(others.map(({ sinceVersion }) => sinceVersion))
       .map((version) => revisionOf(version) ?? 0n)

@@ -25,7 +25,7 @@ import { Verdicts, workloadHash, type Verdict } from './verdicts.ts';
 
 const NAMESPACES = { group: '', version: 'v1', resource: 'namespaces', kind: 'Namespace', namespaced: false };
 const followEveryMs = 1_000;
-/** Each check reads the governed namespaces once for each dormant mutator. */
+/** While a mutator is dormant, each check reads the governed namespaces. */
 const wakeEveryMs = 10_000;
 /** Keeps the status small. For younger Pods, `verify` finds the mutators in the cluster. */
 const reportedMax = 200;
@@ -97,15 +97,16 @@ export class Mutators {
     for (const [uid, version] of await this.dormant.woken())
       if (version <= (findings.acceptedThrough(uid) ?? 0n)) await this.dormant.forget(uid);
       else {
-        this.#attribution().reject(uid, version);
+        this.#attribution().reject(uid, version, this.dormant.lastAccepted(uid));
         await this.#history.revoke(uid);
       }
   }
 
   /** Attribution has no problem with this version. For a governed mutator, this means that it is approved or adopted. */
   judgedSound({ resource: { resource }, object }: WatchedObject): void {
-    if (MUTATOR_RESOURCES.includes(resource))
-      this.#approveIfGoverned(mutatorObject(resource, object, nativeBackend.sha256));
+    if (!MUTATOR_RESOURCES.includes(resource)) return;
+    this.dormant.follow(object);
+    this.#approveIfGoverned(mutatorObject(resource, object, nativeBackend.sha256));
   }
 
   /** Undefined while a mutator is not read or not judged yet. Throws CLUSTER_REQUEST. */

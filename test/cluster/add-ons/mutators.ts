@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { clusterReports, isWatching } from '../../../cmd/kubectl-chain/gate/observer-reports.ts';
 import { proposalIn } from '../harness/committee.ts';
-import { allFindings } from '../harness/findings.ts';
+import { allFindings, openFindings } from '../harness/findings.ts';
 import { call, proposalOf } from '../harness/objects.ts';
 import { until } from '../harness/outage.ts';
 import { injector, type Injector } from './injector.ts';
@@ -64,6 +64,12 @@ describe('mutators', () => {
     await world.committee.approve(proposalOf(await label()), ['bob', 'carol']);
     expect((await label()).message).toBe('');
     await expect.poll(async () => new Set(await found()), eventually).toEqual(new Set(['unvoted', 'by-label']));
+  });
+
+  test('an edit that leads both elsewhere repairs the findings', async () => {
+    for (const name of ['unvoted', 'by-label'])
+      await apply(injector(name, '/v1', { 'kubernetes.io/metadata.name': 'lab' }));
+    await expect.poll(() => openFindings(world.committee.reader), eventually).toEqual([]);
   });
 
   test('verify accepts a label that needed no vote', async () => {

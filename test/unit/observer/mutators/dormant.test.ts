@@ -68,6 +68,14 @@ test.each([
   expect(await woken()).toEqual(expected);
 });
 
+test('restoring the accepted content repairs a woken change', async () => {
+  await tolerates(first, second);
+  labelled = 'shop';
+  expect(dormant().lastAccepted('injector')).toEqual(first);
+  dormant().follow(first);
+  expect(await woken()).toEqual({});
+});
+
 test('a namespace that is governed later adopts the webhook', async () => {
   await tolerates(null, first);
   expect(await tolerates(first, first, { governed: ['shop', 'dev'] })).toBe(true);
