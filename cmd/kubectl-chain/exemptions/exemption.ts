@@ -20,6 +20,8 @@ export interface Wish {
   /** Refused requests, which must pass. */
   readonly writes?: readonly ChangeAttributes[];
   readonly profile?: Profile | undefined;
+  /** The entries of `exclude` that hold there today. */
+  readonly inForce?: readonly Selector[];
 }
 
 export interface Exemption {
@@ -31,7 +33,7 @@ export interface Exemption {
 
 /** A copy of its RBAC. Only where that is unknown or unlimited, a profile and the refused writes take its place. Throws CLI_USAGE for a deployer. */
 export function exemptionOf(site: Site, wish: Wish): Exemption {
-  const { user, allowed, writes = [] } = wish;
+  const { user, allowed, writes = [], inForce = [] } = wish;
   const { namespace } = site.inventory;
   const profile = wish.profile ?? profileOf(site, user, writes);
   if ((wish.profile === undefined && isDeployer(user)) || (profile === undefined && writes.some(isRelease)))
@@ -40,11 +42,19 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
   const hasRights = site.appVersion >= SINCE_VERSION.addOns;
   const sort = candidateOf(site, user, namespace)?.sort;
   const isTelling = hasRights && sort !== undefined && sort !== 'unlimited';
-  const copies = wish.profile === undefined && (isTelling || (profile === undefined && writes.length === 0));
+  const isUnknown = !isTelling && profile === undefined && writes.length === 0;
+  // A repetition must not widen a narrow exemption to a wildcard.
+  const kept = isUnknown
+    ? inForce.filter(
+        (entry) => !isCopied(entry) && entry.users?.join() === user && entry.namespaces?.join() === namespace,
+      )
+    : [];
+  const copies = wish.profile === undefined && (isTelling || (isUnknown && kept.length === 0));
   const refused = hasRights && wish.profile === undefined ? writes.map(rightFor) : [];
   const isGranted = (right: Right): boolean =>
     right === 'objects' ? copies : allowed.includes(right) || refused.includes(right);
   const entries = [
+    ...kept,
     ...copiedEntries(site, user, namespace, RIGHTS.filter(isGranted)),
     ...(copies || profile === undefined ? [] : profileEntries(site, user, profile, writes)),
   ].flatMap((entry) => forRules(entry, site.appVersion));
@@ -52,7 +62,7 @@ export function exemptionOf(site: Site, wish: Wish): Exemption {
   const name = shortUser(user);
   const narrow =
     profile === undefined
-      ? `the RBAC of ${name} is unknown or unlimited, so this covers only writes like the refused ones; if it needs more, give --profile or --resource`
+      ? `the RBAC of ${name} is unknown or unlimited, so this covers only ${kept.length > 0 ? 'what it has today' : 'writes like the refused ones'}; if it needs more, give --profile or --resource`
       : `${name} gets the writes of the profile ${profile.name}`;
   return {
     entries: covering(entries, writes).map((entry) =>

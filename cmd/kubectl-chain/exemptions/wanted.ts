@@ -83,7 +83,7 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
       .filter(({ spec }) => spec.match.some((entry) => overlaps(entry, { namespaces: [namespace] })))
       .flatMap(({ spec }) => spec.exclude);
     const allowed = [...allowances(user), ...allowedBy(copiesFor(inForce, user, namespace))];
-    const wish = { user, allowed, writes, profile: request.profile };
+    const wish = { user, allowed, writes, profile: request.profile, inForce };
     if (entries.length === 0) wanted.push(...(await derived(request, wish, namespace)));
     for (const entry of entries)
       wanted.push(boundTo(entry, wish, (await isNamespaced(request.kube, entry)) ? namespace : '', request.appVersion));

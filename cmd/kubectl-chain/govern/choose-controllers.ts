@@ -58,7 +58,11 @@ function namedWishes(sites: readonly Site[], { exempt = [], allow }: GovernOptio
 
 function withExemption(terminal: Terminal, site: Site, spec: PolicySpec, { user, allowed }: Wish): PolicySpec {
   const copies = copiesFor(spec.exclude, user, site.inventory.namespace);
-  const { entries, note } = exemptionOf(site, { user, allowed: [...allowed, ...allowedBy(copies)] });
+  const { entries, note } = exemptionOf(site, {
+    user,
+    allowed: [...allowed, ...allowedBy(copies)],
+    inForce: spec.exclude,
+  });
   if (entries.length === 0) return spec;
   say(terminal, [`note: ${note}`]);
   const outdated =

@@ -156,3 +156,10 @@ test('twenty operators fit into one policy and one transaction', async () => {
   const put = { type: 'policy-put', name: 'shop', spec: groupedSpec(spec), replaces: null } as const;
   expect(alone({ appVersion: 9 }).configure('alpha', [put])).toBe('DONE OK');
 });
+
+test('P9 with unlimited RBAC, a repetition keeps the narrow exemption in force', () => {
+  const narrow = { resources: [{ group: '', resource: 'pods' }], namespaces: ['shop'], users: [manager] };
+  const site = siteOf([{ user: manager, rules: ['*:*:*'] }]);
+  const { entries } = exemptionOf(site, { user: manager, allowed: [], inForce: [narrow] });
+  expect(entries).toEqual([{ ...narrow, credentials: ['token'] }]);
+});
