@@ -13,7 +13,7 @@ const FILE_SHARDS = {
     'fault/record-hook',
   ),
   governance: testFiles('cluster/{govern,govern/*,operations,taken-names,workflow}'),
-  controllers: testFiles('cluster/{controllers,who-can}'),
+  controllers: testFiles('cluster/{controllers,who-can}/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles('cluster/{kubeconfig,oidc,peers,playground,tutorial}', 'cli/story', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
@@ -36,7 +36,7 @@ const ON_COMETBFT = without(
   testFiles(
     'tools/*',
     'cli/commands',
-    'cluster/{add-ons,controllers,who-can}',
+    'cluster/{add-ons,controllers,who-can}/*',
     'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),

@@ -11,17 +11,17 @@ import {
   settings,
   web,
   WORKER_REPLICAS,
-} from './controllers/application.ts';
-import { accountOf, install, KEDA, RELOADER, type AddOn } from './controllers/installation.ts';
-import { startPod } from './controllers/pod.ts';
-import { serveQueues } from './controllers/queues.ts';
-import { refusalsOf, requestsOf } from './controllers/requests.ts';
-import { proposalIn } from './harness/committee.ts';
-import { putConfigMapIntoEtcd } from './harness/etcd.ts';
-import { allFindings } from './harness/findings.ts';
-import { asAdmin, call } from './harness/objects.ts';
-import { until } from './harness/outage.ts';
-import { withCompany } from './harness/with-playground.ts';
+} from './application.ts';
+import { accountOf, install, KEDA, RELOADER, type AddOn } from './installation.ts';
+import { startPod } from './pod.ts';
+import { serveQueues } from './queues.ts';
+import { refusalsOf, requestsOf } from './requests.ts';
+import { proposalIn } from '../harness/committee.ts';
+import { putConfigMapIntoEtcd } from '../harness/etcd.ts';
+import { allFindings } from '../harness/findings.ts';
+import { asAdmin, call } from '../harness/objects.ts';
+import { until } from '../harness/outage.ts';
+import { withCompany } from '../harness/with-playground.ts';
 
 const ADD_ONS = [KEDA, RELOADER];
 const APPS = `/apis/apps/v1/namespaces/${NAMESPACE}`;

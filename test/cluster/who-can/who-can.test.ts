@@ -1,17 +1,17 @@
 /** The answer of `who-can`, compared with what the API server lets each subject do. The last test removes the gate. */
 import { randomUUID } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
-import { userOf, type Subject } from '../../cmd/kubectl-chain/cluster/rbac.ts';
-import type { Answer } from '../../cmd/kubectl-chain/who-can/search.ts';
-import { WAYS } from '../../cmd/kubectl-chain/who-can/ways.ts';
-import { createHttpsClient } from '../../tools/control-plane/request.ts';
-import { hookUrl } from '../../tools/playground/hooks.ts';
-import type { Playground } from '../../tools/playground/playground.ts';
-import { configMapReview } from '../fault/harness/review.ts';
-import { withCompany } from './harness/with-playground.ts';
-import { Actor, Refusal } from './who-can/actor.ts';
-import { CASES, NEAR_MISSES } from './who-can/cases.ts';
-import { createObjects, enrol, loosenPolicy, requestToken } from './who-can/site.ts';
+import { userOf, type Subject } from '../../../cmd/kubectl-chain/cluster/rbac.ts';
+import type { Answer } from '../../../cmd/kubectl-chain/who-can/search.ts';
+import { WAYS } from '../../../cmd/kubectl-chain/who-can/ways.ts';
+import { createHttpsClient } from '../../../tools/control-plane/request.ts';
+import { hookUrl } from '../../../tools/playground/hooks.ts';
+import type { Playground } from '../../../tools/playground/playground.ts';
+import { configMapReview } from '../../fault/harness/review.ts';
+import { withCompany } from '../harness/with-playground.ts';
+import { Actor, Refusal } from './actor.ts';
+import { CASES, NEAR_MISSES } from './cases.ts';
+import { createObjects, enrol, loosenPolicy, requestToken } from './site.ts';
 
 const HOLDERS = Object.entries(CASES).flatMap(([way, { holders, ...rest }]) =>
   Object.keys(holders).map((subject) => ({ way, subject, ...rest })),
