@@ -12,7 +12,7 @@ const FILE_SHARDS = {
     'cluster/{chosen-namespaces,install,match-conditions,match-conditions/*,mutations,webhook-configuration,zones}',
     'fault/record-hook',
   ),
-  governance: testFiles('cluster/{govern,govern/*,operations,taken-names,workflow}'),
+  governance: testFiles('cluster/{govern,govern/holes,operations,taken-names,workflow}'),
   controllers: testFiles('cluster/{controllers,who-can}/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles('cluster/{kubeconfig,oidc,peers,playground,tutorial}', 'cli/story', 'tools/{build,cluster}'),
@@ -36,7 +36,7 @@ const ON_COMETBFT = without(
   testFiles(
     'tools/*',
     'cli/commands',
-    'cluster/{add-ons,controllers,who-can}/*',
+    'cluster/{govern/add-ons,controllers/*,who-can/*}',
     'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import { defineCustomKinds, NAMESPACE, type OwnedBy } from '../fixtures/controller-writes.ts';
-import { proposalIn } from '../harness/committee.ts';
-import { asAdmin, createNamespace } from '../harness/objects.ts';
-import { withCompany } from '../harness/with-playground.ts';
+import { defineCustomKinds, NAMESPACE, type OwnedBy } from '../../fixtures/controller-writes.ts';
+import { proposalIn } from '../../harness/committee.ts';
+import { asAdmin, createNamespace } from '../../harness/objects.ts';
+import { withCompany } from '../../harness/with-playground.ts';
 import { injector } from './injector.ts';
 
 let owners: OwnedBy;

@@ -1,5 +1,5 @@
 /** Usual add-ons: the write permissions of each, and requests like those of its life cycle. */
-import { CONTROLLERS, create, patch, pathTo, POD, type OwnedBy, type Write } from '../fixtures/controller-writes.ts';
+import { CONTROLLERS, create, patch, pathTo, POD, type OwnedBy, type Write } from '../../fixtures/controller-writes.ts';
 
 export const rule = (group: string, resources: string, verbs = 'get create update patch delete') => ({
   apiGroups: [group],

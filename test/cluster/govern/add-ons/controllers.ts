@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { namespacePolicy } from '../../../cmd/kubectl-chain/policies/namespace-policy.ts';
-import { createHttpsClient, type HttpsClient } from '../../../tools/control-plane/request.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { createHttpsClient, type HttpsClient } from '../../../../tools/control-plane/request.ts';
 import {
   container,
   create,
@@ -11,8 +11,8 @@ import {
   SERVICE,
   TOKEN_SECRET,
   type Write,
-} from '../fixtures/controller-writes.ts';
-import { asAdmin, call } from '../harness/objects.ts';
+} from '../../fixtures/controller-writes.ts';
+import { asAdmin, call } from '../../harness/objects.ts';
 import { decide, eventually, ownedBy, plugin, world } from './shared-playground.ts';
 import { ADD_ONS, address, EXEC, rule } from './ten-add-ons.ts';
 

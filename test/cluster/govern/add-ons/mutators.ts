@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { clusterReports, isWatching } from '../../../cmd/kubectl-chain/gate/observer-reports.ts';
-import { proposalIn } from '../harness/committee.ts';
-import { allFindings, openFindings } from '../harness/findings.ts';
-import { call, proposalOf } from '../harness/objects.ts';
-import { until } from '../harness/outage.ts';
+import { clusterReports, isWatching } from '../../../../cmd/kubectl-chain/gate/observer-reports.ts';
+import { proposalIn } from '../../harness/committee.ts';
+import { allFindings, openFindings } from '../../harness/findings.ts';
+import { call, proposalOf } from '../../harness/objects.ts';
+import { until } from '../../harness/outage.ts';
 import { injector, type Injector } from './injector.ts';
 import { decide, eventually, plugin, world } from './shared-playground.ts';
 
