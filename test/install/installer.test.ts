@@ -123,6 +123,11 @@ const CASES = {
     assignedIds: true,
     podSecurityContext: { fsGroup: 1000 },
   },
+  'a limited webhook port': {
+    org: 'acme',
+    cluster: { hook: 'a' },
+    networkPolicy: { webhookFrom: [{ ipBlock: { cidr: '192.0.2.0/28' } }] },
+  },
   'every option': { ...RICH, monitoring: { enabled: true, labels: { release: 'x' }, alerts: true, dashboard: true } },
 };
 
