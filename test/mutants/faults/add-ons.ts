@@ -5,8 +5,8 @@ export const addOnFaults: readonly Fault[] = [
   {
     fault: "An add-on's status report may change the annotations of any kind.",
     file: 'src/change/status-report.ts',
-    find: 'kind === ANNOTATED && isObject(metadata)',
-    replace: 'isObject(metadata)',
+    find: 'kind === ANNOTATED',
+    replace: 'true',
     test: 'test/unit/change/status-report.test.ts',
   },
   {
