@@ -69,7 +69,8 @@ export function resultDigest(sha256: Sha256, parts: ResultParts): Hash {
 }
 
 /** Whether what belongs to the deleted object stays. Other options only say how soon all of it is gone. */
-const isOrphaning = (options: string): boolean => /"propagationPolicy":"Orphan"|"orphanDependents":true/.test(options);
+export const isOrphaning = (options: string): boolean =>
+  /"propagationPolicy":"Orphan"|"orphanDependents":true/.test(options);
 
 /** The digest that an approval names in this mode; that of `diff` if the change has no result digest. */
 export function boundDigest(digest: PerBinding, binding: BindingMode): Hash {

@@ -87,7 +87,11 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     ...(appVersion < SINCE_VERSION.signedAuthors ? [] : ['signedAuthor']),
     ...(appVersion < SINCE_VERSION.namedApprovers ? [] : ['approvers']),
   ]);
-  const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', ['voting', 'execution']);
+  const deadlines = fieldsOf(spec['deadlines'] ?? {}, 'spec.deadlines', [
+    'voting',
+    'execution',
+    ...(appVersion < SINCE_VERSION.grants ? [] : ['rollback']),
+  ]);
   const parsed: PolicySpec = {
     clusters: globs(needed(spec, 'clusters', 'spec'), 'spec.clusters'),
     match: selectors(needed(spec, 'match', 'spec'), 'spec.match', 1, matchGrammar(appVersion)),
@@ -105,6 +109,9 @@ export function parsePolicySpec(input: unknown, appVersion = 1): PolicySpec {
     deadlines: {
       voting: duration(deadlines['voting'] ?? '24h', 'spec.deadlines.voting'),
       execution: duration(deadlines['execution'] ?? '1h', 'spec.deadlines.execution'),
+      ...(deadlines['rollback'] !== undefined && {
+        rollback: duration(deadlines['rollback'], 'spec.deadlines.rollback'),
+      }),
     },
   };
   return { ...parsed, ...templates(spec, parsed.match) };

@@ -68,8 +68,8 @@ export interface PolicySpec {
   readonly templates?: 'enforce';
   /** Only with `templates`. Absent: a governed mutator may change all but the images and command lines of a template. */
   readonly mutations?: Mutations;
-  /** Durations as text with one unit: `24h`, `30m`, `90s`. */
-  readonly deadlines: { readonly voting: string; readonly execution: string };
+  /** Durations as text with one unit: `24h`, `30m`, `90s`. `rollback` exists from app version 9 on; absent, it equals `execution`. */
+  readonly deadlines: { readonly voting: string; readonly execution: string; readonly rollback?: string };
 }
 
 /** A policy in force. */

@@ -1,7 +1,7 @@
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { ConfigPolicy, Organisation } from '../types/chain.ts';
 import type { BindingMode } from '../types/change.ts';
-import type { Requirement } from '../modules/proposals/types.ts';
+import type { Proposal, Requirement } from '../modules/proposals/types.ts';
 import { quorumOf } from '../math/quorum.ts';
 import { durationMs } from './duration.ts';
 import { CONFIGURATION_POLICY, type Policy, type PolicySpec } from './policy.ts';
@@ -44,11 +44,16 @@ export function strictest(modes: readonly BindingMode[]): BindingMode {
   return order.find((mode) => modes.includes(mode)) ?? 'diff';
 }
 
-/** The shortest voting time and the shortest execution time among the policies, in milliseconds. */
-export function deadlinesOf(matched: readonly Policy[]): { readonly votingMs: number; readonly executionMs: number } {
-  const shortest = (which: 'voting' | 'execution'): number =>
-    Math.min(...matched.map((policy) => durationMs(policy.spec.deadlines[which]) ?? 0));
-  return { votingMs: shortest('voting'), executionMs: shortest('execution') };
+/** The shortest of each deadline among the policies. */
+export function deadlinesOf(matched: readonly Policy[]): Pick<Proposal, 'votingMs' | 'executionMs' | 'rollbackMs'> {
+  const all = matched.map(({ spec }) => spec.deadlines);
+  const shortest = (which: keyof PolicySpec['deadlines']): number =>
+    Math.min(...all.map((deadlines) => durationMs(deadlines[which] ?? deadlines.execution) ?? 0));
+  return {
+    votingMs: shortest('voting'),
+    executionMs: shortest('execution'),
+    ...(all.some(({ rollback }) => rollback !== undefined) && { rollbackMs: shortest('rollback') }),
+  };
 }
 
 /** The versions of a policy whose proposals are valid, newest first. */

@@ -15,7 +15,7 @@ import { domainHashHex } from './domain-hash.ts';
  *   7  a vote binds what its voter saw, and only signatures count as consent; conditions are type-checked; receipts are a parameter; metering; the store;
  *      CometBFT; 64 validators
  *   8  a gate that fails closed only for what policies can reach; a vote can add namespaces to a gate
- *   9  status reports and harmless mutators can be free; exemptions that follow RBAC, and need a token
+ *   9  status reports and harmless mutators can be free; exemptions that follow RBAC, and need a token; an approval is a list of grants
  */
 export const APP_VERSION_NEWEST = 9;
 

@@ -13,6 +13,7 @@ import {
   TX_BYTES_MAX,
   VALIDATORS_MAX,
 } from '../schema/limits.ts';
+import { usedGrantSchema } from '../schema/grant.ts';
 import { chainSchemas } from '../schema/chain.ts';
 import {
   base64,
@@ -47,6 +48,7 @@ const txResultSchema: z.ZodType<TxResult> = z.strictObject({
   witnesses: z.array(leafIndex).max(VALIDATORS_MAX),
   binding: z.enum(['diff', 'strict', 'result']).nullable(),
   original: leafIndex.nullable(),
+  grant: z.exactOptional(usedGrantSchema),
 });
 
 const prev = { object: count.nullable(), namespace: count.nullable() };

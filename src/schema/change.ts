@@ -10,8 +10,11 @@ import type {
   ResultParts,
 } from '../types/change.ts';
 import type { ProposalDetails, ProposedChange } from '../modules/proposals/types.ts';
+import { FOLLOW_UP_GRANTS } from '../types/grant.ts';
+import { termsSchema } from './grant.ts';
 import {
   CHANGES_MAX,
+  FOLLOW_UPS_MAX,
   GROUPS_MAX,
   NAME_MAX,
   OBJECT_NAME_MAX,
@@ -109,6 +112,14 @@ export const resultPartsSchema: z.ZodType<Omit<ResultParts, 'cluster'>> = z.stri
   restart: marks.restart,
 });
 
+const detailed = {
+  ...ofChange,
+  ...unmet,
+  commitment: commitmentsSchema,
+  bodyHash: hash,
+  binding: z.enum(['diff', 'strict', 'result']),
+};
+
 /** Values that all changes of a proposal share are stored once. */
 export const detailsSchema: z.ZodType<ProposalDetails> = z.strictObject({
   v: z.literal(1),
@@ -117,15 +128,14 @@ export const detailsSchema: z.ZodType<ProposalDetails> = z.strictObject({
   keyId: hash,
   ...requested,
   changes: z
-    .array(
-      z.strictObject({
-        ...ofChange,
-        ...unmet,
-        commitment: commitmentsSchema,
-        bodyHash: hash,
-        binding: z.enum(['diff', 'strict', 'result']),
-      }),
-    )
+    .array(z.strictObject({ ...detailed, kept: z.exactOptional(z.literal(true)) }))
     .min(1)
     .max(CHANGES_MAX),
+  terms: z.exactOptional(termsSchema),
+  followUps: z.exactOptional(
+    z
+      .array(z.strictObject({ ...detailed, grant: z.enum(FOLLOW_UP_GRANTS) }))
+      .min(1)
+      .max(FOLLOW_UPS_MAX),
+  ),
 });

@@ -121,3 +121,5 @@ export const URL_MAX = 512;
 /** State values: far above the digests of 500 changes (34 KB) and the ballots of all organisations. */
 export const STATE_VALUE_BYTES_MAX = 4 * 1024 * 1024;
 export const STATE_KEY_BYTES_MAX = 512;
+/** With the digests of 500 changes, they fit into one transaction. */
+export const FOLLOW_UPS_MAX = 48;

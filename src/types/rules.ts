@@ -72,4 +72,6 @@ export const SINCE_VERSION = {
   namedApprovers: 8,
   /** Policies can free status reports and harmless mutators; exemptions can follow RBAC, and ask for a token. */
   addOns: 9,
+  /** An approval admits what its list of grants says. */
+  grants: 9,
 } as const;

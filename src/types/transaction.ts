@@ -1,3 +1,4 @@
+import type { UsedGrant } from './grant.ts';
 import type { BindingMode } from './change.ts';
 import type { LeafIndex } from './brand.ts';
 
@@ -26,4 +27,6 @@ export interface TxResult {
   readonly binding: BindingMode | null;
   /** Leaf of the earlier identical transaction for DUPLICATE, else null. */
   readonly original: LeafIndex | null;
+  /** What admitted a change, unless it was the grant `apply` of `proposal`. From app version 9 on. */
+  readonly grant?: UsedGrant;
 }

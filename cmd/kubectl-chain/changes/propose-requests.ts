@@ -8,6 +8,7 @@ import type { Proposal, ProposedChange } from '../../../src/modules/proposals/ty
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import { CHANGES_MAX, OUTDATED_MAX } from '../../../src/schema/limits.ts';
 import type { ClusterId, Hash } from '../../../src/types/brand.ts';
+import type { Terms } from '../../../src/types/grant.ts';
 import type { Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../chain/session.ts';
@@ -16,6 +17,7 @@ import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
 import { predictAdmissions, type ExistingProposal, type PredictedAdmission } from './existing-proposal.ts';
 import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts';
+import { plannedGrants } from './planned-grants.ts';
 import { detailsOfAll, submitProposals, type ProposalPlan, type ShownChange } from './submit-proposal.ts';
 import { humanDuration } from '../output/age.ts';
 import type { SigningOptions } from '../output/options.ts';
@@ -48,6 +50,7 @@ interface ClusterChanges {
 export interface ProposeOptions extends SigningOptions, PagerOptions {
   readonly full?: boolean;
   readonly isTask?: true;
+  readonly terms?: Terms;
   /** The command goes on until the changes are applied. */
   readonly apply?: boolean;
 }
@@ -127,7 +130,7 @@ async function proposeParts(
     earlier.map(({ proposal }) => proposal),
     earlier.length === 0 ? [] : await policiesInForce(session),
   );
-  const plans = parts.map((part) => planProposal(part, replaces));
+  const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
   const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
   const holders = others.map((id) => existingHolder(parts, id));
@@ -143,6 +146,7 @@ async function proposeParts(
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
   await show(terminal, fresh, options);
+  for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan));
   for (const { proposal, others } of earlier)
     if (replaces.includes(proposal.id) && others.length > 0)
       terminal.stderr(

@@ -27,6 +27,8 @@ import type { GovernedChange } from './governed-changes.ts';
 import { ownEndpoints } from '../prediction/canonical.ts';
 import { callerOf } from '../../../src/codec/caller.ts';
 import { targetsOf } from '../../../src/modules/proposals/targets.ts';
+import { grantsOf, mixesOperations } from '../../../src/modules/admission/grants/list.ts';
+import type { Terms } from '../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 
@@ -66,6 +68,7 @@ export interface ProposalPlan {
   readonly fresh: readonly ShownChange[];
   readonly outdated: readonly ShownChange[];
   readonly elsewhere: readonly (Proposal | undefined)[];
+  readonly terms?: Terms;
 }
 
 /** Creates one proposal for each part, all in one transaction. */
@@ -77,8 +80,8 @@ export async function submitProposals(
   release: Omit<NonNullable<ProposalPayload['release']>, 'also'> | undefined,
 ): Promise<{ readonly record: number; readonly ids: readonly number[] }> {
   const contents: StatedPart[] = [];
-  for (const part of parts) contents.push(await contentOf(session, identity, part));
   const appVersion = await appVersionInForce(session.reader);
+  for (const part of parts) contents.push(await contentOf(session, identity, part, appVersion));
   const stated = appVersion < SINCE_VERSION.deadProposals ? contents : withTargets(contents, parts);
   const [first, ...also] = await withPagedReviews(session, identity, stated);
   const [caller] = parts.flatMap(({ fresh }) => fresh.map(({ change }) => callerOf(change.attributes)));
@@ -109,9 +112,12 @@ function withTargets(parts: readonly StatedPart[], plans: readonly ProposalPlan[
 async function contentOf(
   session: Session,
   identity: Identity,
-  { cluster, fresh, outdated }: ProposalPlan,
+  plan: ProposalPlan,
+  appVersion: number,
 ): Promise<StatedPart> {
-  const details = detailsOfAll(fresh);
+  const { cluster, fresh, outdated } = plan;
+  const hasGrants = appVersion >= SINCE_VERSION.grants;
+  const details = hasGrants ? bodyOf(plan) : detailsOfAll(fresh);
   const reviews = reviewsOf(details, sha256);
   await uploadDetails(session, identity, details);
   return {
@@ -121,6 +127,7 @@ async function contentOf(
     digests: digestsOf(details, sha256),
     policies: policiesOf(details, await policiesInForce(session), sha256),
     ...(reviews.length > 0 && { reviews }),
+    ...(hasGrants && { grants: grantsOf(details, sha256) }),
     ...(outdated.length > 0 && { outdated: outdated.map(partsOf) }),
   };
 }
@@ -144,6 +151,14 @@ function partsOf({ change: { attributes, commitment } }: ShownChange): Omit<Resu
 
 export const detailsOfAll = (found: readonly ShownChange[]): ProposalDetails =>
   detailsOf(found.map(({ change }) => change)) as ProposalDetails;
+
+/** The body under rules that have grants. */
+export function bodyOf({ fresh, terms: asked }: Pick<ProposalPlan, 'fresh' | 'terms'>): ProposalDetails {
+  const details = detailsOfAll(fresh);
+  const isRelease = asked?.helm !== undefined || mixesOperations(details.changes);
+  const terms: Terms = { ...asked, ...(isRelease && { release: true }) };
+  return { ...details, ...(Object.keys(terms).length > 0 && { terms }) };
+}
 
 /** The node of the own organisation stores the body first; the others fetch it from there, before the vote starts. */
 async function uploadDetails(session: Session, identity: Identity, details: ProposalDetails): Promise<void> {

@@ -17,6 +17,7 @@ import type { Proposal, Requirement } from '../../../src/modules/proposals/types
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { Progress } from '../../../src/types/progress.ts';
 import { describeComments, type CommentJson } from './comments.ts';
+import { grantLines, type GrantLine } from './grant-lines.ts';
 import type { LoadedProposal } from './proposal.ts';
 import type { Subject } from '../records/transaction-views.ts';
 import { describeRejection, type RejectionJson } from './rejections.ts';
@@ -72,6 +73,12 @@ export interface ProposalJson {
   }[];
   /** Oldest first. */
   readonly comments: readonly CommentJson[];
+  /** All that its approval admits. Absent under earlier rules; empty if the body is unavailable. */
+  readonly grants?: readonly GrantLine[];
+  readonly notBefore?: string;
+  readonly notAfter?: string;
+  /** The only Kubernetes user who may apply it. */
+  readonly applier?: string;
   /** For a connection or a token: the only user whom the approval serves. */
   readonly caller?: string;
   /** Rejected proposals for the same changes or objects; absent if there is none. */
@@ -194,6 +201,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
       frozen,
     })),
     comments: describeComments(proposal, loaded.commentTexts),
+    ...grantsJson(loaded),
     ...(proposal.caller !== undefined && { caller: proposal.caller }),
     ...(proposal.rejections && {
       rejections: proposal.rejections.map((id) =>
@@ -222,6 +230,22 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     details: proposal.details,
     termsHash: proposal.termsHash,
     lastInState: lastInState === null ? null : { height: lastInState.height, time: time(lastInState.timeMs) },
+  };
+}
+
+function grantsJson({
+  proposal,
+  details,
+}: LoadedProposal): Pick<ProposalJson, 'grants' | 'notBefore' | 'notAfter' | 'applier'> {
+  const { grants, caller } = proposal;
+  if (grants === undefined) return {};
+  const { notBeforeMs, notAfterMs, applier } = grants;
+  const served = caller === undefined ? grants : { ...grants, applier: caller };
+  return {
+    grants: details === undefined ? [] : grantLines({ ...proposal, grants: served }, details),
+    ...(notBeforeMs !== undefined && { notBefore: time(notBeforeMs) }),
+    ...(notAfterMs !== undefined && { notAfter: time(notAfterMs) }),
+    ...(applier !== undefined && { applier }),
   };
 }
 

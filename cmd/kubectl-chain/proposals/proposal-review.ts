@@ -3,6 +3,7 @@ import { idOf } from '../../../src/governance/teams/roster.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { exactDuration, humanDuration } from '../output/age.ts';
 import { commentsText } from './comments.ts';
+import { grantsText } from './grant-lines.ts';
 import type { ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
 import { rollbackNote } from './rollback-notes.ts';
@@ -96,7 +97,14 @@ export function proposalReview(
       ? [`\n${printable(proposal.title)}${proposal.changeCount > 1 ? ` and ${proposal.changeCount - 1} more` : ''}\n`]
       : [];
   // Before the diffs: no comment can push them off the screen.
-  return [head, commentsText(proposal.comments), summary, ...changes, ...unnamed].join('');
+  return [
+    head,
+    commentsText(proposal.comments),
+    grantsText(proposal.grants ?? []),
+    summary,
+    ...changes,
+    ...unnamed,
+  ].join('');
 }
 
 function rejectionFields({ rejections = [], rejectedUntil }: ProposalJson): readonly (readonly [string, string])[] {
@@ -112,17 +120,17 @@ function rejectionFields({ rejections = [], rejectedUntil }: ProposalJson): read
 
 /** When an approval takes effect, or how long and for what it holds. */
 function effectFields(
-  { type, state, executionMs, binding }: ProposalJson,
+  { type, state, executionMs, binding, notBefore, notAfter }: ProposalJson,
   deadline: string,
 ): readonly (readonly [string, string])[] {
-  const after = `${exactDuration(executionMs)} after its approval`;
+  const after = `${exactDuration(executionMs)} after ${notBefore ?? 'its approval'}`;
   const ifOpen = (text: string): string => (state === 'OPEN' ? text : '');
   if (type === 'configuration')
     return [
       ['Takes effect', state === 'APPROVED' ? deadline : ifOpen(executionMs === 0 ? 'with its approval' : after)],
     ];
   return [
-    ['Valid until', deadline === '' ? ifOpen(after) : deadline],
+    ['Valid until', deadline === '' ? ifOpen(notAfter ?? after) : deadline],
     ['Binding', binding],
   ];
 }

@@ -1,23 +1,24 @@
 import { matchedPolicies } from '../../../src/governance/match.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { isFormOf, type ValidResults } from '../../../src/modules/admission/results/history.ts';
-import { hasBaseline, isRunnable } from '../../../src/modules/admission/results/valid-result.ts';
+import { isRunnable } from '../../../src/modules/admission/grants/rules.ts';
+import { hasBaseline } from '../../../src/modules/admission/results/valid-result.ts';
 import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { exactDuration } from '../output/age.ts';
 import type { ProposalJson } from './proposal-json.ts';
 
-/** What an approval admits besides its changes; empty if it replaces no object. */
-export function rollbackNote({ state, changes, executionMs }: ProposalJson): string {
+/** What an approval without a list of grants admits besides its changes; empty if it replaces no object. */
+export function rollbackNote({ state, changes, executionMs, grants }: ProposalJson): string {
   const replaces = changes.some(
     ({ operation, subresource, binding }) => binding === 'result' && operation === 'UPDATE' && subresource === '',
   );
-  if (!replaces || (state !== 'OPEN' && state !== 'APPROVED')) return '';
+  if (grants !== undefined || !replaces || (state !== 'OPEN' && state !== 'APPROVED')) return '';
   return `for ${exactDuration(executionMs)} after an object changes, anybody may roll back to its previous approval or baseline without votes`;
 }
 
 /** To show after the diff of an adopted object. `all`: the changes of the proposal. */
 export function baselineLines(
-  { executionMs }: Proposal,
+  { executionMs, grants }: Proposal,
   all: readonly ProposedChange[],
   { attributes, commitment }: ProposedChange,
   { approved }: ValidResults,
@@ -31,6 +32,7 @@ export function baselineLines(
   if (isDeleted && (isRunnable(attributes) || operations.every((operation) => operation === 'DELETE'))) return [];
   const action = isDeleted ? 'create it again as it was adopted' : 'roll it back to its adopted baseline';
   const differs = isFormOf(current, commitment.base) ? '' : ', which differs from the old object above';
+  if (grants !== undefined) return differs === '' ? [] : [`@@ a rollback leads to the adopted baseline${differs}`];
   const added = operations.includes('CREATE') ? ', and then delete what this proposal adds' : '';
   return [`@@ for ${exactDuration(executionMs)} afterwards, anybody may ${action}${differs}${added}`];
 }

@@ -1,9 +1,9 @@
 import type { ChangeUse, Proposal } from '../proposals/types.ts';
-import type { Hash } from '../../types/brand.ts';
+import type { UsedGrant } from '../../types/grant.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { BindingMode, ChangeAttributes, AttestedChange } from '../../types/change.ts';
 import type { ErrorCode } from '../../errors/registry.ts';
-import { boundDigest, changeDigests } from '../../codec/change-digest.ts';
+import { boundDigest } from '../../codec/change-digest.ts';
 import { hasRandomSuffix } from '../../change/index.ts';
 import { awaitsClaim } from '../../governance/author.ts';
 import { bindingOf } from '../../governance/match.ts';
@@ -11,13 +11,17 @@ import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
 import type { PolicyDocument } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
-import { undoneCreation } from './results/baseline.ts';
+import { followUpGrant, storageGrant, waitingReleases } from './grants/helm.ts';
+import { standingGrant } from './grants/standing.ts';
+import { obstacleTo } from './grants/window.ts';
+import type { Request, Standing } from './request.ts';
+import { earlierStanding, withBrakes } from './results/earlier-rules.ts';
 import { isOutdated, type ApprovedResult } from './results/history.ts';
 import { policyKey } from '../../execution/state-keys.ts';
 import { heldDigest, useOf } from '../proposals/proposals.ts';
 import { hasReviewedBase, isSuperseded, objectStateOf, reviewOf, type ObjectState } from './results/reviewed-base.ts';
-import { rollbackEndMs } from './results/rollback-time.ts';
-import { objectOf, validResultOf } from './results/valid-result.ts';
+import { reviewedForms, type ReviewedForm } from './results/reviewed-forms.ts';
+import { objectOf } from './results/valid-result.ts';
 import { callerOf, scopedDigest } from '../../codec/caller.ts';
 import { standingRejection } from '../proposals/rejections.ts';
 import { heldFor, type HeldDigest } from './held-digest.ts';
@@ -38,18 +42,11 @@ export type ApprovalStatus =
       readonly reuse: boolean;
       /** The change as its voters saw it. */
       readonly as: Pick<AttestedChange, 'commitment'>;
+      /** Absent for `apply`. */
+      readonly grant?: UsedGrant;
     }
-  /** It leads to an object that this proposal approved, and this result is still valid. */
-  | {
-      readonly kind: 'valid-result';
-      readonly binding: BindingMode;
-      readonly proposal: number;
-      readonly valid: ApprovedResult;
-      /** It is a rollback, or the return from one. From app version 7 on. */
-      readonly switches: boolean;
-      /** It leads to a baseline, so no vote approved it. From app version 8 on. */
-      readonly isAdopted: boolean;
-    }
+  /** An approval that is in use already covers it. */
+  | (Standing & { readonly kind: 'valid-result'; readonly binding: BindingMode })
   /** There is a live proposal for it; `code` says what is missing. */
   | {
       readonly kind: 'pending';
@@ -77,68 +74,102 @@ export function approvalStatus(
   timeMs: number,
 ): ApprovalStatus {
   if (matched.length === 0) return { kind: 'unmatched' };
-  const { attributes, digest } = change;
-  const binding = bindingOf(matched, attributes, digest.result !== undefined);
-  const step = secondStepOf(docs, sha256, matched, change, binding, timeMs);
-  if (step !== undefined)
-    return { kind: 'usable', binding, ...step, reuse: false, as: { commitment: change.commitment } };
-  if (binding !== 'result') {
-    const status = proposalStatus(docs, sha256, matched, change, binding, timeMs);
-    return status.kind === 'unproposed' ? unproposedStatus(docs, sha256, [change], binding, timeMs) : status;
-  }
-  const state = stateFor(docs, sha256, change);
-  const undone = undoneCreation(docs, state, change, matched, timeMs);
-  const valid = undone ?? validResultOf(state, change, matched, timeMs);
-  const [lasting] = state.results.approved;
-  const replicas = lasting?.adopted ? null : lasting?.replicas;
-  const forms = asReviewed(sha256, change, state).flatMap(({ by, reviewed }) =>
-    [reviewed, ...withReplicas(sha256, reviewed, replicas)].map((one) => ({ ...one, by })),
-  );
-  const proposals = forms
-    .map(({ by, ...one }) =>
-      proposalStatus(docs, sha256, matched, one, binding, timeMs, (held) => {
-        const isUsed = useOf(docs, held.proposal.id, held.index) !== undefined;
-        const isValid = held.proposal.id === valid?.proposal;
-        if (!isValid && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return true;
-        if (isValid && objectOf(one) === valid.object) return false;
-        return !hasReviewedBase(state, held, change, {
-          by,
-          mayRestore: () => mayRestore(state, change, matched, timeMs),
-        });
-      }),
-    )
-    .filter(({ kind }) => kind !== 'unproposed');
-  const usable = proposals.find(({ kind }) => kind === 'usable');
-  const proposed =
-    usable ??
-    proposals[0] ??
-    heldAsUpdate(docs, state, change) ??
-    unproposedStatus(docs, sha256, forms, binding, timeMs);
+  const binding = bindingOf(matched, change.attributes, change.digest.result !== undefined);
+  const request: Request = { docs, sha256, matched, change, binding, timeMs };
+  const recreation = secondStep(request);
+  if (recreation !== undefined) return recreation;
+  const state = withBrakes(request, objectStateOf(docs, sha256, change.attributes));
+  const standing = standingOf(request, state);
+  const proposed = binding === 'result' ? proposedResult(request, state, standing?.valid) : proposedChange(request);
   // An available approval is used first, so that observers report when the change is stored.
-  if (valid === undefined || proposed.kind === 'usable') return proposed;
+  if (proposed.kind === 'usable') return proposed;
+  const covered = standing ?? followUpGrant(request, state.results) ?? storageGrant(request);
+  if (covered !== undefined) return { kind: 'valid-result', binding, ...covered };
+  return proposed.kind === 'unproposed' ? (earlyForHelm(request) ?? proposed) : proposed;
+}
+
+function secondStep({ docs, sha256, matched, change, binding, timeMs }: Request): ApprovalStatus | undefined {
+  const step = secondStepOf(docs, sha256, matched, change, binding, timeMs);
+  if (step === undefined) return undefined;
+  const grant = step.proposal.grants && ({ proposal: step.proposal.id, name: 'recreate' } as const);
   return {
-    kind: 'valid-result',
+    kind: 'usable',
     binding,
-    proposal: valid.proposal,
-    valid,
-    switches: switches(state, change, valid, timeMs),
-    isAdopted: valid.adopted !== undefined || undone !== undefined,
+    ...step,
+    reuse: false,
+    as: { commitment: change.commitment },
+    ...(grant && { grant }),
   };
+}
+
+/** By the last approval that was used for the object. */
+function standingOf(request: Request, state: ObjectState): Standing | undefined {
+  const { granted } = state.results;
+  return granted === undefined ? earlierStanding(request, state) : standingGrant(request, state, granted);
+}
+
+function proposedChange(request: Request): ApprovalStatus {
+  const held = holderOf(request);
+  return held === undefined ? unproposedStatus(request, [request.change]) : proposalStatus(request, held);
+}
+
+/** By the proposals for each form in which voters may have seen the result. `valid`: what admits the request without a first use. */
+function proposedResult(request: Request, state: ObjectState, valid: ApprovedResult | undefined): ApprovalStatus {
+  const forms = reviewedForms(request, state);
+  const proposals = forms.flatMap((form) => {
+    const asReviewed = { ...request, change: form };
+    const held = holderOf(asReviewed);
+    return held !== undefined && isAsReviewed(request, state, { form, held, valid })
+      ? [proposalStatus(asReviewed, held)]
+      : [];
+  });
+  return (
+    proposals.find(({ kind }) => kind === 'usable') ??
+    proposals[0] ??
+    heldAsUpdate(request.docs, state, request.change) ??
+    unproposedStatus(request, forms)
+  );
+}
+
+const holderOf = ({ docs, sha256, change, binding }: Request): HeldDigest | undefined =>
+  heldFor(docs, sha256, change.attributes, boundDigest(change.digest, binding));
+
+/** Whether the object is as the voters of a proposal saw it. If not, a newer proposal may replace that one. */
+function isAsReviewed(
+  request: Request,
+  state: ObjectState,
+  {
+    form,
+    held,
+    valid,
+  }: { readonly form: ReviewedForm; readonly held: HeldDigest; readonly valid: ApprovedResult | undefined },
+): boolean {
+  const isUsed = useOf(request.docs, held.proposal.id, held.index) !== undefined;
+  const isValid = held.proposal.id === valid?.proposal;
+  if (!isValid && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return false;
+  if (isValid && objectOf(form) === valid.object) return true;
+  return hasReviewedBase(state, held, request.change, { by: form.by, mayRestore: () => mayRestore(request, state) });
 }
 
 /** For a change without a live proposal. `forms`: each form in which voters may have seen it. */
 function unproposedStatus(
-  docs: ReadDocuments,
-  sha256: Sha256,
+  { docs, sha256, binding, timeMs }: Request,
   forms: readonly AttestedChange[],
-  binding: BindingMode,
-  timeMs: number,
 ): ApprovalStatus {
   const [proposal] = forms.flatMap(
     ({ attributes, digest }) =>
       standingRejection(docs, scopedDigest(sha256, boundDigest(digest, binding), callerOf(attributes)), timeMs) ?? [],
   );
   return proposal === undefined ? { kind: 'unproposed', binding } : { kind: 'rejected', binding, proposal };
+}
+
+/** A Helm command that comes too early, or from another user, must not open proposals for its Secret and its hooks. */
+function earlyForHelm(request: Request): ApprovalStatus | undefined {
+  const { change, binding, timeMs } = request;
+  const [proposal] = waitingReleases(request);
+  if (proposal === undefined) return undefined;
+  const code = proposal.state === 'OPEN' ? pendingReason(proposal) : obstacleTo(proposal, change.attributes, timeMs);
+  return code && { kind: 'pending', binding, proposal, code, use: undefined };
 }
 
 /** Anybody can send the CREATE of an existing object. Its refusal must not take the digest from the proposal that updates the object. */
@@ -160,41 +191,11 @@ function heldAsUpdate(
   };
 }
 
-function stateFor(docs: ReadDocuments, sha256: Sha256, change: AttestedChange): ObjectState {
-  const state = objectStateOf(docs, sha256, change.attributes);
-  if (change.commitment.base === undefined) return state;
-  return { ...state, results: { ...state.results, untilMs: rollbackEndMs(docs, state.results, change) } };
-}
-
-/** The change itself, and the results under which voters may have approved it: those of the same difference, or with paths that are ignored by now. */
-function asReviewed(
-  sha256: Sha256,
-  change: AttestedChange,
-  { witnessed }: ObjectState,
-): readonly { readonly by: 'result' | 'delta'; readonly reviewed: AttestedChange }[] {
-  const { result, exact, delta } = change.commitment;
-  // Somebody may have made the object a hook since its review, and a hook may be deleted without votes.
-  const { passing: _passing, ...unmarked } = change.commitment;
-  const leadingTo = (other: Hash, marked: AttestedChange['commitment']): AttestedChange => {
-    const commitment = { ...marked, result: other };
-    return { ...change, commitment, digest: changeDigests(sha256, change.attributes, commitment) };
-  };
-  const alike = witnessed.reviews.filter((one) => delta !== undefined && one.delta === delta && one.result !== result);
-  return [
-    { by: 'result', reviewed: change },
-    ...(exact === undefined ? [] : [{ by: 'result' as const, reviewed: leadingTo(exact, change.commitment) }]),
-    ...[...new Set(alike.map((one) => one.result))].map((other) => ({
-      by: 'delta' as const,
-      reviewed: leadingTo(other, unmarked),
-    })),
-  ];
-}
-
 /** Whether a request of this kind could put the lasting result there without votes. */
-function mayRestore(state: ObjectState, change: AttestedChange, matched: readonly Policy[], timeMs: number): boolean {
+function mayRestore(request: Request, state: ObjectState): boolean {
   const [lasting] = state.results.approved;
   if (lasting === undefined) return false;
-  const { attributes, digest } = change;
+  const { attributes, digest } = request.change;
   const operation = attributes.operation === 'CREATE' ? 'CREATE' : 'UPDATE';
   const commitment = {
     diff: digest.diff,
@@ -202,54 +203,16 @@ function mayRestore(state: ObjectState, change: AttestedChange, matched: readonl
     result: lasting.object,
     ...(lasting.passing && { passing: lasting.passing }),
   };
-  return (
-    validResultOf(state, { attributes: { ...attributes, operation }, commitment, digest }, matched, timeMs) === lasting
-  );
+  const change: AttestedChange = { attributes: { ...attributes, operation }, commitment, digest };
+  return standingOf({ ...request, change }, state)?.valid === lasting;
 }
 
-/** Whether a request goes from one of two valid results to the other. */
-function switches(
-  { results, witnessed }: ObjectState,
-  { commitment }: AttestedChange,
-  valid: ApprovedResult,
-  timeMs: number,
-): boolean {
-  const { approved, untilMs, voted } = results;
-  if (commitment.base === undefined || approved.length < 2 || timeMs > untilMs) return false;
-  return valid !== approved[0] || witnessed.rolledBack > Math.max(voted, witnessed.resumed);
-}
-
-/**
- * The same result as other voters saw it, because an autoscaler may change the replicas meanwhile. A request that keeps
- * the replicas also matches an approval for exactly this number, and a request for the approved number also matches an
- * approval that kept it.
- */
-function withReplicas(
-  sha256: Sha256,
-  change: AttestedChange,
-  approved: number | null | undefined,
-): readonly AttestedChange[] {
-  const { attributes, commitment } = change;
-  const { replicas } = commitment;
-  if (replicas === undefined || (replicas.asked !== replicas.was && replicas.asked !== approved)) return [];
-  const was = replicas.asked === replicas.was ? null : replicas.asked;
-  const asked = { ...commitment, replicas: { ...replicas, was } };
-  return [{ ...change, commitment: asked, digest: changeDigests(sha256, attributes, asked) }];
-}
-
-/** The status by the proposals for exactly this digest, except one that is `outrun`: a newer one may replace it. */
+/** The grant `apply`: the status of a request by the live proposal that has its digest. */
 function proposalStatus(
-  docs: ReadDocuments,
-  sha256: Sha256,
-  matched: readonly Policy[],
-  { attributes, commitment, digest }: AttestedChange,
-  binding: BindingMode,
-  timeMs: number,
-  outrun: (held: HeldDigest) => boolean = () => false,
+  { docs, matched, change, binding, timeMs }: Request,
+  { proposal, index }: HeldDigest,
 ): ApprovalStatus {
-  const held = heldFor(docs, sha256, attributes, boundDigest(digest, binding));
-  if (held === undefined || outrun(held)) return { kind: 'unproposed', binding };
-  const { proposal, index } = held;
+  const { attributes, commitment } = change;
   const use = useOf(docs, proposal.id, index);
   const pending = (code: ErrorCode): ApprovalStatus => ({ kind: 'pending', binding, proposal, code, use });
   if (!coversPolicies(proposal.requirements, matched)) {
@@ -259,6 +222,8 @@ function proposalStatus(
     if (proposal.state !== 'OPEN') return pending('GOVERNANCE_APPROVAL_OUTDATED');
   }
   if (proposal.state === 'OPEN') return pending(pendingReason(proposal));
+  const obstacle = obstacleTo(proposal, attributes, timeMs);
+  if (obstacle !== undefined) return pending(obstacle);
   // Otherwise somebody who repeats a request that never succeeds would keep its approval forever.
   const isInTime = timeMs <= (proposal.deadlineExecutionMs ?? 0);
   if (isInTime && (use === undefined || servesAgain(use, attributes, timeMs)))

@@ -67,6 +67,21 @@ export const admissionErrors = {
     (p) => `the approval of proposal ${p.proposal} is reserved for an earlier request`,
     'Wait until the observers report whether that request was stored, at most two minutes.',
   ),
+  GOVERNANCE_WINDOW: entry<{ problem: string }>(
+    400,
+    (p) => `the window ${p.problem}`,
+    'Correct --not-before and --not-after.',
+  ),
+  GOVERNANCE_WINDOW_NOT_OPEN: entry<{ proposal: number }>(
+    403,
+    (p) => `proposal ${p.proposal} is approved for a later time`,
+    'Run the same command again when its window opens: kubectl chain show proposal/ID.',
+  ),
+  GOVERNANCE_OTHER_APPLIER: entry<{ proposal: number }>(
+    403,
+    (p) => `proposal ${p.proposal} is approved for another user`,
+    'Apply it as the user whom the proposal names: kubectl chain show proposal/ID.',
+  ),
   GOVERNANCE_APPROVAL_OUTDATED: entry<{ proposal: number }>(
     403,
     (p) => `the policies for this change have changed since proposal ${p.proposal} was approved`,

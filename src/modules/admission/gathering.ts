@@ -12,6 +12,7 @@ import { hashOfReviews, reviewsOf } from '../proposals/review-hashes.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { putExpiring } from '../../execution/expiry.ts';
+import { grantsOf, mixesOperations } from './grants/list.ts';
 import { gatheredKey } from './state-keys.ts';
 import { requesterKey } from '../proposals/state-keys.ts';
 import { BODIES_WAIT_MS, extendProposal, readProposal, type Draft } from '../proposals/proposals.ts';
@@ -67,7 +68,9 @@ export function joinGathering(
     const matched = policies.filter(({ name }) => names.has(name));
     const isCovered = matched.length === names.size && coversPolicies(requirements, matched);
     if (!isOpen || !isCovered || !jsonEqual(proposal.requester, draft.requester)) continue;
-    const details = mergedDetails(gathered.details, added);
+    const merged = mergedDetails(gathered.details, added);
+    const isRelease = proposal.grants !== undefined && merged !== undefined && mixesOperations(merged.changes);
+    const details = isRelease ? { ...merged, terms: { release: true as const } } : merged;
     if (x.appVersion >= SINCE_VERSION.reviewedBases && (details === undefined || isMixed(details))) continue;
     const bytes = details === undefined ? undefined : encodeDetails(details);
     if (details === undefined || bytes === undefined || bytes.length > DETAILS_BYTES_MAX) continue;
@@ -75,6 +78,7 @@ export function joinGathering(
     return extendProposal(x, leaf, proposal, digests, {
       details: hashOfDetails(bytes, x.chain.sha256),
       ...(proposal.reviews && { reviews: hashOfReviews(x.chain.sha256, reviewsOf(details, x.chain.sha256)) }),
+      ...(proposal.grants && { grants: grantsOf(details, x.chain.sha256) }),
       requirements: requirementsOf(matched),
       ...deadlinesOf(matched),
     });
@@ -94,7 +98,7 @@ function isMixed({ changes }: ProposalDetails): boolean {
 
 /** Both lists in one, if a single run of a tool may have requested all of it. */
 function mergedDetails(
-  { changes, ...common }: ProposalDetails,
+  { changes, terms: _terms, ...common }: ProposalDetails,
   { changes: added, ...ofAdded }: ProposalDetails,
 ): ProposalDetails | undefined {
   const all = [...changes, ...added];

@@ -35,6 +35,8 @@ import { SINCE_VERSION } from '../../types/rules.ts';
 import { callerOf } from '../../codec/caller.ts';
 import { linkRejections } from '../proposals/rejections.ts';
 import { addTargets, targetsOf } from '../proposals/targets.ts';
+import { grantsOf } from './grants/list.ts';
+import { startGrants, useGrant } from './grants/use.ts';
 import { noteOvertaking } from './overtaking.ts';
 import { noteRecreationStep } from './recreation.ts';
 import { useAccess } from '../access/access.ts';
@@ -112,20 +114,23 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       recordResult(x, attestation, leaf, undefined);
       return txResult('ADMITTED', admitted);
     case 'usable': {
-      const { proposal, index, binding } = status;
-      recordAdmission(x, attributes, { proposal: proposal.id, change: index });
+      const { index, binding, grant } = status;
+      recordAdmission(x, attributes, { proposal: status.proposal.id, change: index });
+      const proposal = startGrants(x, status.proposal, attributes, matched);
       reserve(x, proposal, index, attributes, leaf);
-      recordResult(x, attestation, leaf, status);
+      recordResult(x, attestation, leaf, { ...status, proposal });
       noteOvertaking(x, attributes, leaf, proposal.id);
       noteRecreationStep(x, attributes, status);
-      return txResult('ADMITTED', admitted, { proposal: proposal.id, binding });
+      return txResult('ADMITTED', admitted, { proposal: proposal.id, binding, ...(grant && { grant }) });
     }
     case 'valid-result': {
-      const { proposal, binding } = status;
+      const { proposal, binding, grant } = status;
       recordAdmission(x, attributes, undefined);
-      recordResult(x, attestation, leaf, { valid: status.valid });
-      if (status.isAdopted) return txResult('ADMITTED', 'GOVERNANCE_BASELINE', { binding });
-      return txResult('ADMITTED', admitted, { proposal, binding });
+      recordResult(x, attestation, leaf, status);
+      if (grant !== undefined) useGrant(x, grant, attributes);
+      const how = { binding, ...(grant && { grant }) };
+      if (status.isAdopted) return txResult('ADMITTED', 'GOVERNANCE_BASELINE', how);
+      return txResult('ADMITTED', admitted, { proposal, ...how });
     }
     case 'access':
       recordAdmission(x, attributes, undefined);
@@ -198,6 +203,7 @@ function createProposal(
     config: [],
     ...(caller !== undefined && { caller }),
     ...(change.commitment.base !== undefined && { reviews: hashOfReviews(x.chain.sha256, reviews) }),
+    ...(x.appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, x.chain.sha256) }),
     ...deadlinesOf(matched),
   };
   const gathers = isGathered(change, matched);

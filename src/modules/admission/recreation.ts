@@ -8,13 +8,14 @@ import type { AttestedChange, BindingMode, ChangeAttributes } from '../../types/
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { digestsOfProposal, readProposal, useOf } from '../proposals/proposals.ts';
 import type { Proposal } from '../proposals/types.ts';
+import type { GrantList } from '../../types/grant.ts';
+import { isGrantee } from './grants/grantees.ts';
+import { groupOf } from './grants/list.ts';
+import { GRANTS, MONTH_MS } from './grants/rules.ts';
 import { isOutdated } from './results/history.ts';
 import { objectStateOf } from './results/reviewed-base.ts';
 import { isMet } from './results/valid-result.ts';
 import { deletedKey } from './state-keys.ts';
-
-/** Bounded, because creating a Job runs it: nobody may save an approved migration for next year. */
-const SECOND_STEP_MS = 30 * 86_400_000;
 
 /** Stored under `deleted/<object>`: the approved deletion that may be the first step of a recreation. From app version 8 on. */
 interface DeletedDocument extends Expiring {
@@ -34,7 +35,7 @@ export function noteRecreationStep(x: Execution, attributes: ChangeAttributes, u
   const key = deletedKey(x.chain.sha256, attributes);
   if (operation === 'DELETE' && used?.proposal.origin === 'propose' && used.proposal.changeCount > 1) {
     const deleted: DeletedDocument = {
-      untilMs: x.timeMs + SECOND_STEP_MS,
+      untilMs: x.timeMs + MONTH_MS,
       proposal: used.proposal.id,
       index: used.index,
     };
@@ -66,11 +67,15 @@ export function secondStepOf(
   if (proposal === undefined || deletion === undefined || !keepsSecondSteps(proposal)) return undefined;
   const index = digestsOfProposal(docs, proposal.id).indexOf(boundDigest(digest, binding));
   if (index < 0 || useOf(docs, proposal.id, index) !== undefined) return undefined;
+  if (proposal.grants !== undefined && !mayRecreate(proposal.grants, index, attributes)) return undefined;
   const { results, hadReview } = objectStateOf(docs, sha256, attributes);
   const leaf = deletion.decision;
   if (hadReview({ proposal, index, leaf }) || isOutdated(results, proposal, { leaf, isUsed: false })) return undefined;
   return matched.every((policy) => isMet(policy, proposal.requirements)) ? { proposal, index } : undefined;
 }
+
+const mayRecreate = (grants: GrantList, index: number, request: ChangeAttributes): boolean =>
+  groupOf(grants, index)?.names.includes('recreate') === true && isGrantee(GRANTS.recreate.user, grants, request, []);
 
 /** Whether the unused approvals of a proposal have ended for a reason that spares the second step of a recreation. */
 export const keepsSecondSteps = ({ unused, endCode }: Proposal): boolean =>

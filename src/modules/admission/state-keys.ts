@@ -9,6 +9,8 @@ export const gatheredKey = (id: number): string => `proposal/${id}/gathered`;
 export const witnessedKey = (object: Hash): string => `witnessed/${object}`;
 /** Exists while a release that went back to a baseline may still be rolled back. */
 export const rolledBackKey = (proposal: number): string => `rolled-back/${proposal}`;
+export const rolloutKey = (proposal: number): string => `rollout/${proposal}`;
+export const followUpKey = (object: Hash): string => `follow-up/${object}`;
 export const pairKey = (hash: Hash): string => `pair/${hash}`;
 /** The reservation that an admission belongs to, while it lasts. */
 export const decisionKey = (leaf: number): string => `decision/${leaf}`;
@@ -30,6 +32,15 @@ export function objectKey(sha256: Sha256, change: ChangeAttributes): string {
 
 export function namespaceKey(sha256: Sha256, change: ChangeAttributes): string {
   return stateKey(sha256, 'namespace', change.cluster, change.namespace);
+}
+
+/** See `grants/helm.ts`. */
+export function helmReleaseKey(
+  sha256: Sha256,
+  cluster: string,
+  release: Pick<ObjectPlace, 'namespace' | 'name'>,
+): string {
+  return stateKey(sha256, 'helm', cluster, release.namespace, release.name);
 }
 
 /** See `recreation.ts`. */

@@ -12,7 +12,8 @@ import {
   type HistoryDocument,
   type HistoryEntry,
 } from '../admission/results/history.ts';
-import { isMet, isRunnable } from '../admission/results/valid-result.ts';
+import { isRunnable } from '../admission/grants/rules.ts';
+import { isMet } from '../admission/results/valid-result.ts';
 import type { Adoption, BaselineObject } from './types.ts';
 
 type Placed = BaselineObject & ObjectPlace;

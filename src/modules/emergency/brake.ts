@@ -97,8 +97,12 @@ function postponeDeadlines(x: Execution, before: readonly Brake[], after: readon
     const proposal = proposalById(x, id);
     const { kind, cluster, deadlineExecutionMs } = proposal;
     if (kind !== 'change' || deadlineExecutionMs === null || deadlineExecutionMs <= x.timeMs) continue;
-    const ms = stoppedMs(x, cluster, after) - stoppedMs(x, cluster, before);
-    if (ms === 0) continue;
+    const { notBeforeMs = 0, notAfterMs } = proposal.grants ?? {};
+    const waitMs = (brakes: readonly Brake[]): number =>
+      Math.max(notBeforeMs - x.timeMs, stoppedMs(x, cluster, brakes));
+    const ms = waitMs(after) - waitMs(before);
+    // Voters signed the end of a window.
+    if (ms === 0 || notAfterMs !== undefined) continue;
     const dueMs = deadlineExecutionMs + ms;
     saveProposal(x, proposal, { ...proposal, deadlineExecutionMs: dueMs });
     moved.push({ dueMs, id: dueId(id, 'execution') });

@@ -29,8 +29,9 @@ export function runDeadline(x: Execution, number: string, what: string, change?:
     case 'configuration':
       if (proposal.state === 'APPROVED') executeConfiguration(x, proposal);
       return;
+    case 'window':
     case 'rejection':
-      // The time of this block ends it.
+      // Nodes answer by the time of their last block, so this block is all that is needed.
       return;
     default:
       throw new Error(`unknown scheduled transition ${number}/${what}`);

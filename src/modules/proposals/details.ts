@@ -5,7 +5,7 @@ import type { DetailedChange, Proposal, ProposalDetails, ProposedChange } from '
 import type { Sha256 } from '../../ports/crypto.ts';
 import { boundDigest, changeDigests } from '../../codec/change-digest.ts';
 import { changeTitle } from '../../codec/change-title.ts';
-import { canonicalJson, decodeWith, parseJson, toHex } from '../../codec/index.ts';
+import { canonicalJson, canonicalText, decodeWith, parseJson, toHex } from '../../codec/index.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { freePathTest } from '../../governance/free-paths.ts';
 import { bindingOf, matchedPolicies } from '../../governance/match.ts';
@@ -14,6 +14,7 @@ import { checkCanonical } from '../../ledger/canonical-structure.ts';
 import { DETAILS_BYTES_MAX } from '../../schema/limits.ts';
 import { hashOfReviews, reviewsOf } from './review-hashes.ts';
 import { detailsSchema } from '../../schema/change.ts';
+import { grantsOf } from '../admission/grants/list.ts';
 import { callerOf } from '../../codec/caller.ts';
 
 /**
@@ -59,10 +60,16 @@ export function changesOf(
   { cluster, keyId, user, groups, changes }: ProposalDetails,
   sha256: Sha256,
 ): readonly (ProposedChange & { readonly binding: BindingMode })[] {
-  return changes.map(({ commitment, bodyHash, binding, ...own }) => {
+  return changes.map(({ commitment, bodyHash, binding, kept: _kept, ...own }) => {
     const attributes = { cluster, ...own, user, groups };
     return { attributes, commitment, digest: changeDigests(sha256, attributes, commitment), bodyHash, keyId, binding };
   });
+}
+
+/** The changes and then the follow-ups: each has a body that nodes hold and voters read. */
+export function reviewedRequests(details: ProposalDetails, sha256: Sha256): ReturnType<typeof changesOf> {
+  const followUps = details.followUps?.map(({ grant: _grant, ...change }) => change) ?? [];
+  return changesOf({ ...details, changes: [...details.changes, ...followUps] }, sha256);
 }
 
 export function digestsOf(details: ProposalDetails, sha256: Sha256): readonly Hash[] {
@@ -76,7 +83,7 @@ export function titleOf({ changes }: ProposalDetails): string {
 
 /** Digests of the policies that match any of the changes, sorted. */
 export function policiesOf(details: ProposalDetails, policies: readonly Policy[], sha256: Sha256): readonly Hash[] {
-  const matched = changesOf(details, sha256).flatMap(({ attributes }) => matchedPolicies(policies, attributes));
+  const matched = reviewedRequests(details, sha256).flatMap(({ attributes }) => matchedPolicies(policies, attributes));
   return [...new Set(matched.map(({ digest }) => digest))].sort();
 }
 
@@ -85,7 +92,7 @@ export function policiesOf(details: ProposalDetails, policies: readonly Policy[]
  * not verify what the proposer wrote. So every node checks this before it signs that it has the body, and every voter's client checks it again.
  */
 export function checkDetails(
-  proposal: Pick<Proposal, 'id' | 'cluster' | 'title' | 'requirements' | 'reviews' | 'caller'>,
+  proposal: Pick<Proposal, 'id' | 'cluster' | 'title' | 'requirements' | 'reviews' | 'caller' | 'grants'>,
   digests: readonly Hash[],
   details: ProposalDetails,
   policies: readonly Policy[],
@@ -102,7 +109,8 @@ export function checkDetails(
     throw refuse('the user whom it serves');
   if (proposal.reviews !== undefined && proposal.reviews !== hashOfReviews(sha256, reviewsOf(details, sha256)))
     throw refuse('its old objects');
-  for (const { attributes, binding, commitment, digest } of changes) {
+  if (!hasGrantsOf(proposal, details, sha256)) throw refuse('its grants');
+  for (const { attributes, binding, commitment, digest } of reviewedRequests(details, sha256)) {
     const matched = matchedPolicies(policies, attributes);
     const title = changeTitle(attributes);
     if (matched.length === 0) throw refuse(`${title}, which no policy matches,`);
@@ -116,4 +124,10 @@ export function checkDetails(
   const stated = proposal.requirements.map(({ policyDigest }) => currentDigest(policies, policyDigest)).sort();
   const found = policiesOf(details, policies, sha256);
   if (stated.length !== found.length || found.some((digest, i) => digest !== stated[i])) throw refuse('its policies');
+}
+
+/** Without a list, the chain would enforce no terms. */
+export function hasGrantsOf({ grants }: Pick<Proposal, 'grants'>, details: ProposalDetails, sha256: Sha256): boolean {
+  if (grants === undefined) return details.terms === undefined && details.followUps === undefined;
+  return canonicalText(grants) === canonicalText(grantsOf(details, sha256));
 }

@@ -25,6 +25,7 @@ import {
 } from '../../schema/limits.ts';
 import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import { resultPartsSchema } from '../../schema/change.ts';
+import { grantListSchema } from '../../schema/grant.ts';
 import { clusterId, count, hash, positive, text } from '../../schema/scalars.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { noIndexes, type TransactionFormats } from '../../schema/format.ts';
@@ -47,6 +48,7 @@ const target = z.strictObject({
   generated: z.exactOptional(z.literal(true)),
 });
 const targets = z.exactOptional(z.array(target).min(1).max(CHANGES_MAX));
+const grants = z.exactOptional(grantListSchema);
 
 const reviewPage: z.ZodType<ReviewsPayload> = z.strictObject({
   ...ofMember('reviews'),
@@ -63,6 +65,7 @@ const releasePart = z.strictObject({
   outdated,
   reviews,
   targets,
+  grants,
 });
 
 const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayload> =>
@@ -80,6 +83,7 @@ const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayl
       outdated,
       reviews,
       targets,
+      grants,
       caller: z.exactOptional(text(USER_MAX)),
       release: z.exactOptional(
         z.strictObject({

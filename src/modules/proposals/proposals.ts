@@ -73,13 +73,15 @@ export type Draft = Pick<
   | 'release'
   | 'reviews'
   | 'caller'
+  | 'grants'
+  | 'rollbackMs'
   | 'votingMs'
   | 'executionMs'
 > & { readonly digests: readonly Hash[] };
 
 export const dueId = (
   proposal: number,
-  what: 'bodies' | 'voting' | 'execution' | 'configuration' | 'rejection',
+  what: 'bodies' | 'voting' | 'window' | 'execution' | 'configuration' | 'rejection',
 ): string => `${proposal}/${what}`;
 export const leaseId = (proposal: number, change: number): string => `${proposal}/lease/${change}`;
 
@@ -204,7 +206,7 @@ export function extendProposal(
   leaf: LeafIndex,
   before: Proposal,
   added: readonly Hash[],
-  terms: Pick<Draft, 'details' | 'reviews' | 'requirements' | 'votingMs' | 'executionMs'>,
+  terms: Pick<Draft, 'details' | 'reviews' | 'grants' | 'requirements' | 'votingMs' | 'executionMs' | 'rollbackMs'>,
 ): Proposal {
   const { id, cluster, changeCount } = before;
   const digests = [...digestsOfProposal(x.docs, id), ...added];

@@ -19,6 +19,7 @@ import { closeProposal, heldDigest, openProposal, useOf, type Draft } from './pr
 import { endIfReplaced } from './reconcile.ts';
 import { noteRelease, partsOf } from './release.ts';
 import { isSuperseded, objectStateOf } from '../admission/results/reviewed-base.ts';
+import { checkWindow } from '../admission/grants/window.ts';
 import { addReviews, statedReviews } from './reviews.ts';
 import { scopedDigest } from '../../codec/caller.ts';
 import { linkRejections } from './rejections.ts';
@@ -58,10 +59,12 @@ function open(x: Execution, payload: ProposalPayload, leaf: LeafIndex, release: 
  * matches no request. The nodes with the body check them before the vote starts, and every voter does (details.ts).
  */
 function changeDraft(x: Execution, payload: ProposalPayload, release: Release | undefined): Draft {
-  const { details, title, digests } = payload;
+  const { details, title, digests, grants } = payload;
   const { name: cluster } = clusterByName(x.docs, payload.cluster);
   const stated = statedPolicies(x, payload.policies);
+  const deadlines = deadlinesOf(stated);
   checkDistinct(digests);
+  checkWindow(grants ?? {}, x.timeMs);
   const parts = (payload.outdated ?? []).map((one) => ({ ...one, cluster }));
   const outdated = new Map(parts.map((one) => [resultDigest(x.chain.sha256, one), one]));
   for (const digest of digests) supersedeOrRefuse(x, payload, digest, outdated, release);
@@ -77,7 +80,9 @@ function changeDraft(x: Execution, payload: ProposalPayload, release: Release | 
     config: [],
     ...(release && { release }),
     ...(payload.caller !== undefined && { caller: payload.caller }),
-    ...deadlinesOf(stated),
+    ...(grants && { grants }),
+    ...deadlines,
+    votingMs: Math.min(deadlines.votingMs, (grants?.notAfterMs ?? Infinity) - x.timeMs),
   };
 }
 

@@ -22,7 +22,7 @@ function releasedParts(docs: ReadDocuments): readonly Released[] {
 
 /** The payload of each proposal that a transaction opens: one, or one for each cluster of a release. */
 export function partsOf(payload: ProposalPayload): readonly ProposalPayload[] {
-  const { outdated: _outdated, reviews: _reviews, targets: _targets, ...common } = payload;
+  const { outdated: _outdated, reviews: _reviews, targets: _targets, grants: _grants, ...common } = payload;
   return [payload, ...(payload.release?.also ?? []).map((part) => ({ ...common, ...part }))];
 }
 

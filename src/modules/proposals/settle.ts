@@ -75,7 +75,10 @@ function isReady(x: Execution, proposal: Proposal): boolean {
 function approve(x: Execution, proposal: Proposal): Proposal {
   if (proposal.kind === 'configuration') return approveConfiguration(x, proposal);
   overruleRejections(x, proposal);
-  const deadlineExecutionMs = x.timeMs + stoppedMs(x, proposal.cluster) + proposal.executionMs;
+  const { notBeforeMs = 0, notAfterMs } = proposal.grants ?? {};
+  const opensMs = Math.max(notBeforeMs, x.timeMs + stoppedMs(x, proposal.cluster));
+  const deadlineExecutionMs = notAfterMs ?? opensMs + proposal.executionMs;
+  if (notBeforeMs > x.timeMs) addDue(x, { dueMs: notBeforeMs, id: dueId(proposal.id, 'window') });
   addDue(x, { dueMs: deadlineExecutionMs, id: dueId(proposal.id, 'execution') });
   return saveProposal(x, proposal, { ...withUnused(proposal, 'READY'), state: 'APPROVED', deadlineExecutionMs });
 }

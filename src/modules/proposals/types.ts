@@ -2,6 +2,7 @@ import type { BindingMode, ChangeAttributes, Commitments, PerBinding, ResultPart
 import type { ClusterId, Hash, LeafIndex, OrgId } from '../../types/brand.ts';
 import type { ApproverGroup, Team } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
+import type { FollowUpGrant, GrantList, Terms } from '../../types/grant.ts';
 import type { MemberPayload, NodePayload } from '../../types/payload-base.ts';
 
 /** One change in its canonical form. The body of a proposal lists these; the chain only has their digests. */
@@ -74,6 +75,8 @@ export interface ProposalPayload extends MemberPayload {
   readonly targets?: readonly Target[];
   /** As in `Proposal`. Nodes and voters compare it with the body. From app version 8 on. */
   readonly caller?: string;
+  /** As in `Proposal`. Nodes and voters compute them again from the body. From app version 9 on. */
+  readonly grants?: GrantList;
   /** The changes are the part of a release in one cluster. From app version 5 on. */
   readonly release?: {
     /** The parts in other clusters. The chain opens a proposal for each, with the next ids, and decides all together. */
@@ -88,7 +91,7 @@ export interface ProposalPayload extends MemberPayload {
 /** What differs between the proposals of one release. */
 export type ReleasePart = Pick<
   ProposalPayload,
-  'cluster' | 'details' | 'title' | 'digests' | 'policies' | 'outdated' | 'reviews' | 'targets'
+  'cluster' | 'details' | 'title' | 'digests' | 'policies' | 'outdated' | 'reviews' | 'targets' | 'grants'
 >;
 
 /** A node has the body of the proposal and those of all its changes, and has checked them. Natural key (node, proposal). */
@@ -243,6 +246,8 @@ export interface Proposal {
   readonly title: string;
   /** Hash of its reviews. Absent if it is about a configuration, or was opened before app version 7. */
   readonly reviews?: Hash;
+  /** All that its approval admits. Absent if it was opened before app version 9, or by a client of that time. */
+  readonly grants?: GrantList;
   /** Their digests are stored once under `proposal/<id>/digests`. */
   readonly changeCount: number;
   /** State of every change that has no `ChangeUse`. */
@@ -258,6 +263,10 @@ export interface Proposal {
   readonly bodyHeldBy: readonly OrgId[];
   readonly votingMs: number;
   readonly executionMs: number;
+  /** Absent: as `executionMs`. From app version 9 on, as is `finishing`. */
+  readonly rollbackMs?: number;
+  /** Its deadline has moved for a Helm command that began in time. */
+  readonly finishing?: true;
   /** Null until the vote starts (change), or set at the beginning (configuration). */
   readonly deadlineVotingMs: number | null;
   readonly deadlineExecutionMs: number | null;
@@ -285,6 +294,8 @@ export interface DetailedChange extends Omit<ChangeAttributes, 'cluster' | 'user
   readonly bodyHash: Hash;
   /** Which of the two digests is approved: the stricter mode of the policies that match this change. */
   readonly binding: BindingMode;
+  /** No rollback deletes the object. From app version 9 on. */
+  readonly kept?: true;
 }
 
 /**
@@ -299,6 +310,9 @@ export interface ProposalDetails {
   readonly user: string;
   readonly groups: readonly string[];
   readonly changes: readonly DetailedChange[];
+  /** From app version 9 on, as is `followUps`. */
+  readonly terms?: Terms;
+  readonly followUps?: readonly (DetailedChange & { readonly grant: FollowUpGrant })[];
 }
 
 /** "I am the author." Natural key (proposal, org, member, sequence). The sequence increases with each claim or withdrawal. */

@@ -1,5 +1,6 @@
 import type { Hash, LeafIndex } from '../../../types/brand.ts';
 import type { ObjectPlace } from '../../../types/change.ts';
+import type { ChangeGrant } from '../../../types/grant.ts';
 import type { Proposal, Requirement } from '../../proposals/types.ts';
 import type { Sha256 } from '../../../ports/crypto.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
@@ -20,7 +21,7 @@ export interface ApprovedResult {
   readonly object: Hash;
   readonly replicas: number | null;
   readonly removed?: true;
-  /** A release removed it, so a rollback may create its baseline again. From app version 8 on. */
+  /** A release removed it, so a rollback may create it again. From app version 8 on. */
   readonly pruned?: true;
   /** A hook, which its tool may also delete during the time of a release. */
   readonly passing?: true;
@@ -62,6 +63,19 @@ export const isFormOf = ({ object, adopted }: ApprovedResult, commitment: Hash |
 /** By then, observers have reported an admitted change that was not stored. */
 export const REPORTED_MS = 120_000;
 
+/** The grants of an object's last approved change, and how far they are used. From app version 9 on. */
+export interface Granted {
+  readonly proposal: number;
+  readonly change: number;
+  readonly names: readonly ChangeGrant[];
+  /** Of its first use. */
+  readonly leaf: number;
+  readonly isRolledBack: boolean;
+  readonly rollbacks: number;
+  /** The last rollback, or return from one. */
+  readonly turnedMs?: number;
+}
+
 /** What is valid for one object after its changes. */
 export interface ValidResults {
   /**
@@ -73,6 +87,8 @@ export interface ValidResults {
   /** Leaf of the last change by votes, and the proposal. An older proposal showed its voters another object. */
   readonly voted: number;
   readonly by?: number | undefined;
+  /** If present, these say what `approved` admits, in place of `untilMs`. */
+  readonly granted?: Granted | undefined;
   /** The object now. Scaling it, or adding notes of a tool, does not change this value. Like `drift`, only followed before app version 7. */
   readonly now?: Hash | undefined;
   /** Since the last approved state, somebody changed the object without votes: the last time, and the object before. */
@@ -80,12 +96,14 @@ export interface ValidResults {
 }
 
 /** An admitted change of an object, or of everything in its namespace or of its kind. */
-export type HistoryEntry = { readonly leaf: LeafIndex; readonly atMs: number } & (
+export type HistoryEntry = { readonly leaf: LeafIndex; readonly atMs: number; readonly granted?: Granted } & (
   | { readonly did: 'free'; readonly now: Hash | undefined }
   /** `isRun`: without another vote, it started a Job or a Pod again. */
   | { readonly did: 'result'; readonly result: ApprovedResult; readonly isRun: boolean; readonly first?: FirstUse }
   /** From app version 7 on, such a run has an entry of its own. */
   | { readonly did: 'run'; readonly object: Hash }
+  /** A rollback by a grant, or the return from one. Repetitions count on `first`. */
+  | { readonly did: 'turn'; readonly proposal: number; readonly isBack: boolean; readonly first: FirstUse }
   /** A tool deleted its hook. */
   | { readonly did: 'clear'; readonly now: Hash | undefined }
   | { readonly did: 'scale'; readonly by: number | undefined }
@@ -139,6 +157,12 @@ export function historyOf(docs: ReadDocuments, sha256: Sha256, object: ObjectPla
 
 export const validResultsOf = ({ own, recent }: History): ValidResults => recent.reduce(after, own.before);
 
+/** The adopted content of an object, until a vote or break-glass changes the object. */
+export function baselineOf(docs: ReadDocuments, sha256: Sha256, object: ObjectPlace): ApprovedResult | undefined {
+  const [lasting] = validResultsOf(historyOf(docs, sha256, object)).approved;
+  return lasting?.adopted && lasting;
+}
+
 export function after(state: ValidResults, change: HistoryEntry): ValidResults {
   const { leaf } = change;
   switch (change.did) {
@@ -161,10 +185,30 @@ export function after(state: ValidResults, change: HistoryEntry): ValidResults {
         by: change.by,
       };
     case 'end':
-      return { approved: [], untilMs: 0, voted: leaf, by: change.by, now: change.now };
+      return { approved: [], untilMs: 0, voted: leaf, by: change.by, now: change.now, granted: change.granted };
+    case 'turn':
+      return afterTurn(state, change);
     case 'result':
       return afterResult(state, change);
   }
+}
+
+/** Without the newest one if it is rolled back. */
+export const storedResults = ({ approved, granted }: ValidResults): readonly ApprovedResult[] =>
+  granted?.isRolledBack === true ? approved.slice(1) : approved;
+
+/** The approval or baseline that was stored last. */
+export const storedResult = (results: ValidResults): ApprovedResult | undefined => storedResults(results)[0];
+
+function afterTurn(
+  state: ValidResults,
+  { proposal, isBack, first }: Extract<HistoryEntry, { did: 'turn' }>,
+): ValidResults {
+  const { granted } = state;
+  // Its first use was never stored.
+  if (granted?.proposal !== proposal) return state;
+  const rollbacks = granted.rollbacks + Number(isBack);
+  return { ...state, granted: { ...granted, isRolledBack: isBack, rollbacks, turnedMs: first.lastMs } };
 }
 
 const withRun = (approved: readonly ApprovedResult[], object: Hash): readonly ApprovedResult[] =>
@@ -172,11 +216,12 @@ const withRun = (approved: readonly ApprovedResult[], object: Hash): readonly Ap
 
 function afterResult(
   state: ValidResults,
-  { leaf, atMs, result, isRun, first }: Extract<HistoryEntry, { did: 'result' }>,
+  { leaf, atMs, result, isRun, first, granted }: Extract<HistoryEntry, { did: 'result' }>,
 ): ValidResults {
-  const { approved, untilMs, drift } = state;
+  const { untilMs, drift } = state;
+  const approved = storedResults(state);
   const { proposal, object, replicas, executionMs } = result;
-  const next = { ...state, now: object, drift: undefined };
+  const next = { ...state, now: object, drift: undefined, granted };
   const known = approved.find((one) => one.proposal === proposal && one.object === object);
   if (known !== undefined) {
     const inOrder = [known, ...approved.filter((one) => one !== known)];

@@ -13,11 +13,10 @@ import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
 import { newestVersionFirst } from '../../../execution/resource-version.ts';
 import {
-  after,
+  storedResults,
   historyOf,
   validResultsOf,
   NO_HISTORY,
-  REPORTED_MS,
   type ApprovedResult,
   type ApprovedRequirement,
   type FirstUse,
@@ -26,36 +25,47 @@ import {
   type ValidResults,
   type HistoryEntry,
 } from './history.ts';
-import { noteRollback, prunesBaseline } from './baseline.ts';
+import type { UsedGrant } from '../../../types/grant.ts';
+import { groupOf } from '../grants/list.ts';
+import { goesBack } from '../grants/rules.ts';
+import type { Standing } from '../request.ts';
+import { noteRollback, prunesBaseline } from './earlier-rules.ts';
+import {
+  countOf,
+  ENTRIES_MAX,
+  RECENT_MAX,
+  recounted,
+  SETTLED_MS,
+  withEntry,
+  withRepeat,
+  withTurn,
+  type At,
+  type Next,
+} from './entries.ts';
+import { reviewOf, type ObjectState } from './reviewed-base.ts';
 import { emptiedKey, notedKey, resultKey } from '../state-keys.ts';
 import { isRun, leadsTo, objectOf } from './valid-result.ts';
 import { noteLost, recordWitnessed, replacesUnvoted } from './witnessed.ts';
-
-/** Observers report earlier than this if a change was not stored. */
-const SETTLED_MS = 600_000;
-/** Each change of an object writes its document again. */
-const RECENT_MAX = 8;
-/** From app version 7 on: more than the runs of two approvals, so that only votes could push out a change that was never stored. */
-const ENTRIES_MAX = 32;
 
 /**
  * Why a change was admitted: the votes of a proposal, or an approved result that is still valid. Undefined: it needed no votes. `emergency`: it was made
  * without them, and no tool may undo it without them.
  */
-export type Basis = Voted | { readonly valid: ApprovedResult } | 'emergency' | undefined;
+export type Basis = Voted | Standing | 'emergency' | undefined;
 
 interface Voted {
   readonly binding: BindingMode;
   readonly proposal: Proposal;
+  readonly index: number;
   /** The change as its voters saw it. */
   readonly as: Pick<AttestedChange, 'commitment'>;
 }
 
-const isVoted = (basis: Basis): basis is Voted => typeof basis === 'object' && 'proposal' in basis;
+const isVoted = (basis: Basis): basis is Voted => typeof basis === 'object' && 'index' in basis;
 
 function proposalOf(basis: Basis): number | undefined {
   if (typeof basis !== 'object') return undefined;
-  return isVoted(basis) ? basis.proposal.id : basis.valid.proposal;
+  return isVoted(basis) ? basis.proposal.id : basis.proposal;
 }
 
 /** Stored under `noted/<leaf>`: where an admitted change is noted, and who reported that it was never stored. */
@@ -118,9 +128,6 @@ function noteEmptied(x: Execution, attributes: ChangeAttributes, end: HistoryEnt
   });
 }
 
-type At = Pick<HistoryEntry, 'leaf' | 'atMs'>;
-type Next = { readonly history: HistoryDocument; readonly countsOn?: number | undefined } | undefined;
-
 /** Before app version 7, every admitted change is an entry. */
 function withChange(x: Execution, history: History, change: AttestedChange, at: At, basis: Basis): Next {
   const noted = entryOf(validResultsOf(history), change, at, basis);
@@ -138,22 +145,70 @@ function withAdmission(x: Execution, history: History, change: AttestedChange, a
   const as = basis === undefined ? 'free' : valid === undefined ? 'other' : direction;
   const witnessed = recordWitnessed(x, state, change, { leaf: at.leaf, as, by: proposalOf(basis) });
   if (basis === undefined) return undefined;
+  if (typeof basis === 'object' && !isVoted(basis) && basis.grant !== undefined)
+    return withGrant(history, state, change, at, { ...basis.grant, valid });
   if (valid?.adopted !== undefined) noteRollback(x, state, change);
+  if (valid !== undefined && state.granted?.isRolledBack === true && valid === state.approved[0])
+    return withTurn(history, state.granted, false, at);
   if (valid !== undefined) return withRepeat(history, valid, change, at, !isVoted(basis) && isRun(change));
+  if (isVoted(basis)) return withFirstUse(x, history, { results: state, witnessed }, change, at, basis);
   const noted = entryOf(state, change, at, basis);
-  if (noted?.did !== 'result' || !isVoted(basis)) return noted && { history: withEntry(history, noted, ENTRIES_MAX) };
+  return noted && { history: withEntry(history, noted, ENTRIES_MAX) };
+}
+
+function withGrant(
+  history: History,
+  { granted }: ValidResults,
+  change: AttestedChange,
+  at: At,
+  { proposal, name, valid }: UsedGrant & Pick<Standing, 'valid'>,
+): Next {
+  // The object is then neither as approved nor as before, so nobody may restore one of these.
+  if (name === 'revert') return { history: withEntry(history, { ...at, did: 'end', by: proposal }, ENTRIES_MAX) };
+  const isTurn = granted !== undefined && (goesBack(name) || name === 'reapply' || name === 'repeat');
+  const turn = isTurn ? withTurn(history, granted, goesBack(name), at) : undefined;
+  if (turn !== undefined || valid === undefined || goesBack(name)) return turn;
+  return withRepeat(history, valid, change, at, isRun(change));
+}
+
+function withFirstUse(
+  x: Execution,
+  history: History,
+  { results, witnessed }: Pick<ObjectState, 'results' | 'witnessed'>,
+  change: AttestedChange,
+  at: At,
+  basis: Voted,
+): Next {
+  const { proposal, index } = basis;
+  const names = proposal.grants && (groupOf(proposal.grants, index)?.names ?? []);
+  const granted = names && {
+    proposal: proposal.id,
+    change: index,
+    names,
+    leaf: at.leaf,
+    isRolledBack: false,
+    rollbacks: 0,
+  };
+  const entry = entryOf(results, change, at, basis);
+  const noted = entry && { ...entry, ...(granted && { granted }) };
+  if (noted?.did !== 'result') return noted && { history: withEntry(history, noted, ENTRIES_MAX) };
   const { base, delta, undo, ignored } = change.commitment;
+  const isPruned = names
+    ? noted.result.removed && names.includes('restore')
+    : prunesBaseline(x.docs, results, change, proposal);
+  // The reviewed result from another base is a difference that no voter has read.
+  const isRead = names === undefined || delta === reviewOf(witnessed, { proposal, index, leaf: at.leaf })?.delta;
   const isNew =
     base === null &&
-    witnessed.reviews.every(({ proposal, result }) => proposal !== basis.proposal.id || result !== noted.result.object);
+    witnessed.reviews.every((review) => review.proposal !== proposal.id || review.result !== noted.result.object);
   const result: ApprovedResult = {
     ...noted.result,
     ...(ignored && { ignored: ignored.filter((path) => /\/metadata\/(annotations|labels)\//.test(path)) }),
-    ...(prunesBaseline(x.docs, state, change, basis.proposal) && { pruned: true }),
+    ...(isPruned && { pruned: true }),
     ...(isNew && { created: at.leaf }),
-    ...(delta && { step: { delta, ...(undo && !replacesUnvoted(witnessed, change) && { undo }) } }),
+    ...(delta && isRead && { step: { delta, ...(undo && !replacesUnvoted(witnessed, change) && { undo }) } }),
   };
-  const deadlineMs = basis.proposal.deadlineExecutionMs ?? at.atMs;
+  const deadlineMs = proposal.deadlineExecutionMs ?? at.atMs;
   const first: FirstUse = { admissions: 1, lastMs: at.atMs, deadlineMs, ...(base && { from: base }) };
   return { history: withEntry(history, { ...noted, result, first }, ENTRIES_MAX), countsOn: at.leaf };
 }
@@ -161,66 +216,13 @@ function withAdmission(x: Execution, history: History, change: AttestedChange, a
 /** The approved result that admits a change, unless this is its first use. */
 function validOf({ approved }: ValidResults, change: AttestedChange, basis: Basis): ApprovedResult | undefined {
   if (typeof basis !== 'object' || (isVoted(basis) && basis.binding !== 'result')) return undefined;
-  const object = isVoted(basis) ? objectOf({ ...change, ...basis.as }) : basis.valid.object;
+  const object = isVoted(basis) ? objectOf({ ...change, ...basis.as }) : basis.valid?.object;
   return approved.find((one) => one.proposal === proposalOf(basis) && one.object === object);
-}
-
-function withRepeat(
-  history: History,
-  valid: ApprovedResult,
-  change: AttestedChange,
-  at: At,
-  isRunAgain: boolean,
-): Next {
-  const { own } = history;
-  const entry = own.recent.find(
-    (one) =>
-      one.did === 'result' &&
-      one.result.proposal === valid.proposal &&
-      one.result.object === valid.object &&
-      at.atMs <= (one.first?.lastMs ?? -Infinity) + REPORTED_MS,
-  );
-  // Deleting a hook is no use of its approval.
-  const countsOn = (change.attributes.operation === 'DELETE') === (valid.removed === true) ? entry?.leaf : undefined;
-  if (countsOn === undefined && !isRunAgain) return undefined;
-  const next = isRunAgain ? withEntry(history, { ...at, did: 'run', object: valid.object }, ENTRIES_MAX) : own;
-  const recent = recounted(next.recent, countsOn, (first) => ({
-    ...first,
-    admissions: first.admissions + 1,
-    lastMs: at.atMs,
-  }));
-  return { history: { ...next, recent }, countsOn };
-}
-
-/** Changes the first use at this leaf, and removes it if no admission is left. */
-function recounted(
-  recent: readonly HistoryEntry[],
-  leaf: number | undefined,
-  count: (first: FirstUse) => FirstUse,
-): readonly HistoryEntry[] {
-  return recent.flatMap((one) => {
-    if (one.leaf !== leaf || one.did !== 'result' || one.first === undefined) return [one];
-    const first = count(one.first);
-    return first.admissions === 0 ? [] : [{ ...one, first }];
-  });
 }
 
 /** Changes that need no votes are recorded in any order. The object is as the newest one left it, whatever is recorded after that. */
 function isOutOfOrder({ base }: HistoryDocument, { uid, resourceVersion }: ChangeAttributes): boolean {
   return base?.uid === uid && newestVersionFirst(base.version, resourceVersion) < 0;
-}
-
-/** The history with one more change. Changes that are settled, or too many, become part of `before`. */
-function withEntry({ own, recent }: History, noted: HistoryEntry, entriesMax: number): HistoryDocument {
-  const lastMs = (one: HistoryEntry): number => (one.did === 'result' ? one.first?.lastMs : undefined) ?? one.atMs;
-  const from = recent.findIndex((one) => lastMs(one) + SETTLED_MS > noted.atMs);
-  const open = from < 0 ? [] : recent.slice(from).slice(1 - entriesMax);
-  const settled = recent.slice(0, recent.length - open.length);
-  return {
-    before: settled.reduce(after, own.before),
-    through: settled.at(-1)?.leaf ?? own.through,
-    recent: [...own.recent.filter((one) => open.includes(one)), noted],
-  };
 }
 
 function entryOf(state: ValidResults, requested: AttestedChange, at: At, basis: Basis): HistoryEntry | undefined {
@@ -238,21 +240,22 @@ function entryOf(state: ValidResults, requested: AttestedChange, at: At, basis: 
   if (basis === 'emergency') return { ...at, did: 'end', by: undefined, now };
   if (isVoted(basis))
     return basis.binding === 'result'
-      ? { ...at, did: 'result', result: approvedBy(basis.proposal, state, change), isRun: false }
+      ? { ...at, did: 'result', result: approvedBy(basis, state, change), isRun: false }
       : { ...at, did: 'end', by: basis.proposal.id, now };
-  const result = state.approved.find((one) => one.proposal === basis.valid.proposal && leadsTo(change, one));
+  const result = state.approved.find((one) => one.proposal === basis.proposal && leadsTo(change, one));
   return result === undefined ? { ...at, did: 'clear', now } : { ...at, did: 'result', result, isRun: isRun(change) };
 }
 
 function approvedBy(
-  { id, requirements, executionMs }: Proposal,
+  { proposal: { id, requirements, executionMs, grants }, index }: Voted,
   state: ValidResults,
   change: AttestedChange,
 ): ApprovedResult {
-  const approved = state.approved.filter(({ adopted }) => adopted === undefined);
+  const approved = storedResults(state).filter(({ adopted }) => adopted === undefined);
   const object = objectOf(change);
   const { replicas, passing } = change.commitment;
   const { asked = null, was = null } = replicas ?? {};
+  const reviewed = grants === undefined ? asked : (groupOf(grants, index)?.replicas ?? null);
   const own = requirements.map(
     ({ policy, approvals, approvers, requiredOrgs, veto, excludeAuthor, signedAuthor }): ApprovedRequirement => ({
       policy,
@@ -273,7 +276,7 @@ function approvedBy(
     executionMs,
     object,
     // Nobody voted on replicas that an autoscaler set.
-    replicas: asked === was ? (approved[0]?.replicas ?? asked) : asked,
+    replicas: asked === was ? (approved[0]?.replicas ?? reviewed) : asked,
     ...(isRemoved && { removed: true }),
     ...(passing && !isRemoved && { passing }),
   };
@@ -295,10 +298,9 @@ export function recordNotStored(
   x.docs.put(key, { ...(notStoredBy.length < needed ? noted : uncounted), notStoredBy } satisfies NotedDocument);
   if (notStoredBy.length < needed) return;
   if (noted.object !== undefined) noteLost(x, noted.object, decision);
-  const isCounted = (one: HistoryEntry): boolean => one.did === 'result' && one.first !== undefined;
   for (const place of noted.keys) {
     const history = x.docs.get<HistoryDocument>(place) as HistoryDocument;
-    const left = history.recent.filter((one) => one.leaf !== decision || isCounted(one));
+    const left = history.recent.filter((one) => one.leaf !== decision || countOf(one) !== undefined);
     const recent = recounted(left, countsOn, (first) => ({
       ...first,
       admissions: first.admissions - 1,

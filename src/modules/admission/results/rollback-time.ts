@@ -1,17 +1,17 @@
-import type { AttestedChange } from '../../../types/change.ts';
+import type { ChangeAttributes } from '../../../types/change.ts';
 import { isAbout } from '../../../governance/match.ts';
 import { brakesOf } from '../../emergency/brake.ts';
 import type { ReadDocuments } from '../../../execution/documents.ts';
-import type { ValidResults } from './history.ts';
 
-/** The end of the time for a rollback. A brake refuses the rollback, so it stops this time too. */
-export function rollbackEndMs(
+/** The end of a period, such as the time for a rollback. A brake refuses the request, so it stops this time too. */
+export function pausedEndMs(
   docs: ReadDocuments,
-  { approved, untilMs }: ValidResults,
-  { attributes }: AttestedChange,
+  sinceMs: number,
+  lengthMs: number,
+  attributes: ChangeAttributes,
 ): number {
-  let endMs = untilMs;
-  let countedMs = untilMs - (approved[0]?.executionMs ?? 0);
+  let endMs = sinceMs + lengthMs;
+  let countedMs = sinceMs;
   for (const brake of brakesOf(docs).toSorted((one, other) => one.sinceMs - other.sinceMs)) {
     const fromMs = Math.max(countedMs, brake.sinceMs);
     const { clusters, match } = brake;

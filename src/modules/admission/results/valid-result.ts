@@ -3,40 +3,27 @@ import { freePathTest } from '../../../governance/free-paths.ts';
 import { freesHarmlessMutators } from '../../../governance/match.ts';
 import type { Policy } from '../../../governance/policy.ts';
 import type { Hash } from '../../../types/brand.ts';
-import type { AttestedChange, ChangeAttributes, ObjectPlace } from '../../../types/change.ts';
+import type { AttestedChange, ChangeAttributes } from '../../../types/change.ts';
+import { isRunnable } from '../grants/rules.ts';
+import type { Request } from '../request.ts';
 import { isFormOf, type ApprovedResult, type ApprovedRequirement } from './history.ts';
 import type { ObjectState } from './reviewed-base.ts';
 import { absentAt } from './witnessed.ts';
 import { impliesApprovers } from '../../../governance/approvers.ts';
 
-/** How often a Job or a Pod may be created again by one approval. */
-const RUNS_MAX = 10;
-
-/** The approved result to which a change leads, so that the change needs no votes. */
-export function validResultOf(
-  { results: { approved, untilMs }, witnessed }: ObjectState,
-  change: AttestedChange,
-  matched: readonly Policy[],
-  timeMs: number,
-): ApprovedResult | undefined {
-  const isRecent = timeMs <= untilMs;
-  const { restart, passing } = change.commitment;
-  // Creating a Job or a Pod runs it: an approval must not allow somebody to run an old migration next year.
-  const { operation, group } = change.attributes;
-  if (restart || (!isRecent && (isRun(change) || (passing && operation === 'CREATE')))) return undefined;
-  // The next release begins by deleting the Jobs of the last one.
-  const isCleared = passing && operation === 'DELETE' && (isRecent || group === 'batch');
-  const valid = isRecent ? approved : approved.slice(0, 1);
-  const steps = isRecent ? [approved[0]?.step?.delta, approved[0]?.step?.undo] : [];
-  return valid.find(
-    (result, i) =>
-      (isCleared ? result.passing : leadsTo(change, result, matched, steps[i])) &&
-      (result.adopted === undefined || mayUseBaseline(change, matched, i > 0)) &&
-      !(isRun(change) && (result.runs ?? 0) >= RUNS_MAX) &&
-      // Its voters saw a new object. If there was one already, they did not see what an UPDATE would replace.
-      (operation === 'CREATE' || absentAt(witnessed, change.attributes) >= (result.created ?? -1)) &&
-      !(result.suspended !== undefined && result.suspended.afterMs < timeMs && timeMs <= result.suspended.untilMs) &&
-      matched.every((policy) => isMet(policy, result.requirements)),
+/** Whether an approved result or a baseline may admit a request that leads to it. */
+export function holdsFor(
+  { change, matched, timeMs }: Request,
+  { witnessed }: ObjectState,
+  { adopted, created = -1, suspended, requirements }: ApprovedResult,
+  isRollback: boolean,
+): boolean {
+  return (
+    (adopted === undefined || mayUseBaseline(change, matched, isRollback)) &&
+    // Its voters saw a new object. If there was one already, they did not see what an UPDATE would replace.
+    (change.attributes.operation === 'CREATE' || absentAt(witnessed, change.attributes) >= created) &&
+    !(suspended !== undefined && suspended.afterMs < timeMs && timeMs <= suspended.untilMs) &&
+    matched.every((policy) => isMet(policy, requirements))
   );
 }
 
@@ -54,9 +41,6 @@ function mayUseBaseline(change: AttestedChange, matched: readonly Policy[], isRo
 export const hasBaseline = (change: ChangeAttributes, matched: readonly Policy[]): boolean =>
   !isObservedOnly(change.group) ||
   (isMutator(change) && change.operation === 'UPDATE' && matched.length > 0 && matched.every(freesHarmlessMutators));
-
-export const isRunnable = ({ group, resource }: ObjectPlace): boolean =>
-  ['batch/jobs', '/pods'].includes(`${group}/${resource}`);
 
 export const isRun = ({ attributes }: AttestedChange): boolean =>
   attributes.operation === 'CREATE' && isRunnable(attributes);

@@ -1,0 +1,21 @@
+import { callerOf } from '../../../src/codec/caller.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
+import { deadlinesOf } from '../../../src/governance/requirement.ts';
+import { grantsOf } from '../../../src/modules/admission/grants/list.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
+import type { Session } from '../chain/session.ts';
+import { grantLines, grantsText } from '../proposals/grant-lines.ts';
+import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
+
+/** The lines that the voters will read, because an author's signature can be a vote too. */
+export async function plannedGrants(session: Session, plan: ProposalPlan): Promise<string> {
+  if ((await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return '';
+  const details = bodyOf(plan);
+  const stated = new Set(plan.fresh.flatMap(({ policies }) => policies));
+  const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
+  const [caller] = plan.fresh.map(({ change }) => callerOf(change.attributes));
+  const grants = { ...grantsOf(details, nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
+  return `\n${grantsText(grantLines({ ...deadlines, grants }, details))}`;
+}

@@ -1,0 +1,121 @@
+import { isObservedOnly } from '../../../src/change/index.ts';
+import { changeTitle } from '../../../src/codec/change-title.ts';
+import { GRANTS, MONTH_MS, type GrantRule } from '../../../src/modules/admission/grants/rules.ts';
+import type { DetailedChange, Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
+import { GRANT_NAMES, type GrantList, type GrantName } from '../../../src/types/grant.ts';
+import { exactDuration } from '../output/age.ts';
+import { zonedTime } from '../output/zoned-time.ts';
+import { printable } from '../terminal/printable.ts';
+
+/** One line of a review, also in JSON: fields may be added, never removed. */
+export interface GrantLine {
+  readonly name: GrantName;
+  /** All that it covers, also if the text only counts them. */
+  readonly objects: readonly string[];
+  readonly text: string;
+}
+
+type Granting = Pick<Proposal, 'executionMs' | 'rollbackMs'> & { readonly grants: GrantList };
+
+const NAMED_MAX = 3;
+/** No diff shows these deletions, so each object is named. */
+const ALWAYS_NAMED: readonly GrantName[] = ['remove', 'remove-data'];
+
+const DEEDS: Readonly<Record<GrantName, (objects: string) => string>> = {
+  apply: (objects) => `make the reviewed change of ${objects}`,
+  recreate: (objects) => `create ${objects} after its deletion`,
+  repeat: (objects) => `repeat the change of ${objects}`,
+  keep: (objects) => `put ${objects} back to the approved state that was stored last`,
+  rerun: (objects) => `delete and run again ${objects}`,
+  clear: (objects) => `delete the hook ${objects}`,
+  restore: (objects) => `roll ${objects} back to the previous approval or baseline`,
+  remove: (objects) => `roll back by deleting any of ${objects}`,
+  'remove-data': (objects) => `roll back by deleting, WITH ALL DATA in it, any of ${objects}`,
+  reapply: (objects) => `apply ${objects} again after a rollback`,
+  test: (objects) => `run and delete the test ${objects}`,
+  'rollback-hook': (objects) => `run and delete ${objects}, even if nothing failed`,
+  revert: (objects) => `roll ${objects} back as shown below`,
+  'helm-storage': (release) => `write anything into ${release}, which steers the next Helm command of anybody`,
+};
+
+/** What an approval admits, from the list and the rules that the gate enforces. */
+export function grantLines(proposal: Granting, details: ProposalDetails): readonly GrantLine[] {
+  const { grants } = proposal;
+  return GRANT_NAMES.flatMap((name) => {
+    const covered = coveredBy(name, grants, details);
+    const objects = name === 'helm-storage' ? storageOf(grants) : [...new Set(covered.map(titleOf))];
+    if (objects.length === 0) return [];
+    const { user, period, times } = GRANTS[name];
+    const who = name === 'helm-storage' ? grants.deployer : whoOf(user, grants, covered);
+    const isNamed = objects.length <= NAMED_MAX || ALWAYS_NAMED.includes(name);
+    const parts = [
+      `${who} may ${DEEDS[name](isNamed ? objects.join(', ') : `${objects.length} objects`)}`,
+      ...(times === undefined ? [] : [times === 1 ? 'once' : `up to ${times} times`]),
+      name === 'helm-storage' ? 'until its next release' : whenOf(period, proposal),
+    ];
+    const more = name === 'apply' ? timeToFinish(grants) : name === 'keep' ? unchangedReplicas(grants, details) : '';
+    return [{ name, objects, text: parts.join(', ') + more }];
+  });
+}
+
+export function grantsText(lines: readonly GrantLine[]): string {
+  const rows = lines.map(({ name, text }) => `  ${name.padEnd(16)}${printable(text)}\n`);
+  return rows.length === 0 ? '' : `Grants:\n${rows.join('')}`;
+}
+
+function coveredBy(
+  name: GrantName,
+  { groups }: GrantList,
+  { changes, followUps = [] }: ProposalDetails,
+): readonly DetailedChange[] {
+  const indexes = new Set(groups.flatMap((group) => (group.names.some((one) => one === name) ? group.changes : [])));
+  return [...changes.filter((_, index) => indexes.has(index)), ...followUps.filter(({ grant }) => grant === name)];
+}
+
+const titleOf = (change: DetailedChange): string => changeTitle({ ...change, operation: '' }).trimStart();
+
+const storageOf = ({ helm }: GrantList): readonly string[] =>
+  helm === undefined ? [] : [`the Secrets of Helm release ${helm.namespace}/${helm.name}`];
+
+function whoOf(user: GrantRule['user'], { applier, deployer }: GrantList, covered: readonly DetailedChange[]): string {
+  const named = `${deployer} or a deployer of the policy`;
+  const who = {
+    anybody: 'anybody',
+    applier: applier ?? 'anybody',
+    deployer: applier === undefined ? `the sole applier, ${named}` : named,
+    'named-deployer': named,
+  }[user];
+  const isUnchecked = who !== 'anybody' && covered.some(({ group }) => isObservedOnly(group));
+  return isUnchecked ? `${who} (for webhooks and admission policies: anybody)` : who;
+}
+
+function whenOf(period: GrantRule['period'], { grants, executionMs, rollbackMs = executionMs }: Granting): string {
+  const { notBeforeMs, notAfterMs } = grants;
+  const until = notAfterMs === undefined ? undefined : `until ${zonedTime(notAfterMs)}`;
+  const afterwards = (ms: number): string => `for ${exactDuration(ms)} after it is applied`;
+  switch (period) {
+    case 'window':
+      return `from ${notBeforeMs === undefined ? 'the approval' : zonedTime(notBeforeMs)} ${until ?? `for ${exactDuration(executionMs)}`}`;
+    case 'retry':
+      return until ?? afterwards(executionMs);
+    case 'rollback':
+      return afterwards(rollbackMs);
+    case 'month':
+      return afterwards(MONTH_MS);
+    case 'lasting':
+      return 'until a vote changes it';
+  }
+}
+
+const timeToFinish = ({ helm }: GrantList): string =>
+  helm === undefined ? '' : `; a Helm command that begins in time gets up to ${exactDuration(helm.finishMs)} to finish`;
+
+/** No diff shows these numbers. */
+function unchangedReplicas({ groups }: GrantList, details: ProposalDetails): string {
+  const numbers = groups.flatMap(({ replicas, changes }) =>
+    replicas === undefined
+      ? []
+      : [`${replicas} for ${changes.map((index) => details.changes[index]?.name).join(', ')}`],
+  );
+  return numbers.length === 0 ? '' : `; replicas as approved before, or else ${numbers.join('; ')}`;
+}

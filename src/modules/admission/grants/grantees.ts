@@ -1,0 +1,52 @@
+import { isObservedOnly } from '../../../change/index.ts';
+import { ACCOUNT_PREFIX } from '../../../governance/accounts.ts';
+import { isAbout } from '../../../governance/match.ts';
+import type { Policy } from '../../../governance/policy.ts';
+import { HELM_RELEASE } from '../../../governance/rights.ts';
+import type { ChangeAttributes } from '../../../types/change.ts';
+import type { GrantList } from '../../../types/grant.ts';
+import type { GrantRule } from './rules.ts';
+
+export interface Grantees extends Pick<GrantList, 'applier' | 'deployer'> {
+  /** Who made all first uses so far; null if there were several users. */
+  readonly appliedBy?: Pick<ChangeAttributes, 'user' | 'credential'> | null | undefined;
+}
+
+/**
+ * - `applier`: the user whom the terms name, or else anybody;
+ * - `named-deployer`: the deployer of the proposal, or one of its policies;
+ * - `deployer`: also the user who alone applied it. Whoever is only quicker with one object does not count.
+ */
+export function isGrantee(
+  wanted: GrantRule['user'],
+  { applier, deployer, appliedBy }: Grantees,
+  request: ChangeAttributes,
+  matched: readonly Policy[],
+): boolean {
+  // Observers attest these kinds afterwards, and cannot know who wrote them.
+  if (wanted === 'anybody' || isObservedOnly(request.group)) return true;
+  if (wanted === 'applier') return (applier ?? request.user) === request.user;
+  if (isUser(deployer, request) || matched.every((policy) => namesDeployer(policy, request))) return true;
+  return wanted === 'deployer' && appliedBy?.user === request.user && appliedBy.credential === request.credential;
+}
+
+/** The role `edit` may impersonate ServiceAccounts. */
+export const isUser = (name: string, { user, credential }: ChangeAttributes): boolean =>
+  user === name && (credential === 'token' || !user.startsWith(ACCOUNT_PREFIX));
+
+/** The deployers of a policy are those for whom it frees Helm's Secrets by name. */
+function namesDeployer({ spec }: Policy, request: ChangeAttributes): boolean {
+  const exclude = spec.exclude.flatMap(({ secretTypes, users, groups, credentials, namespaces }) =>
+    secretTypes?.includes(HELM_RELEASE) === true && (users ?? groups) !== undefined
+      ? [
+          {
+            ...(users && { users }),
+            ...(groups && { groups }),
+            ...(credentials && { credentials }),
+            ...(namespaces && { namespaces }),
+          },
+        ]
+      : [],
+  );
+  return !isAbout({ clusters: ['*'], match: [{}], exclude }, request);
+}

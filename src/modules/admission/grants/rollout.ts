@@ -1,0 +1,108 @@
+import { isObservedOnly } from '../../../change/index.ts';
+import type { Expiring, ReadDocuments } from '../../../execution/documents.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { putExpiring } from '../../../execution/expiry.ts';
+import type { ChangeAttributes } from '../../../types/change.ts';
+import type { GrantList, UsedGrant } from '../../../types/grant.ts';
+import type { Proposal } from '../../proposals/types.ts';
+import { pausedEndMs } from '../results/rollback-time.ts';
+import { rolloutKey } from '../state-keys.ts';
+import type { Grantees } from './grantees.ts';
+import { GRANTS, MONTH_MS, type GrantRule } from './rules.ts';
+
+/** Stored under `rollout/<id>` from the first use of a proposal on. All its objects share these clocks, so that a release rolls back whole. */
+export interface Rollout
+  extends Expiring, Grantees, Omit<GrantList, 'groups'>, Pick<Proposal, 'requirements' | 'openedLeaf' | 'executionMs'> {
+  readonly rollbackMs: number;
+  /** The last first use of one of its changes. */
+  readonly usedMs: number;
+  /** The same, or the last return from a rollback. */
+  readonly forwardMs: number;
+  /** A Helm command that began in a period may finish until then. */
+  readonly finishByMs: { readonly retry?: number; readonly rollback?: number };
+}
+
+export const rolloutOf = (docs: ReadDocuments, proposal: number): Rollout | undefined =>
+  docs.get<Rollout>(rolloutKey(proposal));
+
+/** Whether a period of a proposal that is in use includes this time. */
+export function isOpen(
+  docs: ReadDocuments,
+  period: GrantRule['period'],
+  rollout: Rollout,
+  request: ChangeAttributes,
+  timeMs: number,
+): boolean {
+  switch (period) {
+    case 'window':
+      return false;
+    case 'retry':
+    case 'rollback':
+      return timeMs <= Math.max(endOf(docs, period, rollout, request), rollout.finishByMs[period] ?? 0);
+    case 'month':
+      return timeMs <= rollout.usedMs + MONTH_MS;
+    case 'lasting':
+      return true;
+  }
+}
+
+function endOf(docs: ReadDocuments, period: 'retry' | 'rollback', rollout: Rollout, request: ChangeAttributes): number {
+  const { usedMs, forwardMs, executionMs, rollbackMs, notAfterMs } = rollout;
+  if (period === 'rollback') return pausedEndMs(docs, forwardMs, rollbackMs, request);
+  return notAfterMs ?? pausedEndMs(docs, usedMs, executionMs, request);
+}
+
+/** Call this when the grant `apply` or `recreate` admits a request. */
+export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList, request: ChangeAttributes): void {
+  const { id, requirements, openedLeaf, executionMs, rollbackMs = executionMs, deadlineExecutionMs } = proposal;
+  const { groups: _groups, ...terms } = grants;
+  const before = rolloutOf(x.docs, id);
+  putRollout(x, id, {
+    ...terms,
+    requirements,
+    openedLeaf,
+    executionMs,
+    rollbackMs,
+    appliedBy: soleApplier(before?.appliedBy, request),
+    usedMs: x.timeMs,
+    forwardMs: x.timeMs,
+    finishByMs: proposal.finishing ? { retry: deadlineExecutionMs ?? 0 } : {},
+    untilMs: before?.untilMs ?? 0,
+  });
+}
+
+function soleApplier(
+  before: Grantees['appliedBy'],
+  { group, user, credential }: ChangeAttributes,
+): Grantees['appliedBy'] {
+  if (isObservedOnly(group)) return before;
+  if (before === undefined) return { user, ...(credential && { credential }) };
+  return before?.user === user && before.credential === credential ? before : null;
+}
+
+/** Call this when any other grant admits a request. */
+export function noteLaterUse(x: Execution, { proposal, name }: UsedGrant, request: ChangeAttributes): void {
+  const rollout = rolloutOf(x.docs, proposal);
+  const { period } = GRANTS[name];
+  if (rollout === undefined || (period !== 'retry' && period !== 'rollback')) return;
+  const { helm, executionMs, rollbackMs, finishByMs } = rollout;
+  const isHelmInTime = helm !== undefined && x.timeMs <= endOf(x.docs, period, rollout, request);
+  if (!isHelmInTime && name !== 'reapply') return;
+  const finishMs = Math.min(helm?.finishMs ?? 0, period === 'retry' ? executionMs : rollbackMs);
+  putRollout(x, proposal, {
+    ...rollout,
+    ...(name === 'reapply' && { forwardMs: x.timeMs }),
+    ...(isHelmInTime && { finishByMs: { ...finishByMs, [period]: x.timeMs + finishMs } }),
+  });
+}
+
+/** Longer than a brake pauses a period, unless votes extend it for days. */
+const SPARE_MS = 2 * 86_400_000;
+
+function putRollout(x: Execution, proposal: number, rollout: Rollout): void {
+  const { executionMs, rollbackMs, notAfterMs = 0, followUps } = rollout;
+  const neededMs = Math.max(notAfterMs, x.timeMs + Math.max(executionMs, rollbackMs, followUps ? MONTH_MS : 0));
+  // One entry in the queue of expiries serves all objects of a release.
+  if (neededMs + SPARE_MS / 2 < rollout.untilMs) x.docs.put(rolloutKey(proposal), rollout);
+  else putExpiring(x, rolloutKey(proposal), { ...rollout, untilMs: neededMs + SPARE_MS });
+}

@@ -1,0 +1,37 @@
+import { ChainError } from '../../../errors/chain-error.ts';
+import type { ErrorCode } from '../../../errors/registry.ts';
+import { addDue, removeDue } from '../../../execution/due.ts';
+import type { Execution } from '../../../execution/execution.ts';
+import { isLive } from '../../../governance/transitions.ts';
+import type { ChangeAttributes } from '../../../types/change.ts';
+import type { Terms } from '../../../types/grant.ts';
+import { dueId, saveProposal } from '../../proposals/proposals.ts';
+import type { Proposal } from '../../proposals/types.ts';
+import { isGrantee } from './grantees.ts';
+import { GRANTS, MONTH_MS } from './rules.ts';
+
+/** Throws GOVERNANCE_WINDOW. */
+export function checkWindow({ notBeforeMs = 0, notAfterMs }: Terms, nowMs: number): void {
+  const refuse = (problem: string): ChainError => new ChainError('GOVERNANCE_WINDOW', { problem });
+  if (notAfterMs !== undefined && notAfterMs <= nowMs) throw refuse('ends in the past');
+  if (notAfterMs !== undefined && notAfterMs <= notBeforeMs) throw refuse('does not end after it begins');
+  if ((notAfterMs ?? notBeforeMs) > nowMs + MONTH_MS) throw refuse('is more than 30 days away');
+}
+
+/** Why the grant `apply` of an approved proposal does not serve this request yet, or not this user. */
+export function obstacleTo({ grants }: Proposal, request: ChangeAttributes, timeMs: number): ErrorCode | undefined {
+  if (grants === undefined) return undefined;
+  if (!isGrantee(GRANTS.apply.user, grants, request, [])) return 'GOVERNANCE_OTHER_APPLIER';
+  return timeMs < (grants.notBeforeMs ?? 0) ? 'GOVERNANCE_WINDOW_NOT_OPEN' : undefined;
+}
+
+/** Moves the deadline, once, for a Helm command that would otherwise be stopped half-way. */
+export function withTimeToFinish(x: Execution, proposal: Proposal): Proposal {
+  const { id, grants, executionMs, deadlineExecutionMs, finishing, unused } = proposal;
+  if (grants?.helm === undefined || finishing || unused !== 'READY' || !isLive(proposal)) return proposal;
+  const dueMs = x.timeMs + Math.min(grants.helm.finishMs, executionMs);
+  if (dueMs <= (deadlineExecutionMs ?? 0)) return proposal;
+  removeDue(x, new Set([dueId(id, 'execution')]));
+  addDue(x, { dueMs, id: dueId(id, 'execution') });
+  return saveProposal(x, proposal, { ...proposal, deadlineExecutionMs: dueMs, finishing: true });
+}

@@ -1,0 +1,70 @@
+import type { Hash } from './brand.ts';
+
+/** The grants that one change of a proposal can have. `src/modules/admission/grants/rules.ts` defines all names. */
+export const CHANGE_GRANTS = [
+  'apply',
+  'recreate',
+  'repeat',
+  'keep',
+  'rerun',
+  'clear',
+  'restore',
+  'remove',
+  'remove-data',
+  'reapply',
+] as const;
+/** For reviewed requests that Helm may send after a release. They are no changes of the proposal: nobody waits for them. */
+export const FOLLOW_UP_GRANTS = ['test', 'rollback-hook', 'revert'] as const;
+export const GRANT_NAMES = [...CHANGE_GRANTS, ...FOLLOW_UP_GRANTS, 'helm-storage'] as const;
+
+export type ChangeGrant = (typeof CHANGE_GRANTS)[number];
+export type FollowUpGrant = (typeof FOLLOW_UP_GRANTS)[number];
+export type GrantName = (typeof GRANT_NAMES)[number];
+
+/** What a proposer asks for besides the changes. From app version 9 on, like everything in this file. */
+export interface Terms {
+  readonly notBeforeMs?: number;
+  readonly notAfterMs?: number;
+  /** The only Kubernetes user who may apply the changes. */
+  readonly applier?: string;
+  /** A rollback may also delete what the proposal creates, and create what it deletes. */
+  readonly release?: true;
+  readonly helm?: HelmTerms;
+}
+
+export interface HelmTerms {
+  /** Of Helm's release Secrets. */
+  readonly namespace: string;
+  readonly name: string;
+  /** How long a Helm command that began in time may go on. */
+  readonly finishMs: number;
+}
+
+export interface FollowUp {
+  readonly name: FollowUpGrant;
+  /** See `objectHash`. */
+  readonly object: Hash;
+  readonly digest: Hash;
+}
+
+/** Changes with the same grants. */
+export interface GrantGroup {
+  readonly names: readonly ChangeGrant[];
+  /** Their positions in the proposal. */
+  readonly changes: readonly number[];
+  /** The number that the review shows for a change that leaves the replicas alone. */
+  readonly replicas?: number;
+}
+
+/** All that an approval admits; see `grantsOf`. */
+export interface GrantList extends Terms {
+  /** The applier if the terms name one; otherwise the Kubernetes user who proposed the changes, or was refused. */
+  readonly deployer: string;
+  readonly groups: readonly GrantGroup[];
+  readonly followUps?: readonly FollowUp[];
+}
+
+export interface UsedGrant {
+  readonly proposal: number;
+  readonly name: GrantName;
+}
