@@ -30,6 +30,7 @@ import {
   policiesOf,
   titleOf,
 } from '../../../src/modules/proposals/details.ts';
+import { grantsOf } from '../../../src/modules/admission/grants/list.ts';
 import { reviewsOf } from '../../../src/modules/proposals/review-hashes.ts';
 import { KEY, policyKey } from '../../../src/execution/state-keys.ts';
 import type { Leaf } from '../../../src/types/leaf.ts';
@@ -355,11 +356,12 @@ export class TestChain {
       digests?: readonly Hash[];
       caller?: string;
       targets?: ReturnType<typeof targetsOf>;
+      body?: Pick<ProposalDetails, 'terms' | 'followUps'>;
     } = {},
   ): string {
     this.#reviews += 1;
     const { member = 'ann', nonce = `nonce-${this.#reviews}` } = more;
-    const details = this.details(changes);
+    const details = { ...this.details(changes), ...more.body };
     const reviews = reviewsOf(details, sha256);
     const { appVersion } = this.app.info();
     return this.verdict({
@@ -375,6 +377,7 @@ export class TestChain {
       policies: more.policies ?? policiesOf(details, this.policies(), sha256),
       ...(reviews.length > 0 && { reviews }),
       ...(appVersion >= SINCE_VERSION.deadProposals && { targets: more.targets ?? targetsOf(details, sha256) }),
+      ...(appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, sha256) }),
       ...(more.caller !== undefined && { caller: more.caller }),
       config: [],
     });
