@@ -1,6 +1,25 @@
 import type { Command } from 'commander';
 import type { CommandDefinition } from '../terminal/command-definition.ts';
 import { collect, proposalFlags, signingFlags, sourceFlags } from '../terminal/flags.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import type { TermFlags } from './asked-terms.ts';
+
+function termFlags(command: Command): Command {
+  return proposalFlags(command)
+    .option(
+      '--not-before <time>',
+      'the approval is valid from this time, with its zone: 2027-01-02T22:00+01:00 or "2027-01-02 22:00 Europe/Berlin"',
+    )
+    .option(
+      '--not-after <time>',
+      "the approval is valid until this time (default: for the policy's deadlines.execution)",
+    )
+    .option('--applier <user>', 'only this Kubernetes user may apply the changes');
+}
+
+async function withTerms<T extends TermFlags>(terminal: Terminal, options: T): Promise<T> {
+  return { ...options, terms: (await import('./asked-terms.ts')).askedTerms(options, terminal.nowMs()) };
+}
 
 function applyFlags(command: Command): Command {
   return command
@@ -39,7 +58,7 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Propose to undo the change of record 42', 'propose change --undo 42'],
     ],
     flags: (command) =>
-      applyFlags(sourceFlags(proposalFlags(command)))
+      applyFlags(sourceFlags(termFlags(command)))
         .option('-n, --namespace <namespace>', 'namespace of objects that do not set one')
         .option('--server-side', 'predict a server-side apply, as GitOps tools use it')
         .option('--force-conflicts', 'with --server-side: take over fields that other managers own')
@@ -78,7 +97,8 @@ export const changeCommands: readonly CommandDefinition[] = [
           'restore the object as it was before this recorded change; repeat for several',
           collect,
         ),
-    run: async (terminal, _words, options) => (await import('./propose-change.ts')).proposeChange(terminal, options),
+    run: async (terminal, _words, options) =>
+      (await import('./propose-change.ts')).proposeChange(terminal, await withTerms(terminal, options)),
   },
   {
     usage: 'propose delete [what...]',
@@ -88,13 +108,13 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Propose everything that `helm uninstall web` requests', 'propose delete --applied-by helm/web -n shop'],
     ],
     flags: (command) =>
-      applyFlags(sourceFlags(proposalFlags(command)))
+      applyFlags(sourceFlags(termFlags(command)))
         .option('-n, --namespace <namespace>', 'namespace of objects that do not set one')
         .option('--applied-by <tool>', 'everything that `helm uninstall` requests for helm/RELEASE')
         .option('--cascade <strategy>', 'delete dependents: background, foreground or orphan', 'background')
         .option('--grace-period <seconds>', 'termination grace period in seconds, as in `kubectl delete`'),
     run: async (terminal, words, options) =>
-      (await import('./propose-delete.ts')).proposeDelete(terminal, words, options),
+      (await import('./propose-delete.ts')).proposeDelete(terminal, words, await withTerms(terminal, options)),
   },
   {
     usage: 'propose again <proposal> [what...]',
@@ -103,9 +123,9 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Ask again for the shell that voters rejected', 'propose again 7 --reason "INC-12: the logs do not show it"'],
       ['Propose one object of a rejected release', 'propose again 7 configmaps/web'],
     ],
-    flags: proposalFlags,
+    flags: termFlags,
     run: async (terminal, words, options) =>
-      (await import('./propose-again.ts')).proposeAgain(terminal, words, options),
+      (await import('./propose-again.ts')).proposeAgain(terminal, words, await withTerms(terminal, options)),
   },
   {
     usage: 'apply <proposal>',

@@ -7,12 +7,15 @@ import type { Policy } from '../../../src/governance/policy.ts';
 import type { ReadDocuments } from '../../../src/execution/documents.ts';
 import { approvalStatus } from '../../../src/modules/admission/approval-status.ts';
 import { isSuperseded, objectStateOf } from '../../../src/modules/admission/results/reviewed-base.ts';
+import { obstacleTo } from '../../../src/modules/admission/grants/window.ts';
 import { heldFor } from '../../../src/modules/admission/held-digest.ts';
 import { useOf } from '../../../src/modules/proposals/proposals.ts';
 import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import type { BindingMode } from '../../../src/types/change.ts';
+import type { Terms } from '../../../src/types/grant.ts';
 import type { Identity } from '../chain/identity.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
+import { isRestricted } from '../proposals/window.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -47,7 +50,13 @@ export function predictAdmissions(
     policies,
     identity,
     nowMs,
-  }: { readonly policies: readonly Policy[]; readonly identity: Identity; readonly nowMs: number },
+    terms,
+  }: {
+    readonly policies: readonly Policy[];
+    readonly identity: Identity;
+    readonly nowMs: number;
+    readonly terms?: Terms | undefined;
+  },
 ): Promise<readonly PredictedAdmission[]> {
   const person = { org: identity.org, member: identity.member.name };
   return evaluateOnState(reader, (docs) =>
@@ -59,8 +68,13 @@ export function predictAdmissions(
         // Such as the deletion of a hook, which an open proposal lists beside its CREATE.
         const open = proposalWithDigest(docs, change, false);
         const admitted = at(Infinity).kind === 'valid-result' ? 'lasting' : 'for now';
-        const isHeld = open?.proposal.state === 'OPEN' && open.proposal.origin !== 'refusal';
-        return { existing: isHeld ? open : undefined, admitted, ...(now.isAdopted && { isAdopted: true }) };
+        const isHeld =
+          open?.proposal.state === 'OPEN'
+            ? open.proposal.origin !== 'refusal'
+            : open !== undefined && obstacleTo(open.proposal, change.attributes, nowMs) !== undefined;
+        // What this user may do for now says nothing about a later time, or about another user.
+        if (admitted === 'lasting' || !isRestricted(terms))
+          return { existing: isHeld ? open : undefined, admitted, ...(now.isAdopted && { isAdopted: true }) };
       }
       const existing =
         now.kind === 'usable' || now.kind === 'pending'

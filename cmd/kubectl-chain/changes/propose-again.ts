@@ -11,17 +11,17 @@ import { identityOf, type Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
-import type { SigningOptions } from '../output/options.ts';
-import type { PagerOptions } from '../output/pager.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { highlightsOf } from '../proposals/summary/summary.ts';
 import { describeRejection, rejectionLines } from '../proposals/rejections.ts';
+import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { allBodies } from '../records/bodies.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { checkRulesHaveTerms } from './asked-terms.ts';
 import { printTitles, shortTitle } from './governed-changes.ts';
-import { proposeChanges } from './propose-requests.ts';
+import { proposeChanges, type ProposeOptions } from './propose-requests.ts';
 import type { ShownChange } from './submit-proposal.ts';
 
 const { sha256 } = nativeBackend;
@@ -33,16 +33,19 @@ const refused = ({ id }: Proposal, reason: string): ChainError =>
 export async function proposeAgain(
   terminal: Terminal,
   [word = '', ...objects]: readonly string[],
-  options: SigningOptions & PagerOptions,
+  options: ProposeOptions,
 ): Promise<void> {
   const id = Number(proposalNumber(word));
   await withSession(terminal, options, async (session) => {
+    await checkRulesHaveTerms(session, options.terms);
     const identity = await identityOf(session, options);
     const { proposal, details, uses } = await loadProposal(session.reader, id);
     if (proposal.kind !== 'change') throw refused(proposal, 'it changes the configuration of the chain');
     if (proposal.release !== undefined) throw refused(proposal, 'it is a part of a release for several clusters');
     if (isLive(proposal)) throw refused(proposal, `it is still ${proposal.state}`);
     if (details === undefined) throw refused(proposal, 'no node has its body any more');
+    if (proposal.caller !== undefined && (options.terms?.applier ?? proposal.caller) !== proposal.caller)
+      throw refused(proposal, `it can serve only user ${printable(proposal.caller)}, so leave out --applier`);
     checkedTerms(session.chain.genesisHash, proposal, details);
     const unused = changesOf(details, sha256).filter((_, index) => uses[index] === undefined);
     if (unused.length === 0) throw refused(proposal, 'all its approvals were used');
@@ -52,6 +55,10 @@ export async function proposeAgain(
       terminal.stderr(`note: rejected before: ${printable(line)}\n`);
     if (proposal.caller !== undefined)
       terminal.stderr(`note: the approval will serve only user ${printable(proposal.caller)}\n`);
+    if (isRestricted(proposal.grants))
+      terminal.stderr(
+        `note: the terms of proposal/${id} (${restrictionText(proposal.grants)}) are not copied; --not-before, --not-after and --applier set new ones\n`,
+      );
     await proposeChanges(session, identity, details.cluster, found, options);
   });
 }

@@ -12,6 +12,7 @@ import type { Terms } from '../../../src/types/grant.ts';
 import type { Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../chain/session.ts';
+import { checkPlannedTerms } from './asked-terms.ts';
 import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
@@ -28,6 +29,7 @@ import { foldDiffs } from '../proposals/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
 import { summaryText } from '../proposals/summary/summary.ts';
 import { otherRecreationStep, recreationLine } from '../proposals/recreation-steps.ts';
+import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -120,6 +122,8 @@ async function proposeParts(
       terminal.stderr(
         `an earlier release can still be applied; to stop it: kubectl chain vote ${proposal.id} --reject\n`,
       );
+    if (isRestricted(options.terms))
+      terminal.stderr('warning: without a proposal, the gate enforces no window and no applier\n');
     // A pipeline proposes all of its objects each time, so "no vote needed" is a success.
     terminal.stderr(`no change needs a vote${options.apply === true ? '' : '; you can apply them now'}\n`);
     await printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
@@ -131,6 +135,7 @@ async function proposeParts(
     earlier.length === 0 ? [] : await policiesInForce(session),
   );
   const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
+  for (const plan of plans) checkPlannedTerms(plan, terminal.nowMs());
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
   const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
   const holders = others.map((id) => existingHolder(parts, id));
@@ -224,10 +229,10 @@ async function partOf(
   identity: Identity,
   cluster: ClusterId,
   found: readonly ShownChange[],
-  { apply }: ProposeOptions,
+  { apply, terms }: ProposeOptions,
 ): Promise<ClusterChanges> {
   const changes = found.map(({ change }) => change);
-  const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs() };
+  const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs(), terms };
   const answers = await predictAdmissions(session.reader, changes, context);
   for (const [i, { existing }] of answers.entries())
     if (existing?.hasOtherBase === true)
@@ -291,13 +296,14 @@ function printExisting(
   const ids = [...proposals.keys()].toSorted((a, b) => a - b);
   for (const id of ids) {
     const titles = found.flatMap(({ change }, i) => (existing[i]?.id === id ? [shortTitle(change)] : []));
-    const { state, unused, deadlineExecutionMs } = proposals.get(id) as Proposal;
+    const { state, unused, deadlineExecutionMs, grants } = proposals.get(id) as Proposal;
     const left =
-      deadlineExecutionMs === null || unused !== 'READY'
+      deadlineExecutionMs === null || unused !== 'READY' || terminal.nowMs() < (grants?.notBeforeMs ?? 0)
         ? ''
         : `, valid for another ${humanDuration(deadlineExecutionMs - terminal.nowMs())}`;
     const what = state === 'OPEN' ? `waits for votes: kubectl chain vote ${id} --approve` : `is approved${left}`;
     terminal.stderr(`proposal/${id} already contains ${firstOf([...new Set(titles)])}, and ${what}\n`);
+    if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
   }
   return ids;
 }

@@ -200,6 +200,16 @@ export const cliErrors = {
     (p) => `cannot propose proposal/${p.proposal} again: ${p.reason}`,
     'If it has ended, propose what you need now, for example: kubectl chain propose change -f FILE.',
   ),
+  CLI_OTHER_TERMS: entry<{ proposal: number; terms: string }>(
+    409,
+    (p) => `proposal/${p.proposal} already contains one of these changes, under other terms: ${p.terms}`,
+    'End that proposal, and run the command again. Its author ends it with kubectl chain withdraw ID, its voters with kubectl chain vote ID --reject.',
+  ),
+  CLI_OTHER_APPLIER: entry<{ applier: string; user: string }>(
+    403,
+    (p) => `only user ${p.applier} may apply this, and you are ${p.user}`,
+    'Use a kube context of that user. To propose a change for another user, leave out --apply.',
+  ),
   CLI_RECREATION_SPLIT: entry<{ object: string; proposal: number }>(
     409,
     (p) =>

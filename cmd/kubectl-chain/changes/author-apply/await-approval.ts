@@ -1,21 +1,37 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Terms } from '../../../../src/types/grant.ts';
 import { mapConcurrently } from '../../chain/concurrency.ts';
 import { tolerantReader } from '../../chain/tolerant-reader.ts';
-import type { Session } from '../../chain/session.ts';
+import { clusterNameOf, type Session } from '../../chain/session.ts';
+import { KubeApi } from '../../cluster/kube-api.ts';
 import { describeProposal, type ProposalJson } from '../../proposals/proposal-json.ts';
-import { loadProposal } from '../../proposals/proposal.ts';
+import { loadProposal, loadProposals } from '../../proposals/proposal.ts';
 import { endedError } from '../../proposals/rejections.ts';
+import { checkApplier } from '../../proposals/window.ts';
 import { poll } from '../../terminal/poll.ts';
 import { printable } from '../../terminal/printable.ts';
 
 const POLL_MS = 1_000;
+
+/** Nobody should wait for an approval that serves another user. Throws CLI_OTHER_APPLIER. */
+export async function checkAppliers(
+  targets: readonly { readonly session: Session }[],
+  ids: readonly number[],
+): Promise<void> {
+  if (ids.length === 0) return;
+  for (const { session } of targets)
+    for (const { proposal } of await loadProposals(session.reader, ids, false))
+      if (proposal.grants?.applier !== undefined && proposal.cluster === (await clusterNameOf(session)))
+        await checkApplier(new KubeApi(session.terminal, session.options), proposal.grants);
+}
 
 /** Prints each step of the votes until all are approved. Throws CLI_NOT_APPLIED as soon as one cannot be, and CLI_WAIT_TIMEOUT. */
 export async function awaitApproval(
   session: Session,
   ids: readonly number[],
   timeoutMs: number,
+  _asked: Terms = {},
 ): Promise<readonly Proposal[]> {
   const { terminal, reader } = session;
   const tryRead = tolerantReader(session);

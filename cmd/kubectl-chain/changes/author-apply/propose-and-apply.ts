@@ -2,14 +2,17 @@ import { at, textAt } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Identity } from '../../chain/identity.ts';
 import { clusterNameOf, durationOption, sessionForWrite, type Session } from '../../chain/session.ts';
+import { KubeApi } from '../../cluster/kube-api.ts';
 import { printOutcome } from '../../output/outcome.ts';
 import type { ClusterRequests, PredictedRequest } from '../../prediction/canonical.ts';
 import { isTerminating } from '../../prediction/deletion.ts';
+import { checkApplier } from '../../proposals/window.ts';
 import { confirm } from '../../terminal/confirm.ts';
 import { showReviews } from '../../votes/vote.ts';
+import { checkRulesHaveTerms } from '../asked-terms.ts';
 import { proposerOf } from '../change-counter.ts';
 import { proposeTogether, type ProposeOptions } from '../propose-requests.ts';
-import { awaitApproval } from './await-approval.ts';
+import { awaitApproval, checkAppliers } from './await-approval.ts';
 import { proposalsToSign, signAsAuthor } from './own-vote.ts';
 import { applyApproved, type Target } from './send.ts';
 
@@ -40,9 +43,11 @@ export async function proposeSource(
   source: Source,
   options: ApplyOptions,
 ): Promise<void> {
+  await checkRulesHaveTerms(sessions[0] as Session, options.terms);
   const targets: Target[] = [];
   for (const given of sessions) {
     const session = options.apply === true ? await pinned(given) : given;
+    if (options.apply === true) await checkApplier(new KubeApi(session.terminal, session.options), options.terms);
     const predictAll = await source(session);
     const predict = async () => (await predictAll()).filter((request) => !isUnderWay(request, options));
     targets.push({ session, predict, requests: await predict() });
@@ -63,6 +68,7 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
 
   const holders = await proposeTogether(targets, { ...plain, reason: reason ?? '' });
   const ids = holders.map(({ id }) => id);
+  await checkAppliers(targets, ids);
   const names = ids.map((id) => `proposal/${id}`);
   const { toSign, unseen } = await proposalsToSign(session, identity, holders, options.full === true);
   if (unseen.length > 0) {
@@ -76,7 +82,12 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
     await confirm(terminal, options, `apply your changes of ${names.join(', ')} once approved`);
   for (const terms of toSign) await signAsAuthor(session, identity, terms);
 
-  const approved = await awaitApproval(session, ids, durationOption('--timeout', options.timeout, Infinity));
+  const approved = await awaitApproval(
+    session,
+    ids,
+    durationOption('--timeout', options.timeout, Infinity),
+    options.terms,
+  );
   let changes = 0;
   for (const target of targets) changes += await applyApproved(target, identity, approved, options);
   if (changes === 0) terminal.stderr('nothing to apply: the cluster is as you asked\n');

@@ -1,0 +1,71 @@
+import { ChainError } from '../../../src/errors/chain-error.ts';
+import { parseInstant } from '../../../src/files/instant.ts';
+import { checkWindow } from '../../../src/modules/admission/grants/window.ts';
+import { USER_MAX } from '../../../src/schema/limits.ts';
+import type { Terms } from '../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
+import type { Session } from '../chain/session.ts';
+import { zonedTime } from '../output/zoned-time.ts';
+import { isRestricted, restrictionText } from '../proposals/window.ts';
+import { printable } from '../terminal/printable.ts';
+import type { ProposalPlan } from './submit-proposal.ts';
+
+export interface TermFlags {
+  readonly notBefore?: string;
+  readonly notAfter?: string;
+  readonly applier?: string;
+  readonly apply?: boolean;
+}
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem: printable(problem) });
+
+/** Throws CLI_USAGE, GOVERNANCE_WINDOW. */
+export function askedTerms({ notBefore, notAfter, applier, apply }: TermFlags, nowMs: number): Terms {
+  if (applier !== undefined && !isUserName(applier))
+    throw usage('--applier must be the name of a Kubernetes user, as `kubectl auth whoami` prints it');
+  const terms = {
+    ...(notBefore !== undefined && { notBeforeMs: instantOf('--not-before', notBefore) }),
+    ...(notAfter !== undefined && { notAfterMs: instantOf('--not-after', notAfter) }),
+    ...(applier !== undefined && { applier }),
+  };
+  // A second run of --apply continues the first, also inside the window. `checkPlannedTerms` lets it propose nothing new.
+  if (apply !== true) checkFuture('--not-before', terms.notBeforeMs, nowMs);
+  checkFuture('--not-after', terms.notAfterMs, nowMs);
+  checkWindow(terms, nowMs);
+  return terms;
+}
+
+const isUserName = (name: string): boolean => name !== '' && name.length <= USER_MAX && name === printable(name).trim();
+
+function instantOf(flag: string, text: string): number {
+  const parsed = parseInstant(text);
+  if ('problem' in parsed) throw usage(`${flag} ${text}: ${parsed.problem}`);
+  return parsed.ms;
+}
+
+function checkFuture(flag: string, ms: number | undefined, nowMs: number): void {
+  if (ms !== undefined && ms <= nowMs)
+    throw usage(`${flag}: ${zonedTime(ms)} is in the past; it is now ${zonedTime(nowMs)}`);
+}
+
+/** Throws CLI_USAGE. */
+export async function checkRulesHaveTerms({ reader }: Session, terms: Terms | undefined): Promise<void> {
+  if (isRestricted(terms) && (await appVersionInForce(reader)) < SINCE_VERSION.grants)
+    throw usage(
+      `--not-before, --not-after and --applier need version ${SINCE_VERSION.grants} of the rules: run \`kubectl chain propose upgrade\` first`,
+    );
+}
+
+/** Only one live proposal may contain a change, and its terms cannot be edited. Throws CLI_OTHER_TERMS, CLI_USAGE. */
+export function checkPlannedTerms({ terms = {}, fresh, elsewhere }: ProposalPlan, nowMs: number): void {
+  if (!isRestricted(terms)) return;
+  const fields = ['notBeforeMs', 'notAfterMs', 'applier'] as const;
+  const other = elsewhere.find((one) => one && fields.some((field) => one.grants?.[field] !== terms[field]));
+  if (other !== undefined)
+    throw new ChainError('CLI_OTHER_TERMS', {
+      proposal: other.id,
+      terms: restrictionText(other.grants) || 'no window and no applier',
+    });
+  if (fresh.length > 0) checkFuture('--not-before', terms.notBeforeMs, nowMs);
+}
