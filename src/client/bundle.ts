@@ -25,6 +25,7 @@ import {
   originOf,
   parseNote,
   parseTlogProof,
+  pinnedGenesis,
   validatorsHashOf,
   verifierKey,
   verifyCheckpoint,
@@ -192,7 +193,8 @@ function settlementIn(values: Proven['values']): Statement | undefined {
 export function genesisIn(files: BundleFiles, trusted: Hash): LoadedGenesis {
   return at(BUNDLE.genesis, () => {
     const bytes = fileIn(files, BUNDLE.genesis);
-    const genesis = openGenesis(bytes, sha256);
+    const open = (): LoadedGenesis => openGenesis(bytes, sha256);
+    const genesis = pinnedGenesis(bytes, trusted, sha256) === undefined ? open() : decodeProven(BUNDLE.genesis, open);
     if (genesis.hash !== trusted)
       throw wrong(BUNDLE.genesis, `it belongs to the chain ${genesis.hash}, not to the trusted ${trusted}`);
     if (!bytesEqual(genesis.bytes, bytes)) throw wrong(BUNDLE.genesis, 'it is not in its canonical form');
@@ -248,7 +250,8 @@ export function proofIn(
     verifyInclusion(sha256, index, checkpoint.size, leafHash(sha256, extra), proof, fromHex(checkpoint.root));
     const signedMs = Math.min(...times.map(({ timeSeconds }) => timeSeconds)) * 1_000;
     const { size, root } = checkpoint;
-    return { index, size, root, leaf: decodeLeaf(extra), bytes: extra, path: proof, checkpoint: note, signedMs };
+    const leaf = decodeProven(name, () => decodeLeaf(extra));
+    return { index, size, root, leaf, bytes: extra, path: proof, checkpoint: note, signedMs };
   });
 }
 
@@ -351,8 +354,18 @@ export function at<T>(name: string, body: () => T): T {
   try {
     return body();
   } catch (error) {
-    if (!isChainError(error) || error.code === 'CLIENT_BUNDLE') throw error;
+    if (!isChainError(error) || error.code === 'CLIENT_BUNDLE' || error.code === 'CLIENT_BUNDLE_TOO_NEW') throw error;
     throw new ChainError('CLIENT_BUNDLE', { file: name, problem: error.message }, { cause: error });
+  }
+}
+
+/** For bytes that are already proven: no sender has changed them, so if they cannot be decoded, a later release wrote them. */
+export function decodeProven<T>(file: string, decode: () => T): T {
+  try {
+    return decode();
+  } catch (cause) {
+    if (!isChainError(cause)) throw cause;
+    throw new ChainError('CLIENT_BUNDLE_TOO_NEW', { file, problem: cause.message }, { cause });
   }
 }
 

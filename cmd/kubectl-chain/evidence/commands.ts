@@ -45,6 +45,7 @@ export const evidenceCommands: readonly CommandDefinition[] = [
       ['Write record 42 and its proofs into ./evidence', 'export 42 --out evidence'],
       ['Also export the proof of who approved the record', 'export 42 --approvals --out evidence'],
       ['Write all records of a quarter, with their approvals', 'export --since 2026-01-01 --until 2026-03-31 --out q1'],
+      ['Write a period for a verifier that follows the manual of 0.2', 'export --since 7d --layout 2 --out week'],
       ['Write the record of a notarised file', 'export --file contract.pdf --out evidence'],
     ],
     flags: (command) =>
@@ -62,6 +63,10 @@ export const evidenceCommands: readonly CommandDefinition[] = [
         .option(
           '--until <time>',
           'instead of INDEX: all records until a duration ago, the end of a day (UTC) or an RFC 3339 time',
+        )
+        .option(
+          '--layout <number>',
+          'for an earlier verifier: 1 (single records), 2 (also approvals and periods) or 3 (default: by rules and content)',
         )
         .option('--no-body', 'leave out the content of the change, which only members may read')
         .option('-o, --output <format>', 'output format: name, json, yaml or jsonpath=TEMPLATE'),

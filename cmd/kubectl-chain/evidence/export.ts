@@ -1,8 +1,9 @@
 import { basename, join } from 'node:path';
 import { entriesToExport } from '../../../src/client/amendments.ts';
 import type { VerifiedRecord } from '../../../src/client/answer.ts';
-import { APPROVALS_FOLDER, approvalFileOf } from '../../../src/client/approvals/approval-file.ts';
+import { APPROVALS_FOLDER, approvalFileOf, openApprovalFile } from '../../../src/client/approvals/approval-file.ts';
 import { BUNDLE, proofsIn } from '../../../src/client/bundle.ts';
+import { statedRules } from '../../../src/client/bundle-rules.ts';
 import type { Exported } from '../../../src/client/evidence.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { fileKey } from '../../../src/modules/notary/state-keys.ts';
@@ -17,12 +18,14 @@ import { checkEmptyFolder, digestOf, writeFolder } from '../terminal/files.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { exportPeriod, type PeriodOptions } from './export-period.ts';
+import { Layout, SINCE_LAYOUT } from './layout.ts';
 
 /** With approvals, the bundle is in this directory, unchanged for verifiers that know nothing else. */
 export const RECORD_FOLDER = 'record';
 
 export interface ExportOptions extends KeyOptions, PeriodOptions {
   readonly approvals?: boolean;
+  readonly layout?: string;
   readonly out: string;
   readonly file?: string;
   /** False with --no-body. */
@@ -46,13 +49,18 @@ export async function exportBundle(
     throw new ChainError('CLI_USAGE', {
       problem: 'specify the INDEX of a record, or --file FILE, or a period with --since and --until',
     });
+  const layout = new Layout(options.layout);
+  if (isPeriod) layout.need(SINCE_LAYOUT.periods, 'a period');
+  if (options.approvals === true) layout.need(SINCE_LAYOUT.approvals, 'approvals');
   checkEmptyFolder(out);
   const hint = ({ chain }: Session, period = ''): void =>
     terminal.stderr(
       `verify it anywhere: kubectl chain verify --bundle ${out} --offline --genesis ${chain.genesisHash}${period}\n`,
     );
   if (isPeriod)
-    return withSession(terminal, options, async (session) => hint(session, ` ${await exportPeriod(session, options)}`));
+    return withSession(terminal, options, async (session) =>
+      hint(session, ` ${await exportPeriod(session, layout, options)}`),
+    );
   const content = file === undefined ? undefined : await digestOf(file);
   await withSession(terminal, options, async (session) => {
     const { reader, chain } = session;
@@ -68,9 +76,12 @@ export async function exportBundle(
     // Before the bundle, whose checkpoint must contain this state.
     const draft = record && name !== undefined && options.approvals === true ? await exporter.draft(record) : undefined;
     const files = new Map(await reader.bundle(keys, record && (await placesOf(session, record))));
+    const proven = proofsIn(files, chain.genesisHash);
+    layout.addBundle(files, proven);
+    const votes = draft && (await exporter.file(draft, proven.log));
+    if (draft && votes) layout.addApproval(openApprovalFile(name ?? '', votes, proven.log), draft.proposal);
     const body = record === undefined || options.body === false ? undefined : await bodyOf(session, record, options);
     if (body !== undefined) files.set(BUNDLE.body, body);
-    const votes = draft && (await exporter.file(draft, proofsIn(files, chain.genesisHash).log));
     writeFolder(options.approvals === true ? join(out, RECORD_FOLDER) : out, files);
     if (votes !== undefined) writeFolder(join(out, APPROVALS_FOLDER), new Map([[basename(name ?? ''), votes]]));
     else if (name !== undefined)
@@ -78,11 +89,15 @@ export async function exportBundle(
     else if (options.approvals === true) terminal.stderr('note: no vote belongs to this record\n');
     const subject = record === undefined ? `file/${printable(content?.name ?? '')}` : `record/${record.index}`;
     const outcome = record === undefined ? `is not notarised; the proof is in ${out}` : `exported to ${out}`;
+    const rules = statedRules(files);
     await printOutcome(terminal, options, subject, outcome, {
       record: record?.index ?? null,
       genesis: chain.genesisHash,
       files: [...files.keys()],
+      layout: layout.number,
+      rules,
     });
+    terminal.stderr(layout.note(rules));
     hint(session);
   });
 }

@@ -21,6 +21,7 @@ type Outcome =
   | 'BODY_UNAVAILABLE'
   | 'NOT_LOGGED'
   | 'TAMPERED'
+  | 'TOO_NEW'
   | 'UNPROVEN'
   | 'INCOMPLETE';
 
@@ -68,7 +69,7 @@ export interface Verification {
 
 export const outcomeCode: Readonly<Record<Outcome, number>> = {
   VALID: exitCode.ok, MATCH: exitCode.ok, TAMPERED: exitCode.refused, DRIFT: exitCode.refused, NOT_LOGGED: exitCode.refused,
-  RETRACTED: exitCode.refused, UNPROVEN: exitCode.couldNot, INCOMPLETE: exitCode.couldNot,
+  RETRACTED: exitCode.refused, UNPROVEN: exitCode.couldNot, INCOMPLETE: exitCode.couldNot, TOO_NEW: exitCode.couldNot,
   STALE: exitCode.couldNot, BODY_ERASED: exitCode.couldNot, BODY_UNAVAILABLE: exitCode.couldNot,
 }; // prettier-ignore
 

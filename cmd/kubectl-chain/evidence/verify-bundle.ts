@@ -11,6 +11,7 @@ import {
   type Proven,
   type ProvenRecord,
 } from '../../../src/client/bundle.ts';
+import { checkRulesKnown } from '../../../src/client/bundle-rules.ts';
 import { configTitle } from '../../../src/client/config-title.ts';
 import { genesisIn } from '../../../src/client/invitation.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
@@ -43,7 +44,7 @@ import { withAmendment, type Verification } from './verification.ts';
 import { counted } from '../config/change-review.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { canonicaliseLocally, equalIgnoringRedacted } from '../prediction/canonical.ts';
-import { digestOf, filesIn, readText } from '../terminal/files.ts';
+import { digestOf, filesIn, filesNamed, readText } from '../terminal/files.ts';
 import { contentError, homeFolder, readHomeConfig, type PinnedChain } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -75,6 +76,11 @@ export async function verifyBundleIn(
       ? undefined
       : ifReachable(terminal, { ...options, chain: chain.name }, ask);
   };
+  const hasApprovals = !isPeriod(folder) && existsSync(join(folder, RECORD_FOLDER, BUNDLE.genesis));
+  const bundle = hasApprovals ? join(folder, RECORD_FOLDER) : folder;
+  // First, because later rules may bring files and directories that would count as tampering.
+  const proofs = filesNamed(bundle, (name) => name === BUNDLE.genesis || name.endsWith('.tlog-proof'));
+  checkRulesKnown(proofs, () => trustedHash(proofs, pinned, options));
   if (isPeriod(folder)) {
     if (options.file !== undefined) throw new ChainError('CLI_USAGE', { problem: '--file: a period is about no file' });
     if (!existsSync(join(folder, PERIOD.log))) throw wrong(PERIOD.log, 'it is missing');
@@ -88,10 +94,9 @@ export async function verifyBundleIn(
     const news = retracted.length === 0 ? '' : `; the nodes show as retracted by now: record ${retracted.join(', ')}`;
     return { ...found, outcome: isStale ? 'STALE' : found.outcome, reason: found.reason + news };
   }
-  const hasApprovals = existsSync(join(folder, RECORD_FOLDER, BUNDLE.genesis));
   const [foreign] = hasApprovals ? filesIn(folder, [RECORD_FOLDER, APPROVALS_FOLDER]).keys() : [];
   if (foreign !== undefined) throw wrong(foreign, 'nothing proves this file: remove it from the bundle');
-  const files = filesIn(hasApprovals ? join(folder, RECORD_FOLDER) : folder);
+  const files = filesIn(bundle);
   const proven = verifyBundle(files, trustedHash(files, pinned, options));
   const { record, atMs } = proven;
   const approvals = hasApprovals ? new Approvals(folder, proven) : undefined;

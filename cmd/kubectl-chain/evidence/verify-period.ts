@@ -17,21 +17,20 @@ import { openZoneLimit } from '../report/open-zones.ts';
 import { Progress } from '../report/progress.ts';
 import { ratificationText, timeOf } from '../report/row.ts';
 import { ALL_CHANGES, scopeUpTo } from '../report/scope.ts';
-import { ExportSource } from '../report/source/export-source.ts';
+import { accountPath, ExportSource } from '../report/source/export-source.ts';
 import { linesIn } from '../report/source/log-file.ts';
 import { jsonLines, tableLines } from '../report/text-formats.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { approvalText } from './approval-text.ts';
 import type { PeriodOptions } from './export-period.ts';
+import { ACCOUNT_SINCE_VERSION } from './layout.ts';
 import { RecordCounts } from './record-counts.ts';
 import type { Verification } from './verification.ts';
 import { PeriodApprovals } from './verify-approvals.ts';
 
 type Options = PeriodOptions & OutputOptions & { readonly lines?: boolean; readonly rows?: boolean };
 
-/** Every plugin that knows these rules exports an account. */
-const ACCOUNT_SINCE_VERSION = 8;
 const UNRESOLVED_NAMED_MAX = 3;
 const NO_ACCOUNT = `without ${PERIOD.account}, the export does not show what is unresolved, exempt, retracted or weakened: ask for a new export`;
 
@@ -48,7 +47,7 @@ export async function verifyPeriod(
   const leaves = (): AsyncGenerator<readonly RawLeaf[]> => linesIn(join(folder, PERIOD.log), period.first.index);
   // Before anything is printed.
   await checkLeaves(period, leaves());
-  const hasAccount = existsSync(join(folder, PERIOD.account));
+  const hasAccount = existsSync(accountPath(folder));
   const isText = isTable(options) && options.lines !== true && options.rows !== true;
   if (!hasAccount) return verifyWith(undefined);
   return ExportSource.with(folder, period, async (source) => {

@@ -71,11 +71,12 @@ export async function verify(terminal: Terminal, words: readonly string[], optio
     found = await verificationOf(terminal, words, subject, options);
   } catch (error) {
     if (!isChainError(error)) throw error;
-    if (exitCodeOf(error) !== exitCode.noVerifiedAnswer) {
+    const isTooNew = error.code === 'CLIENT_BUNDLE_TOO_NEW';
+    if (!isTooNew && exitCodeOf(error) !== exitCode.noVerifiedAnswer) {
       reportFailure(terminal, error, []);
       return isChainError(error, 'CLI_NOT_FOUND') ? exitCode.refused : exitCode.couldNot;
     }
-    found = { subject, outcome: 'TAMPERED', record: null, reason: error.message };
+    found = { subject, outcome: isTooNew ? 'TOO_NEW' : 'TAMPERED', record: null, reason: error.message };
   }
   if (options.lines === true || options.rows === true) terminal.stdout(`${jsonText(found)}\n`);
   else await printOne(terminal, options, verificationView, found);

@@ -60,8 +60,13 @@ export const isSystemFile = (name: string): boolean =>
 
 /** All files of a directory, by name, without those of the system. Throws CLI_FILE. */
 export function filesIn(folder: string, except: readonly string[] = []): ReadonlyMap<string, Uint8Array> {
+  return filesNamed(folder, (name) => !except.includes(name));
+}
+
+/** The same, but only the wanted ones are read. */
+export function filesNamed(folder: string, isWanted: (name: string) => boolean): ReadonlyMap<string, Uint8Array> {
   return attempt(folder, () => {
-    const names = readdirSync(folder).filter((name) => !isSystemFile(name) && !except.includes(name));
+    const names = readdirSync(folder).filter((name) => !isSystemFile(name) && isWanted(name));
     return new Map(names.map((name) => [name, readFileSync(join(folder, name))]));
   });
 }

@@ -14,7 +14,7 @@ import {
 import { count, hash, memberPublicKey } from '../../schema/scalars.ts';
 import type { Hash, PublicKeyHex } from '../../types/brand.ts';
 import type { Json } from '../../types/json.ts';
-import { wrong } from '../bundle.ts';
+import { decodeProven, wrong } from '../bundle.ts';
 import type { LoggedRecord } from '../log-range.ts';
 
 const { sha256 } = nativeBackend;
@@ -91,7 +91,9 @@ export function openApprovalFile(name: string, bytes: Uint8Array, log: SignedLog
   const leaves = new Map<number, DecodedLeaf>();
   for (const [i, { index, leaf, proof }] of file.leaves.entries()) {
     if (index <= (file.leaves[i - 1]?.index ?? -1)) throw wrong(name, 'its leaves are not in order');
-    leaves.set(index, decodeLeaf(verifyProvenLeaf({ index, leaf, proof }, log)));
+    const content = verifyProvenLeaf({ index, leaf, proof }, log);
+    const decoded = decodeProven(name, () => decodeLeaf(content));
+    leaves.set(index, decoded);
   }
   const entries = new Map<string, ProvenEntry>();
   for (const state of file.states.map((one) => decodeArchived(one as Json))) {
@@ -106,7 +108,7 @@ export function openApprovalFile(name: string, bytes: Uint8Array, log: SignedLog
   const keys = new Map(file.keys.map((key) => [keyIdOfPublicKey(key, sha256), key]));
   const records = [...leaves].flatMap(([index, decoded]) => {
     if (decoded.kind === 'block') return [];
-    const transaction = decodeTransaction(decoded.tx, sha256);
+    const transaction = decodeProven(name, () => decodeTransaction(decoded.tx, sha256));
     const key = keys.get(transaction.keyId);
     if (key === undefined) throw wrong(name, `the key that signed record ${index} is missing`);
     verifyTransaction(transaction, key, nativeBackend);

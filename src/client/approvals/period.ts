@@ -28,6 +28,9 @@ export const PERIOD = {
   account: 'account.jsonl',
 } as const;
 
+/** The account in layout 2, whose verifiers refuse every other file unless its name begins with a dot. */
+export const OPTIONAL_ACCOUNT = `.${PERIOD.account}`;
+
 /** `fromMs`: the time of the block that chose the set; 0 for the first. */
 export interface TimedSet {
   readonly fromMs: number;

@@ -35,6 +35,11 @@ export const cliErrors = {
     (p) => `the bundle belongs to the chain ${p.found}, which you do not trust`,
     'Ask one of its organisations for the hash of the genesis. If it is the same, use --genesis HASH.',
   ),
+  CLI_LAYOUT: entry<{ layout: number; needed: number; what: string }>(
+    400,
+    (p) => `layout ${p.layout} cannot hold ${p.what}: that needs layout ${p.needed}`,
+    'Leave out --layout and have the reader use a newer verifier, or export other records.',
+  ),
   CLI_CONFIG: entry<{ file: string; line: number; column: number; problem: string }>(
     400,
     (p) => `${p.file}:${p.line}:${p.column}: ${p.problem}`,

@@ -66,6 +66,11 @@ export const clientErrors = {
     (p) => `${p.file} in the bundle: ${p.problem}`,
     'Get the bundle again from its sender. If it is still invalid, it was changed after the export.',
   ),
+  CLIENT_BUNDLE_TOO_NEW: entry<{ file: string; problem: string }>(
+    400,
+    (p) => `${p.file} in the bundle needs a newer kubectl-chain: ${p.problem}`,
+    'Upgrade the plugin, and verify the bundle again. Until then, it proves nothing.',
+  ),
   CLIENT_RESULT_MISMATCH: entry<{ tx: string; leaf: number }>(
     502,
     (p) => `the node reports transaction ${p.tx} in record ${p.leaf}, but that record contains another one`,

@@ -48,6 +48,10 @@ func verify(folder, trusted string) (f finding, err error) {
 			err = fmt.Errorf("%v", problem)
 		}
 	}()
+	if isTooNew(folder, trusted) {
+		f.Outcome = "TOO_NEW"
+		return f, nil
+	}
 	exists := func(name string) bool { _, err := os.Stat(filepath.Join(folder, name)); return err == nil }
 	b := &bundle{folder: folder}
 	var p included

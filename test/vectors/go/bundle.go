@@ -156,6 +156,26 @@ type bundle struct {
 
 func (b *bundle) read(name string) ([]byte, error) { return os.ReadFile(filepath.Join(b.folder, name)) }
 
+const rulesNewest = 9
+
+// isTooNew follows "How the format grows".
+func isTooNew(folder, trusted string) bool {
+	if _, err := os.Stat(filepath.Join(folder, "record")); err == nil {
+		folder = filepath.Join(folder, "record")
+	}
+	b := &bundle{folder: folder}
+	if b.open(trusted) != nil {
+		return false
+	}
+	for _, name := range []string{"last.tlog-proof", "block.tlog-proof", "state.tlog-proof"} {
+		if _, err := b.read(name); err == nil {
+			p, err := b.proof(name)
+			return err == nil && number(parse(p.leaf), "block", "appVersion") > rulesNewest
+		}
+	}
+	return false
+}
+
 // 1 and 3
 func (b *bundle) open(trusted string) error {
 	file, err := b.read("genesis.json")

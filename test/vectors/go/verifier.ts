@@ -3,11 +3,10 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-const sourceDir = import.meta.dirname;
-const cacheDir = resolve(sourceDir, '../../../.cache/vectors');
+const cacheDir = resolve(import.meta.dirname, '../../../.cache/vectors');
 
 /** Builds the verifier once for each version of its source. Go is required: without an independent verifier these tests prove nothing. */
-export function verifier(): string {
+export function verifier(sourceDir = import.meta.dirname): string {
   const names = readdirSync(sourceDir).filter((name) => /\.(?:go|mod|sum)$/.test(name));
   const source = names.toSorted().map((name) => readFileSync(join(sourceDir, name)));
   const version = createHash('sha256').update(Buffer.concat(source)).digest('hex').slice(0, 16);

@@ -1,7 +1,8 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { provenLeafSchema, verifyProvenLeaf } from '../../../../src/client/approvals/approval-file.ts';
-import { PERIOD, type Period, type TimedSet } from '../../../../src/client/approvals/period.ts';
-import { at, wrong } from '../../../../src/client/bundle.ts';
+import { OPTIONAL_ACCOUNT, PERIOD, type Period, type TimedSet } from '../../../../src/client/approvals/period.ts';
+import { at, decodeProven, wrong } from '../../../../src/client/bundle.ts';
 import {
   blocksIn,
   type LoggedBlock,
@@ -31,6 +32,10 @@ const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const LEAVES_PER_MARK = 256;
 
 const refuse = (problem: string): Error => wrong(PERIOD.account, problem);
+
+/** Where the export in this directory has its account, if it has one. */
+export const accountPath = (folder: string): string =>
+  join(folder, existsSync(join(folder, PERIOD.account)) ? PERIOD.account : OPTIONAL_ACCOUNT);
 
 /** Answers from the files of an export. The account decides what it reads, so a sender can neither add nor omit anything. Its methods throw CLIENT_BUNDLE. */
 export class ExportSource implements Source {
@@ -165,7 +170,7 @@ export class ExportSource implements Source {
 
   async #readAccount(): Promise<void> {
     const limit = { bytesMax: LINE_BYTES_MAX };
-    for await (const lines of linesIn(join(this.#folder, PERIOD.account), 0, limit))
+    for await (const lines of linesIn(accountPath(this.#folder), 0, limit))
       for (const { bytes } of lines)
         at(PERIOD.account, () => {
           const json = parseJson(bytes, limit);
@@ -182,8 +187,9 @@ export class ExportSource implements Source {
     const proven = decodeWith(provenLeafSchema, json, 'leaf');
     const leaf = { index: proven.index, bytes: verifyProvenLeaf(proven, this.#period.log) };
     this.#proven.set(leaf.index, leaf.bytes);
-    const decoded = decodeLeaf(leaf.bytes);
-    if (decoded.kind !== 'block') return this.#noteGap(recordIn(leaf) as LoggedRecord);
+    const decoded = decodeProven(PERIOD.account, () => decodeLeaf(leaf.bytes));
+    if (decoded.kind !== 'block')
+      return this.#noteGap(decodeProven(PERIOD.account, () => recordIn(leaf)) as LoggedRecord);
     const { height, timeMs } = decoded.leaf.block;
     this.#ends.push({ index: leaf.index, height, timeMs });
   }

@@ -218,7 +218,7 @@ describe('a sender', { timeout: 300_000 }, () => {
     const row = parsed<Row>((await verify()).out).find(({ record }) => record === leaf);
     expect(row?.approvers).toMatchObject([{ member: 'beta/ann' }, { member: 'gamma/ann' }]);
 
-    const file = join(out, 'account.jsonl');
+    const file = join(out, '.account.jsonl');
     writeFileSync(file, readFileSync(file, 'utf8').replace(new RegExp(`^\\{"index":${ballot},.*\n`, 'm'), ''));
     expect(await verify()).toMatchObject({ code: 1, out: having(`leaf ${ballot} is missing`) });
   });

@@ -93,6 +93,8 @@ test(
     world.nowMs = () => chain.nowMs;
     pin(world, chain, [ENDPOINT]);
     const out = join(world.home, 'export');
+    const early = await world.run('export', `${leaf}`, '--layout=1', '--out', out);
+    expect(early.err).toContain('layout 1 cannot hold the large committee');
     const exported = await world.run(
       'export',
       `${leaf}`,
