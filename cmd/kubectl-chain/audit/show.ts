@@ -25,6 +25,7 @@ import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
 import { upgradeNote } from '../parameters/review-upgrade.ts';
 import { contentWarningText } from '../proposals/content-warnings.ts';
+import { proposalDependents } from '../proposals/dependents.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../proposals/outdated.ts';
 import { describeProposal, type ProposalJson } from '../proposals/proposal-json.ts';
@@ -168,6 +169,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const review = proposalReview(terminal, { ...described, changes }, folded.diffs, summary);
   await printPaged(terminal, options, 'stdout', review);
   terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(bodies));
+  terminal.stderr(await proposalDependents(session, loaded, isFull));
   terminal.stderr(outdatedNote(await outdatedChanges(session.reader, loaded, bases)));
   if (loaded.proposal.kind === 'change' && loaded.details === undefined)
     terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');

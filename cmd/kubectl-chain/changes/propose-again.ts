@@ -11,6 +11,7 @@ import { identityOf, type Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import { evaluateOnState } from '../chain/state-documents.ts';
+import { contentWarnings } from '../proposals/content-warnings.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { highlightsOf } from '../proposals/summary/summary.ts';
@@ -118,7 +119,7 @@ async function governed(
       highlights: highlightsOf(attributes, body),
       policies: matched.map((policy) => policy.digest),
       isRecreated: otherRecreationStep(steps, attributes) >= 0,
-      remarks: [],
+      remarks: contentWarnings(body),
     };
   });
 }

@@ -25,6 +25,7 @@ import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import type { ClusterRequests } from '../prediction/canonical.ts';
+import { dependentsText } from '../proposals/dependents.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
 import { summaryText } from '../proposals/summary/summary.ts';
@@ -150,7 +151,7 @@ async function proposeParts(
     return holders;
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
-  await show(terminal, fresh, options);
+  await show(session, fresh, options);
   for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan));
   for (const { proposal, others } of earlier)
     if (replaces.includes(proposal.id) && others.length > 0)
@@ -182,7 +183,7 @@ async function preview(wanted: readonly ClusterRequests[], options: SigningOptio
     const record = await clusterOf(session);
     parts.push({ cluster: record.name, fresh: await changesToVoteOn(session, undefined, record, requests) });
   }
-  await show(terminal, parts, options);
+  await show((wanted[0] as ClusterRequests).session, parts, options);
   const changes = parts.flatMap(({ fresh }) => fresh).length;
   if (changes > 0) terminal.stderr('note: without a key, changes that are already proposed or approved count too\n');
   const outcome = `for ${changes} change${changes === 1 ? '' : 's'} would be needed (dry run)`;
@@ -309,10 +310,11 @@ function printExisting(
 }
 
 async function show(
-  terminal: Terminal,
+  session: Session,
   parts: readonly Pick<ProposalPlan, 'cluster' | 'fresh'>[],
   options: PagerOptions & { readonly full?: boolean },
 ): Promise<void> {
+  const { terminal } = session;
   const all = parts.flatMap(({ fresh }) => fresh);
   const { diffs, note } = foldDiffs(
     all.map(({ diff }) => diff),
@@ -333,4 +335,8 @@ async function show(
   });
   await printPaged(terminal, options, 'stderr', shown.join(''));
   terminal.stderr(note + all.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join(''));
+  for (const { cluster, fresh } of parts) {
+    const changes = fresh.map(({ change }) => change.attributes);
+    terminal.stderr(await dependentsText(session, cluster, changes, options.full === true));
+  }
 }

@@ -1,4 +1,4 @@
-import { isRedacted, TOKEN_ACCOUNT, type VerifiedBody } from '../../../src/change/index.ts';
+import { isRedacted, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../src/change/index.ts';
 import { at, isList, isObject, textAt } from '../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { printable } from '../terminal/printable.ts';
@@ -11,7 +11,9 @@ export function contentWarnings({ whole: { old, new: object } }: VerifiedBody): 
   if (object === null) return [];
   const isSecret = object['apiVersion'] === 'v1' && object['kind'] === 'Secret';
   const title = `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`;
-  return (isSecret ? secretWarnings(old, object) : helmWarnings(object)).map((text) => `warning: ${title} ${text}`);
+  return [...(isSecret ? secretWarnings(old, object) : helmWarnings(object)), ...ownerWarnings(old, object)].map(
+    (text) => `warning: ${title} ${text}`,
+  );
 }
 
 /** For the screen with the question. `bodies`: undefined for those that cannot be read. */
@@ -27,6 +29,22 @@ function helmWarnings(object: JsonObject): readonly string[] {
     (name) =>
       `uses the Secret ${name}, which has the name of a Helm release: in a governed namespace, anybody may write it without votes`,
   );
+}
+
+/** Also for the loss of an owner, which may have been the only one that needs votes. */
+function ownerWarnings(old: JsonObject | null, object: JsonObject): readonly string[] {
+  const owners = referencesOf(object);
+  const [before, after] = [referencesOf(old), owners].map((all) =>
+    all
+      .map((one) => JSON.stringify(one))
+      .toSorted()
+      .join(),
+  );
+  if (owners.length === 0 || before === after) return [];
+  const names = owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ');
+  return [
+    `sets its owners: whoever may delete ${names} can have it deleted by the garbage collector, without a vote on it. If no owner exists, it is deleted at once`,
+  ];
 }
 
 function textsIn(value: Json): readonly string[] {

@@ -17,6 +17,7 @@ import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { upgradeNote } from '../parameters/review-upgrade.ts';
 import { contentWarningText } from '../proposals/content-warnings.ts';
+import { proposalDependents } from '../proposals/dependents.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../proposals/outdated.ts';
 import { describeProposal } from '../proposals/proposal-json.ts';
@@ -111,7 +112,7 @@ export async function review(
   const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;
   if (outdated.isAll && !isNeeded && choice === 'approve')
     throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
-  const note = ofContent + outdatedNote(outdated);
+  const note = ofContent + (await proposalDependents(session, loaded, isFull)) + outdatedNote(outdated);
   return { proposal, termsHash, text, note };
 }
 

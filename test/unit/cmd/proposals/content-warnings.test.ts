@@ -57,3 +57,14 @@ test("a workload that uses a Secret with Helm's name is flagged", () => {
   expect(using('sh.helm.release.v1.web.v9')).toContain('uses the Secret sh.helm.release.v1.web.v9');
   expect(using('web')).toBe('');
 });
+
+test('P1 a change of owners is shown as a deletion that somebody else can trigger', () => {
+  const ownedBy = (...names: string[]): Plain => {
+    const ownerReferences = names.map((name) => ({ apiVersion: 'v1', kind: 'Pod', name, uid: name }));
+    return { ...secret({}), metadata: { ...(secret({})['metadata'] as Plain), ownerReferences } };
+  };
+  const warning = (old: Plain, object: Plain): string => contentWarningText([bodyOf(secretUpdate(old, object))]);
+  expect(warning(ownedBy(), ownedBy('a'))).toContain('whoever may delete Pod a can have it deleted');
+  expect(warning(ownedBy('a', 'b'), ownedBy('b'))).toContain('whoever may delete Pod b can');
+  expect(warning(ownedBy('a', 'b'), ownedBy('b', 'a')) + warning(ownedBy('a'), ownedBy())).toBe('');
+});
