@@ -62,6 +62,7 @@ const policyView: View<PolicyJson> = {
     { header: 'VOTING', cell: ({ spec }) => spec.deadlines.voting, isWide: true },
     { header: 'EXECUTION', cell: ({ spec }) => spec.deadlines.execution, isWide: true },
     { header: 'DIGEST', cell: ({ digest }) => digest, isWide: true },
+    { header: 'ROLLBACK', cell: ({ spec }) => spec.deadlines.rollback ?? spec.deadlines.execution, isWide: true },
   ],
 };
 

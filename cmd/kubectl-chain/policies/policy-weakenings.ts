@@ -85,12 +85,12 @@ const SPEC: Checks<PolicySpec> = {
     });
   },
   deadlines: ({ deadlines: old }, { deadlines: next }) =>
-    (['voting', 'execution'] as const).flatMap((which) =>
-      when(
-        (durationMs(next[which]) ?? 0) > (durationMs(old[which]) ?? 0),
-        `longer deadline for ${which}: ${old[which]} -> ${next[which]}`,
-      ),
-    ),
+    (['voting', 'execution', 'rollback'] as const).flatMap((which) => {
+      // If neither has a deadline for rollbacks, the line for execution says it all.
+      if ((old[which] ?? next[which]) === undefined) return [];
+      const [from, to] = [old[which] ?? old.execution, next[which] ?? next.execution];
+      return when((durationMs(to) ?? 0) > (durationMs(from) ?? 0), `longer deadline for ${which}: ${from} -> ${to}`);
+    }),
 };
 
 /** What the next version of a policy lets through that the old one did not. A difference that cannot be shown to be harmless counts. */

@@ -22,6 +22,7 @@ test.each([
   [{ when: 'object.spec.replicas > 1' }, 'new condition'],
   [{ deadlines: { voting: '1500m' } }, 'longer deadline for voting: 24h -> 1500m'],
   [{ deadlines: { execution: '2h' } }, 'longer deadline for execution: 1h -> 2h'],
+  [{ deadlines: { rollback: '2h' } }, 'longer deadline for rollback: 1h -> 2h'],
   [{ clusters: ['prod'] }, 'fewer clusters: [prod*] -> [prod]'],
   [{ match: [{ ...entry, namespaces: ['prod-web'] }] }, 'narrower match: namespaces [prod-*] -> [prod-web]'],
   [{ match: [{ ...entry, users: ['ann'] }] }, 'narrower match: users any -> [ann]'],
