@@ -14,6 +14,7 @@ import type { Answer, Cause } from './answer.ts';
 import { reopeningCommands, reviewLines, standingLines } from './review-lines.ts';
 import { exemptionHint } from './exemption-hint.ts';
 import type { ReviewSubject } from './review/read-review.ts';
+import { obstacleText, restrictionLines } from './window-lines.ts';
 
 type Refused = Extract<AdmissionOutcome, { kind: 'refused' }>;
 type Unknown = Extract<AdmissionOutcome, { kind: 'unknown' }>;
@@ -53,12 +54,13 @@ export function refusedAnswer(
   const commands = commandsOf(proposal, attributes);
   const lapsed = lapseOf(previous);
   const lines = [
-    `${changeTitle(attributes)} ${leaseMs === null ? headlineOf(proposal, counts) : 'is approved once, and an earlier request uses the approval'} (${code}).`,
+    `${changeTitle(attributes)} ${leaseMs === null ? (obstacleText(proposal, code) ?? headlineOf(proposal, counts)) : 'is approved once, and an earlier request uses the approval'} (${code}).`,
     [
       `proposal/${proposal.id} is ${proposal.state}`,
       ...missing.map(({ policy, text }) => `policy ${policy}: ${text}`),
     ].join('; '),
     `votes: ${votes}`,
+    ...restrictionLines(proposal),
     ...(lapsed === null
       ? []
       : [

@@ -1,5 +1,6 @@
 import { isOpenFinding } from '../change/index.ts';
 import { configTitle } from '../client/config-title.ts';
+import { describeRestriction } from '../governance/progress/restriction.ts';
 import { progressText } from '../governance/progress/text.ts';
 import { isAsked } from '../governance/tally.ts';
 import { isLive, unusedCount } from '../governance/transitions.ts';
@@ -74,6 +75,8 @@ export function noticeOf(reader: NoticeReader, key: string, org: OrgId, nowMs: n
   return { eventType, isLast: !isLive(proposal), message: () => aboutProposal(reader, proposal, org, eventType) };
 }
 
+const time = (ms: number): string => new Date(ms).toJSON();
+
 function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eventType: string | undefined): Message {
   const { id, state, cluster, deadlineVotingMs, deadlineExecutionMs } = proposal;
   const titles = cluster === '' ? proposal.config.slice(0, titlesMax).map(configTitle) : [proposal.title];
@@ -84,7 +87,7 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
   // Only the cluster states the name of a user; a member has signed.
   const by = proposal.origin === 'refusal' ? 'requested by user' : 'proposed by';
   const endMs = state === 'OPEN' ? deadlineVotingMs : deadlineExecutionMs;
-  const deadline = endMs === null ? null : new Date(endMs).toJSON();
+  const deadline = endMs === null ? null : time(endMs);
   const verb = eventType === 'unused' ? 'apply' : 'show';
   const command = `kubectl chain ${state === 'OPEN' ? `vote proposal/${id} --approve` : `${verb} proposal/${id}`}`;
   const what = {
@@ -92,10 +95,12 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
     lapsing: `is not decided, and its vote ends at ${deadline}`,
     unused: `is approved but not applied, and expires at ${deadline}`,
   }[eventType ?? ''];
+  const terms = describeRestriction(proposal.grants, time, escapeForChat);
+  const { notBeforeMs, notAfterMs, applier } = proposal.grants ?? {};
   const counts = reader.countsOf(proposal);
   const progress = counts.map((count) => count.progress);
   return {
-    text: `proposal/${id} ${what ?? eventType}: ${subject}, ${by} ${escapeForChat(author)}. Votes: ${progressText(proposal, progress, escapeForChat)}. Run: ${command}`,
+    text: `proposal/${id} ${what ?? eventType}: ${subject}, ${by} ${escapeForChat(author)}.${terms && ` Terms: ${terms}.`} Votes: ${progressText(proposal, progress, escapeForChat)}. Run: ${command}`,
     data: {
       id,
       title: titles.join(', '),
@@ -103,6 +108,9 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
       author,
       cluster,
       deadline,
+      ...(notBeforeMs !== undefined && { notBefore: time(notBeforeMs) }),
+      ...(notAfterMs !== undefined && { notAfter: time(notAfterMs) }),
+      ...(applier !== undefined && { applier }),
       votes: counts.map(({ progress: _progress, ...count }) => count),
       progress: progressText(proposal, progress),
       command,
@@ -124,7 +132,9 @@ function eventTypeOf(reader: NoticeReader, proposal: Proposal, org: OrgId, nowMs
   if (unusedCount(proposal) === 0) return 'approved';
   // Lapsed, revoked or stale: the approval cannot be used any more.
   if (unused !== 'READY') return unused.toLowerCase();
-  return isLate(deadlineExecutionMs, executionMs) ? 'unused' : 'approved';
+  const { notBeforeMs = proposal.openedMs, notAfterMs } = proposal.grants ?? {};
+  const validMs = notAfterMs === undefined ? executionMs : notAfterMs - notBeforeMs;
+  return isLate(deadlineExecutionMs, validMs) ? 'unused' : 'approved';
 }
 
 /** The words of the member come last, so that they cannot pass for ours. */

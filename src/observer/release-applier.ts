@@ -5,6 +5,7 @@ import { changeTitle } from '../codec/change-title.ts';
 import { canonicalText, parseJson, utf8Encode } from '../codec/index.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { changesOf, decodeDetails } from '../modules/proposals/details.ts';
+import type { Application } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import type { JsonObject } from '../types/json.ts';
@@ -22,7 +23,7 @@ const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 interface Deps {
   readonly cluster: ClusterId;
   readonly http: Pick<KubeHttp, 'get' | 'send'>;
-  readonly reader: Pick<LedgerReader, 'liveProposals' | 'use'>;
+  readonly reader: Pick<LedgerReader, 'liveProposals' | 'use'> & Pick<Application, 'info'>;
   readonly findBody: (hash: Hash) => Promise<Uint8Array | undefined>;
   /** Milliseconds of a clock that never jumps. */
   readonly now: () => number;
@@ -62,7 +63,8 @@ export class ReleaseApplier {
     const { reader, cluster, warn } = this.#deps;
     const approved = reader
       .liveProposals()
-      .filter((one) => one.release !== undefined && one.cluster === cluster && one.unused === 'READY');
+      .filter((one) => one.release !== undefined && one.cluster === cluster && one.unused === 'READY')
+      .filter(({ grants }) => grants?.notBeforeMs === undefined || grants.notBeforeMs <= reader.info().timeMs);
     const current = new Set(approved.flatMap((proposal) => unusedOf(reader, proposal).map(({ key }) => key)));
     for (const key of this.#attempts.keys()) if (!current.has(key)) this.#attempts.delete(key);
     for (const proposal of approved)

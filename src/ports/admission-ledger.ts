@@ -88,6 +88,8 @@ export type Evaluation =
       readonly policies: readonly string[];
       readonly approvals: number;
       readonly proposal: Proposal | null;
+      /** The proposal has its votes, but for a later time or another user. */
+      readonly obstacle?: ErrorCode;
     };
 
 /** A policy that only warns, and the votes that it would require. */

@@ -42,8 +42,8 @@ export interface LedgerReader {
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
   /**
-   * The answer to a repeated refusal, without a transaction: there is an open proposal or a standing rejection for exactly this change, and `code` says what it lacks. Null
-   * if a transaction could change anything.
+   * The answer to a repeated refusal, without a transaction: there is an open proposal, a standing rejection, or an approval for a later time or another
+   * user, for exactly this change, and `code` says what it lacks. Null if a transaction could change anything.
    */
   refusedOpenProposal(
     change: AttestedChange,

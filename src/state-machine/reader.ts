@@ -60,6 +60,7 @@ const SEARCHED_PROPOSALS_MAX = 500;
 /** Any reader of the API chooses keys. */
 const KEPT_VALUES_MAX = 64;
 const KEPT_VALUE_BYTES_MAX = 16 * 1024;
+const OBSTACLES = ['GOVERNANCE_WINDOW_NOT_OPEN', 'GOVERNANCE_OTHER_APPLIER'];
 
 function previousProposal(docs: DocumentReader, { id, instance, cluster, caller }: Proposal): Proposal | null {
   if (instance === 1) return null;
@@ -98,9 +99,9 @@ export function createReader(
       const found = status(change);
       if (found.kind === 'rejected')
         return { code: 'GOVERNANCE_REJECTED', proposal: found.proposal, binding: found.binding };
-      // The state of an approval may change at the start of the next block, which first runs due transitions.
-      const isOpen = found.kind === 'pending' && found.proposal.state === 'OPEN';
-      return isOpen ? { code: found.code, proposal: found.proposal, binding: found.binding } : null;
+      // The state of an approval may change at the start of the next block, which first runs due transitions. Its terms do not.
+      const isKnown = found.kind === 'pending' && (found.proposal.state === 'OPEN' || OBSTACLES.includes(found.code));
+      return isKnown ? { code: found.code, proposal: found.proposal, binding: found.binding } : null;
     },
     brakeOn: (change) => {
       if (brakesOf(docs()).length === 0) return null;
@@ -232,6 +233,7 @@ function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: 
     policies: matched.map((policy) => policy.name),
     approvals: Math.max(...matched.map((policy) => approvalsNeeded(docs, policy.spec))),
     proposal: status.kind === 'pending' || status.kind === 'rejected' ? status.proposal : null,
+    ...(status.kind === 'pending' && OBSTACLES.includes(status.code) && { obstacle: status.code }),
   };
 }
 

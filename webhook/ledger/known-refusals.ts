@@ -21,8 +21,8 @@ interface Deps {
 }
 
 /**
- * Refuses from committed state, without a transaction, a change that has an open proposal, was rejected, or is stopped by a brake. A controller may retry a refused
- * write without end, and must not fill the log.
+ * Refuses from committed state, without a transaction, a change that has an open proposal, was rejected, is approved for a later time or another
+ * user, or is stopped by a brake. A controller may retry a refused write without end, and must not fill the log.
  */
 export class KnownRefusals {
   readonly #deps: Deps;
@@ -43,13 +43,17 @@ export class KnownRefusals {
     if (brake !== null) return brakedOutcome(brake, null, null);
     const open = reader.refusedOpenProposal(attestation);
     if (open === null) return undefined;
+    // The state has the time of the last block, which may be from before the window.
+    if (open.code === 'GOVERNANCE_WINDOW_NOT_OPEN' && now() >= (open.proposal.grants?.notBeforeMs ?? 0))
+      return undefined;
 
     refusedAgain(open.proposal.id);
     // The command line of the first request may be on nodes that are gone, or that did not keep it.
     if (command !== undefined && !hasCommand(attestation.bodyHash)) await putBody(attestation.bodyHash, body, command);
     const counts = reader.countsOf(open.proposal);
-    const otherApproved = reader.approvedFor(attestation.attributes);
-    const previous = reader.previousProposal(open.proposal);
+    const isApproved = open.proposal.state === 'APPROVED' && open.code !== 'GOVERNANCE_REJECTED';
+    const otherApproved = isApproved ? null : reader.approvedFor(attestation.attributes);
+    const previous = isApproved ? null : reader.previousProposal(open.proposal);
     return { kind: 'refused', ...open, counts, otherApproved, previous, leaseMs: null, height: null, leaf: null };
   }
 }

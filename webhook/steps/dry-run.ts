@@ -3,6 +3,7 @@ import { changeTitle } from '../../src/codec/change-title.ts';
 import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
 import { brakeText, commandsOf, plural, warningsOf } from '../messages.ts';
+import { obstacleText, restrictionLines } from '../window-lines.ts';
 import type { Step } from './step.ts';
 
 /** Only a warning depends on the read barrier, so an outage must not hold a dry run up for long. */
@@ -63,15 +64,19 @@ function predictedAnswer(change: AttestedChange, ledger: AdmissionLedger): Answe
         ],
       };
     case 'needs-votes': {
-      const { approvals, policies, proposal } = evaluation;
+      const { approvals, policies, proposal, obstacle } = evaluation;
       const next =
         proposal === null
           ? `kubectl chain propose ${attributes.operation === 'DELETE' ? 'delete TYPE/NAME' : 'change -f FILE'}`
           : [
               `proposal/${proposal.id} is ${proposal.state}`,
+              ...restrictionLines(proposal),
               ...commandsOf(proposal, attributes).map(({ who, command }) => `${who}: ${command}`),
             ].join('; ');
-      const needs = `needs ${plural(approvals, 'approval')} (${policies.join(', ')})`;
+      const needs =
+        proposal !== null && obstacle !== undefined
+          ? `${obstacleText(proposal, obstacle)} (${obstacle})`
+          : `needs ${plural(approvals, 'approval')} (${policies.join(', ')})`;
       return {
         outcome: 'dry-run',
         warnings: [`kubectl-chain: ${changeTitle(attributes)} ${needs}: ${next}`, ...warned],

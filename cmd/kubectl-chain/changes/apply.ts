@@ -16,6 +16,7 @@ import { printOutcome } from '../output/outcome.ts';
 import { optionsApproved } from '../prediction/deletion.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
+import { checkApplier, checkWindowOpen, isRestricted, restrictionText } from '../proposals/window.ts';
 import { fetchBody } from '../records/bodies.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { pollUntil } from '../terminal/poll.ts';
@@ -73,12 +74,16 @@ export async function apply(terminal: Terminal, word: string, options: SigningOp
     if (there !== session) terminal.stderr(`note: using kube context ${context}, of cluster ${proposal.cluster}\n`);
     const kube = new KubeApi(terminal, there.options);
     const isDryRun = options.dryRun === true;
-    if (!isDryRun)
+    if (!isDryRun) {
+      await checkApplier(kube, proposal.grants);
+      await checkWindowOpen(session, proposal);
       await confirm(
         terminal,
         options,
         `apply ${counted(ready.length, 'approved change')} of proposal/${id} to cluster ${proposal.cluster} in kube context ${context}`,
       );
+    } else if (isRestricted(proposal.grants))
+      terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(proposal.grants)}\n`);
     const outcome = isDryRun ? 'applied (server dry run)' : 'applied';
     const bodyOf = (change: ProposedChange): Promise<VerifiedBody> => fetchBody(session, identity, change);
     const report = ({ attributes }: ProposedChange): void =>

@@ -27,7 +27,7 @@ function applyFlags(command: Command): Command {
       '--apply',
       'also add your vote where it counts, wait for the approval, and apply; rerun the command to continue',
     )
-    .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: until the vote ends)');
+    .option('--timeout <duration>', 'with --apply: how long to wait for the votes and the window (default: no limit)');
 }
 
 export const changeCommands: readonly CommandDefinition[] = [

@@ -26,7 +26,7 @@ export const proposalCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'wait <proposal...>',
-    description: 'wait until proposals reach a state',
+    description: 'wait until proposals reach a state; an approval counts once its window is open',
     examples: [
       ['In a pipeline: wait up to a day until two proposals are approved', 'wait 7 8 --for=approved --timeout=24h'],
     ],

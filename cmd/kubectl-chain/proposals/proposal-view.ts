@@ -41,6 +41,16 @@ function missingCell(proposal: ProposalJson): string {
   return (parts.length > 0 ? parts : others).join('; ');
 }
 
+function executionCell({ state, execution, notBefore, applier }: ProposalJson, nowMs: number): string {
+  if (state !== 'APPROVED') return '';
+  const waitMs = notBefore === undefined ? 0 : Date.parse(notBefore) - nowMs;
+  const when = waitMs > 0 ? ` in ${humanDuration(waitMs)}` : '';
+  return (
+    execution.replace('READY', (ready) => ready + when) +
+    (applier !== undefined && execution.includes('READY') ? ` (only ${applier})` : '')
+  );
+}
+
 /** The next deadline: of the vote, or of the use of the approval. */
 function deadlineCell({ state, execution, deadlineVoting, deadlineExecution }: ProposalJson, nowMs: number): string {
   const isUsable = state === 'APPROVED' && execution.includes('READY');
@@ -57,7 +67,7 @@ export const proposalView: View<ProposalJson> = {
   columns: [
     { header: 'ID', cell: ({ id }) => String(id) },
     { header: 'STATE', cell: ({ state }) => state, watchWidth: 'UNAVAILABLE'.length },
-    { header: 'EXECUTION', cell: (proposal) => (proposal.state === 'APPROVED' ? proposal.execution : '') },
+    { header: 'EXECUTION', cell: executionCell },
     { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
     { header: 'AUTHOR', cell: ({ author }) => author },
     { header: 'CHANGE', cell: changesCell },

@@ -6,7 +6,8 @@ import { durationOption, withSession } from '../chain/session.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { executionOf } from './proposal-json.ts';
-import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from './proposal.ts';
+import { loadProposal, proposalNumber, terminalStates } from './proposal.ts';
+import { openingText, pendingOpeningMs } from './window.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -52,22 +53,30 @@ export async function wait(terminal: Terminal, words: readonly string[], options
     let isAnswered = false;
     for (const id of ids) {
       const what = `proposal/${id}`;
+      let isNoted = false;
       const reached = await poll(terminal, POLL_EVERY_MS, async () => {
-        const read = (): Promise<LoadedProposal> => loadProposal(session.reader, id, false);
+        const read = async () => {
+          const { proposal } = await loadProposal(session.reader, id, false);
+          return { proposal, opensMs: await pendingOpeningMs(session.reader, proposal) };
+        };
         // Silence is an error only at the beginning, when the address may be wrong, and at the end.
         const found = await (isAnswered && terminal.nowMs() < deadline ? tryRead(read) : read());
         if (found === undefined) return undefined;
         isAnswered = true;
-        const { proposal } = found;
+        const { proposal, opensMs } = found;
         const state = stateOf(proposal);
-        if (hasReached(wanted, proposal)) return state;
+        // A pipeline runs its tool next.
+        if (hasReached(wanted, proposal) && opensMs === undefined) return state;
         if (!isLive(proposal)) throw new ChainError('CLI_WAIT_ENDED', { what, state, wanted });
         if (terminal.nowMs() >= deadline)
           throw new ChainError('CLI_WAIT_TIMEOUT', {
             what,
-            state: `it is ${state}`,
+            state: `it is ${state}${opensMs === undefined ? '' : `, and ${openingText(opensMs)}`}`,
             seconds: Math.round(timeoutMs / 1_000),
           });
+        if (opensMs !== undefined && !isNoted)
+          terminal.stderr(`note: ${what} is approved, and ${openingText(opensMs)}\n`);
+        isNoted = opensMs !== undefined;
         return undefined;
       });
       await printOutcome(terminal, options, what, 'condition met', { state: reached });

@@ -4,6 +4,7 @@ import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { Session } from '../chain/session.ts';
 import { authorOf, describeProposal, executionOf } from '../proposals/proposal-json.ts';
 import { loadProposal, type LoadedProposal } from '../proposals/proposal.ts';
+import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { poll } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import { grantOf } from '../../../src/modules/access/coverage.ts';
@@ -89,6 +90,8 @@ function afterApproval(proposal: Proposal): string {
   const deadline = new Date(proposal.deadlineExecutionMs ?? 0).toISOString();
   if (kind === 'configuration') return `is approved, and takes effect by itself, not before ${deadline}`;
   if (unused !== 'READY') return `has lost its approval: it is ${executionOf(proposal)}`;
+  if (isRestricted(proposal.grants) && executed + reserved.length === 0)
+    return `is approved, and may be applied ${restrictionText({ notAfterMs: proposal.deadlineExecutionMs ?? 0, ...proposal.grants })}`;
   if (release !== undefined) return 'is approved. To follow its rollout: kubectl chain releases';
   if (executed + reserved.length > 0) return 'is approved, and is being applied';
   const how =

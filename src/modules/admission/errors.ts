@@ -72,10 +72,10 @@ export const admissionErrors = {
     (p) => `the window ${p.problem}`,
     'Correct --not-before and --not-after.',
   ),
-  GOVERNANCE_WINDOW_NOT_OPEN: entry<{ proposal: number }>(
+  GOVERNANCE_WINDOW_NOT_OPEN: entry<{ proposal: number; opens: string }>(
     403,
-    (p) => `proposal ${p.proposal} is approved for a later time`,
-    'Run the same command again when its window opens: kubectl chain show proposal/ID.',
+    (p) => `proposal ${p.proposal} is approved, but not before ${p.opens}`,
+    'Run the same command again when the window opens. To wait for that: kubectl chain wait ID --for=approved --timeout=DURATION.',
   ),
   GOVERNANCE_OTHER_APPLIER: entry<{ proposal: number }>(
     403,

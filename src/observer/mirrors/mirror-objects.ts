@@ -9,6 +9,7 @@ import {
 } from '../../change/mirror-resources.ts';
 import { configTitle } from '../../client/config-title.ts';
 import { totalForPrograms } from '../../governance/progress/progress.ts';
+import { describeRestriction } from '../../governance/progress/restriction.ts';
 import { progressText } from '../../governance/progress/text.ts';
 import { unusedCount } from '../../governance/transitions.ts';
 import { KEY } from '../../execution/state-keys.ts';
@@ -87,14 +88,12 @@ function proposalMirror(reader: MirrorReader, proposal: Proposal): Mirror {
     opened: timeOf(proposal.openedMs),
     deadline: timeOf(state === 'OPEN' ? proposal.deadlineVotingMs : isUsable ? proposal.deadlineExecutionMs : null),
   };
-  const annotations = {
-    [MIRROR_PROGRESS]: shown(
-      progressText(
-        proposal,
-        counts.map((count) => count.progress),
-      ),
-    ),
-  };
+  const voted = progressText(
+    proposal,
+    counts.map((count) => count.progress),
+  );
+  const terms = isUsable ? describeRestriction(proposal.grants, timeOf) : '';
+  const annotations = { [MIRROR_PROGRESS]: shown(terms === '' ? voted : `${terms}. ${voted}`) };
   return mirror('proposals', id, `kubectl chain show proposal/${id}`, fields, annotations);
 }
 

@@ -172,6 +172,58 @@ describe('propose --apply', () => {
     expect(await apply('delete', 'configmap/first')).toMatchObject({ code: 0, stdout: '' });
   });
 
+  test('P1 an approval serves only its applier, and only once its window is open', LONG, async () => {
+    const { playground, committee } = world;
+    const applier = (await playground.kubectl('bob', ['auth', 'whoami', '-o=jsonpath={.status.userInfo.username}']))
+      .stdout;
+    const send = (person: string, ...args: string[]) => playground.kubectl(person, ['apply', '-n', NS, ...args]);
+    const scheduled = async (name: string, inMs: number) => {
+      const [file, opens] = [fileOf(name, settings(name, '1')), new Date(Date.now() + inMs).toISOString()];
+      const id = proposalIn(
+        (await propose('alice', 'change', file, `--not-before=${opens}`, `--applier=${applier}`)).stdout,
+      );
+      await committee.approve(id, ['bob', 'carol']);
+      return { file, opens, id };
+    };
+    const soon = await scheduled('soon', 30_000);
+    const later = await scheduled('later', 3_600_000);
+    for (const mode of ['--dry-run=server', '--dry-run=none']) {
+      expect((await send('bob', later.file, mode)).stderr).toContain(
+        `not before ${later.opens} (GOVERNANCE_WINDOW_NOT_OPEN)`,
+      );
+      expect((await send('alice', soon.file, mode)).stderr).toContain(
+        `only for user ${applier} (GOVERNANCE_OTHER_APPLIER)`,
+      );
+    }
+    const waited = await plugin('bob', ['wait', String(soon.id), '--for=approved', '--timeout=2m'], {
+      timeoutMs: LONG.timeout,
+    });
+    expect(waited.code, waited.shown).toBe(0);
+    expect(await send('bob', soon.file)).toMatchObject({ code: 0 });
+    expect(Math.max(...(await committee.liveProposals()))).toBe(later.id);
+    await plugin('bob', ['reject', String(later.id), '-m', 'another day', '--yes']);
+    await committee.until(later.id, ({ unused }) => unused !== 'READY');
+  });
+
+  test('P1 proposer and voter read what a deletion takes with it', LONG, async () => {
+    await approved('change', fileOf('owner', settings('owner', '1')));
+    const ownerReferences = [
+      { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: await stored('configmap/owner', '.metadata.uid') },
+    ];
+    const owned = object('ServiceAccount', 'owned', { metadata: { name: 'owned', ownerReferences } });
+    await world.playground.kubectl('alice', ['apply', '-n', NS, fileOf('owned', owned)]);
+    const warning = 'also delete these dependents: ServiceAccount owned\n';
+    expect((await propose('alice', 'delete', 'configmap/owner', '--cascade=orphan', '--dry-run')).stderr).not.toContain(
+      warning,
+    );
+    const { stdout, stderr } = await propose('alice', 'delete', 'configmap/owner');
+    expect(stderr).toContain(warning);
+    const review = (context: string) => plugin('bob', ['approve', String(proposalIn(stdout)), '--dry-run', context]);
+    expect((await review('--context=bob')).stderr).toContain(warning);
+    const outsider = await review('--as=nobody');
+    expect([outsider.code, outsider.stderr]).toEqual([0, expect.stringContaining('not shown')]);
+  });
+
   test('adds no vote that would not count, and ends when the vote expires', LONG, async () => {
     const namespace = `${NS}-late`;
     await createNamespace(world.playground, namespace);

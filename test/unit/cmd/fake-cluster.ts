@@ -43,8 +43,8 @@ export function clusterOf(stored: ReadonlyMap<string, JsonObject>): World['kubec
     // In the format of the files: indented, one after the other.
     if (words[0] === 'patch') return { ...json(null), stdout: Buffer.from(stdin ?? '') };
     if (['apply', 'create', 'replace'].includes(words[0] ?? '')) {
-      const wanted = JSON.parse(stdin ?? '') as { items: readonly { metadata: { namespace: string } }[] };
-      if (wanted.items.some(({ metadata }) => metadata.namespace === 'nowhere'))
+      const wanted = JSON.parse(stdin ?? '') as { items?: readonly { metadata: { namespace: string } }[] };
+      if (wanted.items?.some(({ metadata }) => metadata.namespace === 'nowhere'))
         return { ...notFound, stderr: 'Error from server (NotFound): namespaces "nowhere" not found' };
       return json(wanted);
     }

@@ -8,7 +8,7 @@ import { KubeApi } from '../../cluster/kube-api.ts';
 import { describeProposal, type ProposalJson } from '../../proposals/proposal-json.ts';
 import { loadProposal, loadProposals } from '../../proposals/proposal.ts';
 import { endedError } from '../../proposals/rejections.ts';
-import { checkApplier } from '../../proposals/window.ts';
+import { checkApplier, openingText, pendingOpeningMs } from '../../proposals/window.ts';
 import { poll } from '../../terminal/poll.ts';
 import { printable } from '../../terminal/printable.ts';
 
@@ -26,39 +26,64 @@ export async function checkAppliers(
         await checkApplier(new KubeApi(session.terminal, session.options), proposal.grants);
 }
 
-/** Prints each step of the votes until all are approved. Throws CLI_NOT_APPLIED as soon as one cannot be, and CLI_WAIT_TIMEOUT. */
+/** Prints each step of the votes until all are approved, and their windows open. Throws CLI_NOT_APPLIED as soon as one cannot be, and CLI_WAIT_TIMEOUT. */
 export async function awaitApproval(
   session: Session,
   ids: readonly number[],
   timeoutMs: number,
-  _asked: Terms = {},
+  asked: Terms = {},
 ): Promise<readonly Proposal[]> {
   const { terminal, reader } = session;
+  if (ids.length === 0) return awaitWindow(session, asked, timeoutMs).then(() => []);
   const tryRead = tolerantReader(session);
   let before: readonly Proposal[] = [];
   let shown: readonly string[] = [];
   return poll(terminal, POLL_MS, async ({ elapsedMs }) => {
     const isLast = elapsedMs() >= timeoutMs;
-    const read = () => mapConcurrently(ids, 1, (id) => loadProposal(reader, id, false));
+    const read = () =>
+      mapConcurrently(ids, 1, async (id) => {
+        const one = await loadProposal(reader, id, false);
+        return { ...one, opensMs: await pendingOpeningMs(reader, one.proposal) };
+      });
     const loaded = await (isLast ? read() : tryRead(read));
     if (loaded === undefined) return undefined;
     const described = loaded.map(describeProposal);
-    const lines = described.flatMap(linesOf);
+    const early = loaded.flatMap(({ proposal: { id }, opensMs }) =>
+      opensMs === undefined ? [] : [{ id, progress: openingText(opensMs) }],
+    );
+    const lines = [...described.flatMap(linesOf), ...early.map(({ id, progress }) => `proposal/${id}: ${progress}`)];
     for (const line of lines) if (!shown.includes(line)) terminal.stderr(`${printable(line)}\n`);
     const proposals = loaded.map(({ proposal }) => proposal);
     for (const [i, proposal] of proposals.entries()) checkAlive(proposal, before[i] ?? proposal);
-    const open = described.find(({ state }) => state === 'OPEN');
-    if (open === undefined) return proposals;
+    const awaited = described.find(({ state }) => state === 'OPEN') ?? early[0];
+    if (awaited === undefined) return proposals;
     if (shown.length === 0) terminal.stderr('note: you can stop waiting at any time; the same command continues\n');
     if (isLast)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
-        what: `proposal/${open.id}`,
-        state: open.progress,
+        what: `proposal/${awaited.id}`,
+        state: awaited.progress,
         seconds: Math.round(timeoutMs / 1_000),
       });
     [before, shown] = [proposals, lines];
     return undefined;
   });
+}
+
+/** For changes that need no vote: only this machine's clock holds them to the window. */
+async function awaitWindow(
+  { terminal }: Session,
+  { notBeforeMs = 0, notAfterMs = Infinity }: Terms,
+  timeoutMs: number,
+): Promise<void> {
+  await poll(terminal, POLL_MS, async ({ attempt, elapsedMs }) => {
+    if (terminal.nowMs() >= notBeforeMs) return true;
+    const state = openingText(notBeforeMs);
+    if (elapsedMs() >= timeoutMs)
+      throw new ChainError('CLI_WAIT_TIMEOUT', { what: 'the change', state, seconds: Math.round(timeoutMs / 1_000) });
+    if (attempt === 1) terminal.stderr(`note: the change waits until ${state}\n`);
+    return undefined;
+  });
+  if (terminal.nowMs() > notAfterMs) throw new ChainError('CLI_NOT_APPLIED', { reason: 'the window has ended' });
 }
 
 function checkAlive(proposal: Proposal, before: Proposal): void {

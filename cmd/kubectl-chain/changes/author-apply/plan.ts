@@ -44,7 +44,8 @@ export async function planSteps(
       ? []
       : [{ change, request: requests[i] as PredictedRequest }],
   );
-  const nowMs = session.terminal.nowMs();
+  // The chain has opened these windows, even if this machine's clock is behind.
+  const nowMs = Math.max(session.terminal.nowMs(), ...approved.map(({ grants }) => grants?.notBeforeMs ?? 0));
   const judged = await evaluateOnState(session.reader, (docs) =>
     changed.map(({ change, request }) => {
       const { attributes } = change;

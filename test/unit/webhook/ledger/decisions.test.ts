@@ -3,8 +3,9 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { SubmitOutcome } from '../../../../src/replica/pool/submitter.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import { refusedAnswer } from '../../../../webhook/messages.ts';
 import { emergencyGenesis, engageBrake } from '../../modules/emergency/acts.ts';
-import { applied, leading } from '../../modules/admission/results/results.ts';
+import { applied, chainOf, leading, SPEC } from '../../modules/admission/results/results.ts';
 import { alone, hashOf, type TestChain } from '../../state-machine/test-chain.ts';
 import { testLedger, type Deps } from './test-ledger.ts';
 
@@ -140,4 +141,28 @@ describe('without a quorum', () => {
       'tickets of ann',
     );
   });
+});
+
+test('early requests and those of other users leave no record, and the first one in the window is admitted', async () => {
+  const chain = chainOf([SPEC], 9);
+  const notBeforeMs = chain.nowMs + 3_600_000;
+  chain.propose('alpha', [governed], { body: { terms: { notBeforeMs, applier: 'ann@alpha' } } });
+  chain.held(1).vote('beta', 1);
+  chain.vote('gamma', 1);
+  const { ledger, decide } = hookOf(chain);
+  const blocks = chain.blocks.length;
+  const refusalOf = async (change: ProposedChange): Promise<string | undefined> => {
+    const outcome = await decide(change);
+    return outcome.kind === 'refused' ? refusedAnswer({ ...change, admissionUid: '' }, outcome).refusal?.message : '';
+  };
+  expect(await refusalOf(governed)).toContain(
+    `not before ${new Date(notBeforeMs).toISOString()} (GOVERNANCE_WINDOW_NOT_OPEN)`,
+  );
+  expect(ledger.evaluate(governed)).toMatchObject({ obstacle: 'GOVERNANCE_WINDOW_NOT_OPEN' });
+  chain.advance(notBeforeMs - chain.nowMs);
+  expect(await refusalOf(leading({ to: 'v1' }, { user: 'ci' }))).toContain(
+    'only for user ann@alpha (GOVERNANCE_OTHER_APPLIER)',
+  );
+  expect(chain.blocks.length).toBe(blocks);
+  expect(await decide(governed)).toMatchObject({ kind: 'admitted', proposal: 1 });
 });

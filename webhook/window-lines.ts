@@ -1,0 +1,16 @@
+import type { ErrorCode } from '../src/errors/registry.ts';
+import { describeRestriction } from '../src/governance/progress/restriction.ts';
+import type { Proposal } from '../src/modules/proposals/types.ts';
+
+const time = (ms: number): string => new Date(ms).toISOString();
+
+/** For a change that has its votes, and comes too early or from another user. Undefined for all other codes. */
+export function obstacleText({ grants }: Proposal, code: ErrorCode | undefined): string | undefined {
+  if (code === 'GOVERNANCE_WINDOW_NOT_OPEN') return `is approved, but not before ${time(grants?.notBeforeMs ?? 0)}`;
+  return code === 'GOVERNANCE_OTHER_APPLIER' ? `is approved, but only for user ${grants?.applier}` : undefined;
+}
+
+export function restrictionLines({ state, grants }: Proposal): readonly string[] {
+  const text = describeRestriction(grants, time);
+  return text === '' || state === 'REJECTED' ? [] : [`terms: ${text}`];
+}
