@@ -1,6 +1,6 @@
 import { isEviction } from '../src/change/index.ts';
 import { isChainError } from '../src/errors/chain-error.ts';
-import { dependsOnReplacement } from '../src/governance/free-writes.ts';
+import { askingForDrain, dependsOnReplacement } from '../src/governance/free-writes.ts';
 import type { WebhookLogger } from './options.ts';
 import type { ReadReview } from './review/read-review.ts';
 import type { StepContext } from './steps/step.ts';
@@ -16,22 +16,26 @@ interface Inspected {
 }
 
 /**
- * Attests the trait `replaced-pod` where a policy asks for it. Undefined if the API server is slow or busy: a guess would not pair with the attestations of
+ * Attests the trait `replaced-pod` or `drain` where a policy asks for it. Undefined if the API server is slow or busy: a guess would not pair with the attestations of
  * the other webhooks.
  */
 export async function inspectEviction(
   review: ReadReview,
   answerByMs: number,
-  { policies, evictionObstacle }: Pick<StepContext, 'policies' | 'evictionObstacle'>,
+  { policies, route, evictionObstacle }: Pick<StepContext, 'policies' | 'route' | 'evictionObstacle'>,
   logger: Pick<WebhookLogger, 'warn'>,
 ): Promise<Inspected | undefined> {
   const { change, setsGracePeriod = false } = review;
   if (change === undefined || !isEviction(review.subject) || evictionObstacle === undefined) return { review };
   const { attestation } = change;
-  if (!dependsOnReplacement(policies?.() ?? [], attestation.attributes)) return { review };
-  const attributes = { ...attestation.attributes, trait: 'replaced-pod' as const };
+  const inForce = policies?.() ?? [];
+  if (!dependsOnReplacement(inForce, attestation.attributes)) return { review };
+  const strict = askingForDrain(inForce, attestation.attributes);
+  // Under such a policy, the API server sends only those who may cordon Nodes to the open route.
+  const mustShowDrain = route === 'closed' && strict.some(({ spec }) => spec.mode !== 'warn');
+  const attributes = { ...attestation.attributes, trait: strict.length > 0 ? 'drain' : 'replaced-pod' } as const;
   const replaced = { ...review, change: { ...change, attestation: { ...attestation, attributes } } };
-  const inspecting = evictionObstacle(attestation.attributes, setsGracePeriod).then(
+  const inspecting = evictionObstacle(attestation.attributes, { setsGracePeriod, mustShowDrain }).then(
     (obstacle) => (obstacle === undefined ? { review: replaced } : { review, obstacle }),
     (error: unknown) => {
       logger.warn({ reason: isChainError(error) ? error.message : 'invalid answer' }, 'cannot read an evicted Pod');

@@ -4,7 +4,7 @@ import type { AdmissionLedger, OpenZoneLedger } from '../src/ports/admission-led
 import type { RecordLedger } from '../src/ports/record-ledger.ts';
 import type { HmacSha256, Sha256 } from '../src/ports/crypto.ts';
 import type { ClusterId } from '../src/types/brand.ts';
-import type { ChangeAttributes } from '../src/types/change.ts';
+import type { ChangeAttributes, EvictionFacts } from '../src/types/change.ts';
 import type { OperatorWrites } from '../src/types/chain.ts';
 import type { WebhookMetrics } from './metrics.ts';
 import type { ReviewReader, ReviewSubject } from './review/read-review.ts';
@@ -99,7 +99,7 @@ export interface WebhookOptions {
   /** Whether the cluster proves that a write with a controller's name is not the work of that controller. False if this is unknown. May reject. */
   readonly isForged?: (precondition: ControllerPrecondition, of: ReviewSubject) => Promise<boolean>;
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. Absent: no eviction is free. */
-  readonly evictionObstacle?: (eviction: ChangeAttributes, setsGracePeriod: boolean) => Promise<string | undefined>;
+  readonly evictionObstacle?: (eviction: ChangeAttributes, facts: EvictionFacts) => Promise<string | undefined>;
   /** Parses large requests outside of the event loop; without it, all are parsed in the event loop. */
   readonly reader?: ReviewReader;
   /** For /readyz, which shows the reasons. */

@@ -2,7 +2,7 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OPEN_PATH_SUFFIX, type ZoneName } from '../src/change/index.ts';
 import { ChainError, isChainError } from '../src/errors/chain-error.ts';
-import { admissionReview, type ReviewHook } from './answer.ts';
+import { admissionReview, type Answer, type ReviewHook } from './answer.ts';
 import { BodyBudget, readBody } from './http/body-budget.ts';
 import { isTrusted, refuseCaller, type CallerRule } from './http/caller.ts';
 import { Connections } from '../src/net/inbound-connections.ts';
@@ -22,6 +22,8 @@ import { RecordHook } from './record.ts';
 import { SizedReader } from './review/sized-reader.ts';
 import { announcedBytes, newServer, secureContextOf, socketOf, type Reply, type Request } from './http/transport.ts';
 import { answerErrors } from './http/error-handler.ts';
+import { invalidAnswer, overloadedAnswer } from './messages.ts';
+import { peekUid } from './review/read-review.ts';
 
 export interface Webhook {
   /** Port 0 uses a free port. Resolves with the actual address. */
@@ -111,11 +113,15 @@ export function createWebhook(options: WebhookOptions): Webhook {
       // The time limit of the caller includes the time for sending its body.
       const receivedMs = Date.now();
       const timeoutMs = timeoutOf((request.query as { timeout?: unknown }).timeout);
+      let openUid = '';
+      const onHead = hook === gates.open ? (head: Buffer) => void (openUid = peekUid(head)) : undefined;
       try {
         const { uid, answer } = await budget.hold(socketOf(request), async (share) => {
-          const body = await readBody(request.raw, announcedBytes(request), share, limits).catch((error: unknown) => {
-            throw failed(error);
-          });
+          const body = await readBody(request.raw, announcedBytes(request), share, limits, onHead).catch(
+            (error: unknown) => {
+              throw failed(error);
+            },
+          );
           // The API server repeats the call on a new connection, which leads to a ready node.
           if (hook !== recordHook && options.isLeaving?.() === true) throw new ChainError('WEBHOOK_LEFT_HOOK', {});
           return hook.answer(body, receivedMs + timeoutMs);
@@ -125,7 +131,12 @@ export function createWebhook(options: WebhookOptions): Webhook {
         return admissionReview(uid, answer);
       } catch (error) {
         if (isChainError(error, 'WEBHOOK_NOT_RECORDED')) metrics.answered('lost', Date.now() - receivedMs);
-        throw error;
+        // On the open route, the API server would admit the write after an HTTP error.
+        const refusal = openUid === '' ? undefined : unreadAnswer(error);
+        if (refusal === undefined) throw error;
+        request.raw.resume();
+        metrics.answered(refusal.outcome, Date.now() - receivedMs);
+        return admissionReview(openUid, refusal);
       } finally {
         measure();
       }
@@ -202,4 +213,11 @@ export function createWebhook(options: WebhookOptions): Webhook {
       }
     },
   };
+}
+
+/** The refusal of a body for which there is no room; undefined for any other error. */
+function unreadAnswer(error: unknown): Answer | undefined {
+  if (!isChainError(error)) return undefined;
+  if (error.code === 'WEBHOOK_BODIES_FULL') return overloadedAnswer(error.code);
+  return error.code === 'WEBHOOK_BODY_TOO_LARGE' ? invalidAnswer(error.code, error.message) : undefined;
 }

@@ -87,15 +87,15 @@ export function hasStatedTraits(attributes: ChangeAttributes, sides: readonly (J
     [undefined, scaleTo].includes(attributes.scaleTo) &&
     [undefined, owner].includes(attributes.owner) &&
     [undefined, secretType].includes(attributes.secretType) &&
-    [undefined, trait, possibleTrait(attributes, sides)].includes(attributes.trait)
+    [undefined, trait, ...possibleTraits(attributes, sides)].includes(attributes.trait)
   );
 }
 
 /** Only the cluster can show that an evicted Pod is replaced, and only the policies of its time that a mutator was harmless. */
-function possibleTrait(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): Trait | undefined {
-  if (isEviction(attributes)) return 'replaced-pod';
-  if (isMutator(attributes)) return 'harmless-mutator';
-  return isStatusReport(attributes, sides) ? 'status-report' : undefined;
+function possibleTraits(attributes: ChangeAttributes, sides: readonly (JsonObject | null)[]): readonly Trait[] {
+  if (isEviction(attributes)) return ['replaced-pod', 'drain'];
+  if (isMutator(attributes)) return ['harmless-mutator'];
+  return isStatusReport(attributes, sides) ? ['status-report'] : [];
 }
 
 function sharedText(objects: readonly JsonObject[], ...path: readonly string[]): string {

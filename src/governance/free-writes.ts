@@ -7,16 +7,24 @@ import type { ZoneRequest } from './zone-rules.ts';
 
 export const EVICTION = { operation: 'CREATE', group: '', resource: 'pods', subresource: 'eviction' } as const;
 
-/** Whether some policy applies to this eviction only if the Pod is not replaced. */
+/** Whether some policy applies to this eviction unless it has a trait. */
 export function dependsOnReplacement(policies: readonly Policy[], eviction: ChangeAttributes): boolean {
-  return policies.some(({ spec }) => isAbout(spec, eviction) && !isAbout(spec, { ...eviction, trait: 'replaced-pod' }));
+  return policies.some(({ spec }) => isAbout(spec, eviction) && !isAbout(spec, { ...eviction, trait: 'drain' }));
 }
+
+/** The policies that leave this eviction free only as part of a drain. */
+export const askingForDrain = (policies: readonly Policy[], eviction: ChangeAttributes): readonly Policy[] =>
+  policies.filter((policy) => dependsOnReplacement([policy], { ...eviction, trait: 'replaced-pod' }));
 
 const STATUS_REPORT = { operation: 'UPDATE', group: '*', resource: '*', subresource: 'status' } as const;
 
 /** Whether anybody may evict every replaced Pod of these namespaces. */
 export const freesEvictions = (spec: PolicySpec, namespaces?: readonly string[]): boolean =>
   frees(spec, { ...EVICTION, trait: 'replaced-pod' }, namespaces);
+
+/** Whether a drain may evict them. */
+export const freesDrains = (spec: PolicySpec, namespaces?: readonly string[]): boolean =>
+  frees(spec, { ...EVICTION, trait: 'drain' }, namespaces);
 
 /** Whether anybody may report the status of every object in these namespaces. */
 export const freesReports = (spec: PolicySpec, namespaces?: readonly string[]): boolean =>

@@ -1,4 +1,4 @@
-import type { BindingMode, ChangeAttributes } from '../types/change.ts';
+import type { BindingMode, ChangeAttributes, Trait } from '../types/change.ts';
 import { CLUSTER_SCOPED, contentsOf, deletesDependents, type Contents } from './contents.ts';
 import { effectsOf, namesOf } from './effects.ts';
 import { pathsFit, type PathRule } from './changed-paths.ts';
@@ -176,7 +176,7 @@ function selects(selector: Selector, change: ChangeAttributes, pathRule: PathRul
     (selector.namespaces === undefined || matchesAnyGlob(selector.namespaces, change.namespace)) &&
     (selector.names === undefined || matchesAnyGlob(selector.names, change.name)) &&
     (selector.scopes === undefined || change.namespace === '' || isCore(change, 'namespaces')) &&
-    (selector.traits?.some((trait) => trait === change.trait) ?? true) &&
+    (selector.traits?.some((trait) => hasTrait(change, trait)) ?? true) &&
     (selector.owners === undefined || (change.owner !== undefined && matchesAnyGlob(selector.owners, change.owner))) &&
     (selector.secretTypes === undefined || secretFits(selector.secretTypes, change, pathRule === 'some path')) &&
     (selector.rights?.some((right) => right === rightFor(change)) ?? true) &&
@@ -184,6 +184,9 @@ function selects(selector: Selector, change: ChangeAttributes, pathRule: PathRul
       (isOldForm(change) ? pathRule === 'some path' : pathsFit(selector.paths, change, pathRule)))
   );
 }
+
+const hasTrait = ({ trait }: ChangeAttributes, wanted: Trait): boolean =>
+  trait === wanted || (trait === 'drain' && wanted === 'replaced-pod');
 
 /** A Secret whose type nobody attested is matched, and never excluded. */
 function secretFits(types: readonly string[], change: ChangeAttributes, isMatch: boolean): boolean {

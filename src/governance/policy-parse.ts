@@ -59,7 +59,7 @@ function excludeGrammar(appVersion: number): Grammar {
   if (appVersion < SINCE_VERSION.addOns) return { fields, traits, entriesMax: 128 };
   return {
     fields: [...fields, 'rights', 'credentials'],
-    traits: [...traits, 'status-report', 'harmless-mutator'],
+    traits: [...traits, 'status-report', 'harmless-mutator', 'drain'],
     entriesMax: 512,
   };
 }

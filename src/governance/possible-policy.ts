@@ -24,7 +24,7 @@ export function possiblePolicy(
   const change: ChangeAttributes = {
     ...unknownChange(write),
     ...actor,
-    ...(isEviction(write) && { trait: 'replaced-pod' }),
+    ...(isEviction(write) && { trait: 'drain' }),
     ...(write.subresource === 'status' && { trait: 'status-report' }),
   };
   const widened = ({ users, groups, names, ...selector }: Selector): Selector => ({

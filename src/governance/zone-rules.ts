@@ -9,13 +9,16 @@ export const RULE_FIELDS = ['operations', 'resources', 'namespaces', 'names'] as
 /** The operation of an eviction in a zone. Rules have no negation, and must be able to close every CREATE but this one. */
 export const EVICT = 'EVICT';
 
+/** The operation of an eviction by somebody who may not cordon Nodes. In a rule, `EVICT` includes it. */
+export const EVICT_OTHER = 'EVICT-OTHER';
+
 /** The operation of an update that is no status report. In a rule, `UPDATE` includes it. */
 export const UPDATE_INTENT = 'UPDATE-INTENT';
 
 /** The rule with the globs that a request's operation is matched with. */
-export const withIntent = (rule: ZoneRule): ZoneRule => ({
+export const withVariants = (rule: ZoneRule): ZoneRule => ({
   ...rule,
-  operations: rule.operations.map((operation) => (operation === 'UPDATE' ? 'UPDATE*' : operation)),
+  operations: rule.operations.map((operation) => (['UPDATE', EVICT].includes(operation) ? `${operation}*` : operation)),
 });
 
 /** All that decides the zone of a request. */
@@ -44,14 +47,14 @@ export function matchesRules(rules: readonly ZoneRule[], request: ZoneRequest): 
 }
 
 function operationOf(request: ZoneRequest): string {
-  if (isEviction(request)) return EVICT;
+  if (isEviction(request)) return request.trait === 'drain' ? EVICT : EVICT_OTHER;
   return request.operation === 'UPDATE' && request.trait !== 'status-report' ? UPDATE_INTENT : request.operation;
 }
 
 /** Whether one of `rules` matches all that `inner` matches. A `*` in a glob of `inner` is matched as a character, which only another `*` can cover. */
 export function containsRule(rules: readonly ZoneRule[], inner: ZoneRule): boolean {
   return rules
-    .map(withIntent)
+    .map(withVariants)
     .some((outer) => RULE_FIELDS.every((field) => inner[field].every((glob) => matchesAnyGlob(outer[field], glob))));
 }
 

@@ -5,12 +5,20 @@
 import type { ClusterRecord } from '../types/chain.ts';
 import type { Operation } from '../types/change.ts';
 import type { GateScope, Zone, ZoneRule } from '../types/zone.ts';
-import { freesEvictions, freesReports } from './free-writes.ts';
+import { freesDrains, freesEvictions, freesReports } from './free-writes.ts';
 import { isClusterScoped, isEnforcedIn, partsOf, selectedResources } from './match.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
 import type { Policy, PolicySpec, Selector } from './policy.ts';
 import { RBAC_GROUP } from './rights.ts';
-import { compactRules, EVICT, matchesRules, UPDATE_INTENT, zoneRule, type ZoneRequest } from './zone-rules.ts';
+import {
+  compactRules,
+  EVICT,
+  EVICT_OTHER,
+  matchesRules,
+  UPDATE_INTENT,
+  zoneRule,
+  type ZoneRequest,
+} from './zone-rules.ts';
 
 /** Not `nodes/proxy`: the kubelet runs commands in every Pod of its Node. */
 const RECOVERY_RESOURCES = [
@@ -108,7 +116,7 @@ function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]
 
 /** The requests that address an object of the selector. Free evictions and status reports stay open, so that Pods move and start without the chain. */
 function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] {
-  const isDrainable = freesEvictions(spec, selector.namespaces);
+  const isDrainable = freesDrains(spec, selector.namespaces);
   const { operations = isDrainable ? ALL_BUT_EVICT : ['*'], namespaces = ['*'], names = ['*'] } = selector;
   const resources = resourcesOf(selector).map((parts) => parts.join('/'));
   const selects = (operation: Operation, ...anyOf: readonly string[]): boolean =>
@@ -117,7 +125,8 @@ function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] 
   const updated = resourcesOf(selector).flatMap(([group, resource, subresource]) =>
     hasOperation(selector, 'UPDATE', 'DELETE') && matchesGlob(subresource, '') ? [`${group}/${resource}/*`] : [],
   );
-  const isEvicted = !isDrainable && (selects('DELETE', '/pods/') || selects('CREATE', '/pods/eviction'));
+  const isEvicted =
+    !freesEvictions(spec, selector.namespaces) && (selects('DELETE', '/pods/') || selects('CREATE', '/pods/eviction'));
   const created = selects('UPDATE', '/pods/') || selects('CREATE', ...BINDINGS) ? BINDINGS : [];
   const proxies = resourcesOf(selector).flatMap(([group, resource, subresource]) =>
     matchesGlob(subresource, 'proxy') ? [`${group}/${resource}/proxy`] : [],
@@ -126,7 +135,12 @@ function objectRules(selector: Selector, spec: PolicySpec): readonly ZoneRule[] 
     { operations, resources, namespaces, names },
     { operations: ['UPDATE'], resources: updated, namespaces, names },
     { operations: ['CREATE'], resources: created, namespaces, names },
-    { operations: [EVICT], resources: isEvicted ? ['/pods/eviction'] : [], namespaces, names },
+    {
+      operations: [isDrainable ? EVICT_OTHER : EVICT],
+      resources: isEvicted ? ['/pods/eviction'] : [],
+      namespaces,
+      names,
+    },
     // The name of a proxy may have a scheme and a port.
     { operations, resources: proxies, namespaces, names: names.map((name) => `*${name}*`) },
   ];

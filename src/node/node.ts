@@ -165,7 +165,7 @@ export class ChainNode {
       chain,
       tls: identity.webhook,
       readiness: this.#readiness,
-      evictionObstacle: (eviction, setsGracePeriod) => this.#observers[0].evictionObstacle(eviction, setsGracePeriod),
+      evictionObstacle: (eviction, facts) => this.#observers[0].evictionObstacle(eviction, facts),
       isForged: (precondition, of) => this.#observers[0].isForged(precondition, of),
     });
     this.#backend = new NodeApiBackend({

@@ -148,8 +148,8 @@ export class ObserverService {
   }
 
   /** A node without an observer knows of none, so that its attestation pairs with those of the others. Observers check the eviction afterwards. */
-  readonly evictionObstacle: RunningObserver['evictionObstacle'] = async (eviction, setsGracePeriod) =>
-    this.#observer?.evictionObstacle(eviction, setsGracePeriod);
+  readonly evictionObstacle: RunningObserver['evictionObstacle'] = async (eviction, facts) =>
+    this.#observer?.evictionObstacle(eviction, facts);
 
   /** Null if this node does not observe: without a kubeconfig, or because the chain does not name it as an observer. */
   status(): ObserverStatus | null {

@@ -11,6 +11,7 @@ import type { DetectorHealth } from './health.ts';
 import type { FindingReportDraft } from './report/finding-reporter.ts';
 import { ReportLoop } from './report/report-loop.ts';
 import type { ScopeReport } from './report/scope-reporter.ts';
+import type { ZoneRequest } from '../governance/zone-rules.ts';
 
 /** Where the results of the detectors go: to the log, and to the metrics. */
 export interface BypassOutputs {
@@ -90,6 +91,8 @@ export class BypassDetector {
   stop(): void {
     for (const part of this.#parts) part.stop();
   }
+
+  readonly failsClosed = (request: ZoneRequest): boolean => this.#gate.failsClosed(request);
 
   status(): Omit<ObserverStatus, 'looks' | 'coverage'> {
     return {

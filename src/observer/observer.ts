@@ -15,7 +15,7 @@ import type { Application } from '../ports/application.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
 import type { Store } from '../db/index.ts';
 import type { Hash, LeafIndex, OrgId } from '../types/brand.ts';
-import type { ChangeAttributes } from '../types/change.ts';
+import type { ChangeAttributes, EvictionFacts } from '../types/change.ts';
 import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { ObservedResult } from '../modules/admission/types.ts';
 import type { ObservedApprovals } from './drift/observed-approvals.ts';
@@ -107,7 +107,7 @@ export interface RunningObserver {
     of: { readonly group: string; readonly resource: string },
   ): Promise<boolean>;
   /** Why this eviction would cost more than a restart; undefined if it would not. May reject. */
-  readonly evictionObstacle: (eviction: ChangeAttributes, setsGracePeriod: boolean) => Promise<string | undefined>;
+  readonly evictionObstacle: (eviction: ChangeAttributes, facts: EvictionFacts) => Promise<string | undefined>;
   status(): ObserverStatus;
   /** Pods and claims that count now; undefined without a tariff. */
   meteredObjects(): number | undefined;
@@ -210,6 +210,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     discover: (apiVersion, kind) => discoverKind(http, apiVersion, kind),
     policies,
     operators: () => context.exclusions.operators().known,
+    failsClosed: bypass.failsClosed,
   };
   const meter = new OnDemandMeter({ ...deps, http, health, now: () => Date.now() });
   const mirrors = new MirrorWriter({ ...deps, http });
@@ -242,7 +243,7 @@ export function startObserver(deps: ObserverDeps): RunningObserver {
     isForged: async (precondition, { group, resource }) =>
       policies().some(({ spec }) => governsDeletion(spec, cluster, group, resource)) &&
       writeCheck.isForged(precondition),
-    evictionObstacle: (eviction, setsGracePeriod) => evictionObstacle(replacement, eviction, setsGracePeriod),
+    evictionObstacle: (eviction, facts) => evictionObstacle(replacement, eviction, facts),
     status: () => {
       const { watched, synced, sinceMs } = persistence.watches.coverage;
       const { compared, uncompared } = bypass.attribution.counts;

@@ -6,7 +6,7 @@ import type { Policy } from '../governance/policy.ts';
 import { unknownChange } from '../governance/possible-policy.ts';
 import type { ApiResource } from '../kube/discovery.ts';
 import type { OperatorWrites } from '../types/chain.ts';
-import type { ChangeAttributes, ObjectPlace } from '../types/change.ts';
+import type { ChangeAttributes, EvictionFacts, ObjectPlace } from '../types/change.ts';
 import type { JsonObject } from '../types/json.ts';
 import { controllerOf, type ControllerRef, type TraceDeps } from './drift/owner-chain.ts';
 import { uidOf } from './drift/tracked-object.ts';
@@ -29,6 +29,8 @@ export interface ReplacementDeps extends Pick<TraceDeps, 'records' | 'live'> {
   readonly discover: (apiVersion: string, kind: string) => Promise<ApiResource | undefined>;
   readonly policies: () => readonly Policy[];
   readonly operators: () => readonly OperatorWrites[];
+  /** By the installed gate. */
+  readonly failsClosed: (request: ChangeAttributes) => boolean;
 }
 
 type LogDeps = Pick<ReplacementDeps, 'records' | 'policies' | 'operators'>;
@@ -37,8 +39,11 @@ type LogDeps = Pick<ReplacementDeps, 'records' | 'policies' | 'operators'>;
 export async function evictionObstacle(
   deps: ReplacementDeps,
   eviction: ChangeAttributes,
-  setsGracePeriod: boolean,
+  { setsGracePeriod, mustShowDrain }: EvictionFacts,
 ): Promise<string | undefined> {
+  // A drain would have come through the open entry.
+  if (mustShowDrain && !deps.failsClosed({ ...eviction, trait: 'drain' }))
+    return 'it is free only for those who may cordon Nodes, and for exempt controllers';
   const pod = await deps.live(PODS, eviction);
   if (pod === undefined || hasFinished(pod)) return undefined;
   if (setsGracePeriod && !(await isOnDrainedNode(deps, pod)))
@@ -47,6 +52,9 @@ export async function evictionObstacle(
   const owner = controllerOf(PODS, eviction.name, pod);
   if (owner === undefined) return 'the Pod has no controller that would replace it';
   const title = `${owner.kind} ${owner.name}`;
+  // This gate does not tell who may cordon Nodes, so the Node must show the drain.
+  if (mustShowDrain && !(await isOnDrainedNode(deps, pod, owner.kind)))
+    return owner.kind === 'DaemonSet' ? `a drain leaves the Pod of ${title} alone` : 'the Node is not cordoned';
   if (await staysDown(deps, eviction, pod))
     return `the operator of ${title} would need votes to replace the Pod (see kubectl chain propose exemption)`;
   const resource = builtInResourceOf(owner) ?? (await deps.discover(owner.apiVersion, owner.kind));
@@ -124,12 +132,13 @@ function coversCreation(writes: OperatorWrites, { namespace, name, owner = '' }:
   );
 }
 
-async function isOnDrainedNode(deps: ReplacementDeps, pod: JsonObject): Promise<boolean> {
+/** Only autoscalers, which remove the Node, drain the Pods of a DaemonSet. */
+async function isOnDrainedNode(deps: ReplacementDeps, pod: JsonObject, ownerKind?: string): Promise<boolean> {
   const name = textAt(pod, 'spec', 'nodeName');
   const spec = name === '' ? undefined : at(await deps.live(NODES, { ...NODES, namespace: '', name }), 'spec');
   const taints = at(spec, 'taints');
   const isTainted = isList(taints) && taints.some((taint) => DRAIN_TAINTS.includes(textAt(taint, 'key')));
-  return isTainted || at(spec, 'unschedulable') === true;
+  return isTainted || (ownerKind !== 'DaemonSet' && at(spec, 'unschedulable') === true);
 }
 
 const builtInResourceOf = ({ apiVersion, kind }: ControllerRef): ApiResource | undefined =>

@@ -50,7 +50,7 @@ const ofChange = {
   owner: z.exactOptional(name),
   scaleTo: z.exactOptional(count),
   trait: z.exactOptional(
-    z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects', 'status-report', 'harmless-mutator']),
+    z.enum(['replaced-pod', 'empty-namespace', 'no-namespaced-objects', 'status-report', 'harmless-mutator', 'drain']),
   ),
   credential: z.exactOptional(z.literal('token')),
 };

@@ -11,8 +11,10 @@ export type Trait =
   | 'empty-namespace'
   /** A CRD or APIService that stores nothing in a namespace. */
   | 'no-namespaced-objects'
-  /** A write to `status` that changes no intent. From app version 9 on, as is the next one. */
+  /** A write to `status` that changes no intent. From app version 9 on, as are the next ones. */
   | 'status-report'
+  /** A `replaced-pod` that somebody evicts who may cordon Nodes. */
+  | 'drain'
   /** A change of a mutator that makes no difference to any governed object. */
   | 'harmless-mutator';
 
@@ -130,4 +132,11 @@ export interface ChangeAttestation {
   readonly keyId: Hash;
   /** request.uid of the AdmissionReview that this node received. */
   readonly admissionUid: string;
+}
+
+/** What a webhook knows of an eviction besides its attributes. */
+export interface EvictionFacts {
+  readonly setsGracePeriod: boolean;
+  /** A policy frees only drains, and the request came through the closed entry. */
+  readonly mustShowDrain: boolean;
 }

@@ -85,20 +85,22 @@ export class Reservation {
 
 /**
  * Reads a body within its limits. The size in the headers is reserved before the first byte arrives, so that a body that is too large is refused
- * immediately.
+ * immediately. With `onHead`, that happens after the first chunk, which is passed to it.
  */
 export async function readBody(
   stream: Readable,
   announcedBytes: number | undefined,
   reservation: Reservation,
   limits: WebhookLimits,
+  onHead?: (head: Buffer) => void,
 ): Promise<Buffer<ArrayBuffer>> {
   const { bodyBytesMax, bodyTimeoutMs } = limits;
-  const tooLarge = () => new ChainError('WEBHOOK_BODY_TOO_LARGE', { bytesMax: bodyBytesMax });
-  if (announcedBytes !== undefined) {
-    if (announcedBytes > bodyBytesMax) throw tooLarge();
-    reservation.growTo(announcedBytes);
-  }
+  const reserve = (received: number): void => {
+    const size = Math.max(received, announcedBytes ?? 0);
+    if (size > bodyBytesMax) throw new ChainError('WEBHOOK_BODY_TOO_LARGE', { bytesMax: bodyBytesMax });
+    reservation.growTo(size);
+  };
+  if (onHead === undefined) reserve(0);
   let expired = false;
   const timer = setTimeout(() => {
     expired = true;
@@ -109,9 +111,9 @@ export async function readBody(
   try {
     // The stream stays open after an error, so that the caller gets an answer.
     for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+      if (bytes === 0) onHead?.(chunk as Buffer);
       bytes += (chunk as Buffer).length;
-      if (bytes > bodyBytesMax) throw tooLarge();
-      reservation.growTo(bytes);
+      reserve(bytes);
       chunks.push(chunk as Buffer);
     }
   } catch (error) {

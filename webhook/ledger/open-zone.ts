@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../src/errors/registry.ts';
+import { isEviction } from '../../src/governance/effects.ts';
 import { isAbout } from '../../src/governance/match.ts';
 import type { ZoneRequest } from '../../src/governance/zone-rules.ts';
 import { isClosed } from '../../src/governance/zone.ts';
@@ -38,7 +39,8 @@ export class OpenZone implements OpenZoneLedger {
   }
 
   contains(request: ZoneRequest): boolean {
-    return !isClosed(this.#deps.zone(), request);
+    // Where it matters who evicts, the API server has checked that before it chose the open route.
+    return !isClosed(this.#deps.zone(), isEviction(request) ? { ...request, trait: 'drain' } : request);
   }
 
   async decide(

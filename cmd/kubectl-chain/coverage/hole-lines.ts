@@ -1,5 +1,6 @@
 import { HELM_RELEASE } from '../../../src/governance/rights.ts';
 import { accountOf, isDeployer } from '../../../src/governance/accounts.ts';
+import type { Trait } from '../../../src/types/change.ts';
 import { when } from '../config/change-review.ts';
 import { EFFECTS } from './acts.ts';
 import { coveredNamespaces, holesIn, type Hole } from './holes.ts';
@@ -15,7 +16,7 @@ export interface HoleLines {
 export const BEYOND_POLICIES =
   'image tags can move; whoever controls Nodes can stop Pods or enter them; Leases and Events are free; whoever can act as an exempt controller has its exemption';
 
-const EVICTION: Probe = { operation: 'CREATE', group: '', resource: 'pods/eviction', trait: 'replaced-pod' };
+const EVICTION: Probe = { operation: 'CREATE', group: '', resource: 'pods/eviction' };
 /** A line about one exclusion names its effects only, if it has more acts than this. */
 const TITLES_MAX = 6;
 
@@ -29,14 +30,15 @@ export function holeLines(rules: Rules, namespaces = coveredNamespaces(rules)): 
       same[0]?.holes ?? [],
     ),
   );
-  const evicted = namespaces.filter((name) => isEvictionFree(rules, name));
+  const evicted = namespaces.filter((name) => isEvictionFree(rules, name, 'drain'));
+  const evicting = evicted.some((name) => isEvictionFree(rules, name)) ? 'one person' : 'whoever may drain Nodes';
   return {
     warnings: lines.flatMap(({ warnings }) => warnings),
     notes: [
       ...lines.flatMap(({ notes }) => notes),
       ...when(
         evicted.length > 0,
-        `${placeOf(evicted)}, one person can evict pods, as often as their PodDisruptionBudgets allow`,
+        `${placeOf(evicted)}, ${evicting} can evict pods, as often as their PodDisruptionBudgets allow`,
       ),
       ...when(
         rules.cluster.namespaces !== undefined,
@@ -47,8 +49,8 @@ export function holeLines(rules: Rules, namespaces = coveredNamespaces(rules)): 
   };
 }
 
-export const isEvictionFree = (rules: Rules, namespace: string): boolean =>
-  enforcer(rules, requestOf(rules, namespace, EVICTION)) === undefined;
+export const isEvictionFree = (rules: Rules, namespace: string, trait: Trait = 'replaced-pod'): boolean =>
+  enforcer(rules, requestOf(rules, namespace, { ...EVICTION, trait })) === undefined;
 
 /** A deployer writes what one person gives it. */
 const isProgram = (actor: string): boolean => accountOf(actor) !== undefined && !isDeployer(actor);

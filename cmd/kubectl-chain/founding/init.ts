@@ -41,8 +41,11 @@ export async function init(
   const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
   if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
     throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
-  if (govern === undefined && (given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined)
-    throw usage('--allow, --mode, --exempt and --cover need --govern NAMESPACE');
+  if (
+    govern === undefined &&
+    (given.deployer ?? given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined
+  )
+    throw usage('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
   const isAboutNode = [me, member, role, address, storageClass, given.onCall, given.mayFreeze].some(
     (flag) => flag !== undefined,
   );

@@ -1,10 +1,8 @@
 /** What `join` can check of the chain creator's statements about the person who runs it. The fingerprint cannot: it is the same for all, whatever they are. */
 import { join } from 'node:path';
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import { isChainError } from '../../../src/errors/chain-error.ts';
 import { keyNames } from '../chain/signing-key.ts';
-import { KubeApi } from '../cluster/kube-api.ts';
-import { kubeContext } from '../cluster/kubeconfig.ts';
+import { currentUser } from '../cluster/current-user.ts';
 import { descriptorOf } from '../keys/key-files.ts';
 import type { GlobalOptions } from '../output/options.ts';
 import { homeFolder, keysFolder } from '../terminal/home.ts';
@@ -39,16 +37,5 @@ export async function checkOwnMembership(
             : `warning: the Kubernetes user ${user} acts in your name, and ${doubt}. Check --context, or correct it with \`kubectl chain propose binding\``,
         );
     }
-  }
-}
-
-/** Undefined without access to a cluster, which members need only if the nodes are pods. */
-async function currentUser(terminal: Terminal, options: GlobalOptions): Promise<string | undefined> {
-  if (kubeContext(terminal.env, options).server === '') return undefined;
-  try {
-    return (await new KubeApi(terminal, { requestTimeout: '10s', ...options }).whoAmI()).username;
-  } catch (error) {
-    if (isChainError(error)) return undefined;
-    throw error;
   }
 }

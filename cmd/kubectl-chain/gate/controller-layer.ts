@@ -1,10 +1,10 @@
 import { shortUser } from '../../../src/governance/accounts.ts';
-import { usersIn } from '../../../src/governance/exemptions.ts';
 import { freesReports } from '../../../src/governance/free-writes.ts';
 import { isEnforcedIn, matchesWholeNamespaces } from '../../../src/governance/match.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import { isClosed, requiredScope } from '../../../src/governance/zone.ts';
 import { when } from '../config/change-review.ts';
+import { exemptUsersIn } from '../coverage/deployers.ts';
 import { someOf } from '../coverage/listing.ts';
 import type { NamedSpec } from '../coverage/requests.ts';
 import { merged, writesText } from '../coverage/selectors.ts';
@@ -63,7 +63,7 @@ const olderRules = ({ name, spec, namespace }: Governed): readonly string[] =>
 function outgrown(survey: Survey, { spec, namespace }: Governed): readonly string[] {
   const isFree = ({ resources = [] }: Selector): boolean =>
     resources.every(({ resource }) => resource.endsWith('/status')) && freesReports(spec, [namespace]);
-  return usersIn(spec.exclude).flatMap((user) => {
+  return exemptUsersIn(spec.exclude).flatMap((user) => {
     const copies = copiesFor(spec.exclude, user, namespace);
     const voted = copies.map(
       ({ users: _users, namespaces: _namespaces, credentials: _credentials, ...entry }) => entry,
@@ -82,7 +82,7 @@ function outgrown(survey: Survey, { spec, namespace }: Governed): readonly strin
 /** A note, because most controllers of a cluster have nothing to do in a given namespace. */
 function unexempt(survey: Survey, { spec, namespace }: Governed): readonly string[] {
   const names = candidatesIn(survey, namespace)
-    .filter(({ user, sort }) => sort === 'controller' && !usersIn(spec.exclude).includes(user))
+    .filter(({ user, sort }) => sort === 'controller' && !exemptUsersIn(spec.exclude).includes(user))
     .map(({ user }) => shortUser(user));
   return when(
     names.length > 0,

@@ -9,6 +9,7 @@ import { coveredNamespaces, isCircumvented } from '../coverage/holes.ts';
 import { listedIn, nameOf, namespaceOf, someOf, workloadsIn } from '../coverage/listing.ts';
 import type { Rules } from '../coverage/requests.ts';
 import { waysIn } from '../coverage/ways-in.ts';
+import { openToEditors } from '../policies/open-to-editors.ts';
 import { checkNames } from '../policies/served-resources.ts';
 import { selects } from '../prediction/mutating-webhooks.ts';
 import type { Layer } from './layer.ts';
@@ -68,10 +69,11 @@ async function workloadsLayer(kube: KubeApi, rules: Rules, covered: readonly str
       found: `${summary}: run kubectl chain propose govern NAMESPACE`,
     };
   }
-  const { warnings, notes: general } = holeLines(rules, covered);
+  const { warnings: holes, notes: general } = holeLines(rules, covered);
+  const warnings = [...holes, ...openToEditors(rules)];
   const exposed = await withoutBudget(
     kube,
-    covered.filter((name) => isEvictionFree(rules, name)),
+    covered.filter((name) => isEvictionFree(rules, name, 'drain')),
   );
   const notes = [
     ...general,

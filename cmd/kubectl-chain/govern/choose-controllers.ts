@@ -1,11 +1,11 @@
 /** Lists the controllers of each namespace. Only a flag or an answer exempts one. */
 import { isDeepStrictEqual } from 'node:util';
 import { shortUser } from '../../../src/governance/accounts.ts';
-import { usersIn } from '../../../src/governance/exemptions.ts';
 import { freesReports } from '../../../src/governance/free-writes.ts';
 import type { PolicySpec } from '../../../src/governance/policy.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { missingIn, when } from '../config/change-review.ts';
+import { exemptUsersIn } from '../coverage/deployers.ts';
 import { someOf } from '../coverage/listing.ts';
 import { powersText } from '../coverage/powers.ts';
 import { distinct } from '../coverage/selectors.ts';
@@ -33,7 +33,9 @@ export async function withControllers(
       one.sort === 'reporter' && !freesReports(spec, [namespace]) ? { ...one, sort: 'controller' } : one,
     );
     say(terminal, candidateLines(site, spec, candidates));
-    const open = candidates.filter(({ user, sort }) => sort === 'controller' && !usersIn(spec.exclude).includes(user));
+    const open = candidates.filter(
+      ({ user, sort }) => sort === 'controller' && !exemptUsersIn(spec.exclude).includes(user),
+    );
     const chosen = options.exempt === undefined && mayAsk(terminal, options) ? await ask(terminal, site, open) : [];
     result.push(chosen.reduce(exempting, spec));
   }
@@ -82,7 +84,7 @@ const UNSUGGESTED_MAX = 20;
 
 function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonly Candidate[]): readonly string[] {
   const { namespace } = site.inventory;
-  const isExempt = ({ user }: Candidate): boolean => usersIn(exclude).includes(user);
+  const isExempt = ({ user }: Candidate): boolean => exemptUsersIn(exclude).includes(user);
   const listed = candidates.filter((one) => one.sort === 'controller' || isExempt(one));
   const lines = listed.flatMap((candidate) => {
     const [{ user }, name] = [candidate, shortUser(candidate.user)];

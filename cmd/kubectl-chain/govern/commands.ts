@@ -18,6 +18,11 @@ export const governFlags = (command: Command): Command =>
       collect,
     )
     .option(
+      '--deployer <user>',
+      "Kubernetes user who may write Helm's release Secrets; repeat for several (default for a new policy: you)",
+      collect,
+    )
+    .option(
       '--cover <way>',
       'also require votes for this listed access path from outside the namespace, or for all; repeat for several',
       collect,
@@ -31,6 +36,7 @@ export const governCommands: readonly CommandDefinition[] = [
       ['Show what the namespace contains, and which controllers would stop', 'propose govern shop --dry-run'],
       ['Begin with warnings only', 'propose govern shop --mode warn'],
       ['Enforce the policy, and keep an autoscaler working', 'propose govern shop --exempt keda:keda-operator'],
+      ['Let a pipeline run Helm there', 'propose govern shop --deployer system:serviceaccount:ci:release'],
     ],
     flags: (command) =>
       governFlags(proposalFlags(command))

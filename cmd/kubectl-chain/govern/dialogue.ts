@@ -7,6 +7,7 @@ import type { TemplateMode } from './store-templates.ts';
 export interface GovernOptions extends SigningOptions {
   readonly mode?: 'enforce' | 'warn';
   readonly exempt?: readonly string[];
+  readonly deployer?: readonly string[];
   readonly allow?: readonly string[];
   readonly cover?: readonly string[];
   readonly templates?: TemplateMode;

@@ -16,6 +16,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { readFacts, type People } from '../who-can/facts.ts';
 import { summaryLines } from '../who-can/summary.ts';
 import { withControllers } from './choose-controllers.ts';
+import { deployerWarnings, forControllers, withDeployers } from './choose-deployers.ts';
 import { say, type GovernOptions } from './dialogue.ts';
 import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
 import { votesText, type Electorate } from './required-votes.ts';
@@ -34,8 +35,8 @@ interface Plan {
   readonly others: readonly Named[];
   /** The cluster that is in the store, if there is one. */
   readonly storeCluster?: string | undefined;
-  /** The drafts that continue a policy in force. */
-  readonly continued?: readonly string[];
+  /** The policies in force that drafts may continue. */
+  readonly continued?: readonly Named[];
   readonly appVersion: number;
   readonly people: People;
 }
@@ -56,8 +57,9 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
   const kube = new KubeApi(terminal, { requestTimeout: '30s', ...options });
   kube.readOnce();
   const namespaces = plan.drafts.map(({ name }) => name);
-  let policies: readonly Named[] = plan.drafts.map(({ name, spec: { mode: _mode, ...spec } }) => ({ name, spec }));
-  const inventories = await inventoriesOf(terminal, kube, namespaces, options);
+  const inventories = await inventoriesOf(terminal, kube, namespaces, forControllers(options));
+  const drafts = await withDeployers(terminal, options, plan);
+  let policies: readonly Named[] = drafts.map(({ name, spec: { mode: _mode, ...spec } }) => ({ name, spec }));
   if (inventories !== undefined) {
     await warnOfMissing(terminal, kube, namespaces);
     await warnOfDrivers(terminal, kube, namespaces);
@@ -75,7 +77,7 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
     const { spec, lines } = withTemplates(name, draft, {
       flag: options.templates,
       isInStore: plan.storeCluster !== undefined && matchesAnyGlob(draft.clusters, plan.storeCluster),
-      isNew: plan.continued?.includes(name) !== true,
+      isNew: plan.continued?.some((one) => one.name === name) !== true,
       governsMutators: plan.cluster.namespaces === undefined,
       inventory: inventories?.[i],
     });
@@ -89,8 +91,9 @@ export async function planPolicies(terminal: Terminal, options: GovernOptions, p
       terminal,
       policies.map(({ spec }) => spec),
       sites,
-      options,
+      forControllers(options),
     );
+    say(terminal, deployerWarnings(survey, policies, options));
     policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], plan.appVersion) }));
     policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
     const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };

@@ -79,7 +79,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       cluster: withNamespaces(cluster, drafts),
       others,
       storeCluster: documentOf<StoreRecord>((await session.reader.state([STORE_KEY])).values, STORE_KEY)?.cluster,
-      continued: options.replace === true ? [] : inForce.map(({ name }) => name),
+      continued: options.replace === true ? [] : inForce,
       appVersion: version,
       people: await peopleOf(session, cluster.name),
     });

@@ -1,12 +1,15 @@
 /** What the commands say about a namespace before they ask. */
 import { isDeepStrictEqual } from 'node:util';
+import { shortUser } from '../../../src/governance/accounts.ts';
 import type { Policy, Selector } from '../../../src/governance/policy.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Inventory } from '../cluster/inventory.ts';
 import { counted, when } from '../config/change-review.ts';
 import { someOf } from '../coverage/listing.ts';
 import { isCopied } from '../coverage/powers.ts';
 import { freeWrites, NEVER_ASKED } from '../policies/namespace-policy.ts';
 import { selectorText } from '../policies/policy-weakenings.ts';
+import { deployersIn, namesDeployers } from '../coverage/deployers.ts';
 
 const NAMED_MAX = 8;
 
@@ -33,7 +36,15 @@ const freeList = (heading: string, excluded: readonly string[]): readonly string
   ].map((title) => `  - ${title}`),
 ];
 
-const STANDARD_TITLES = freeWrites('').map(({ title }) => title);
+/** Under the newest rules, and under the first. */
+const standardWrites = (namespace: string): ReturnType<typeof freeWrites> => [
+  ...freeWrites(namespace),
+  ...freeWrites(namespace, SINCE_VERSION.governedNamespaces),
+];
+
+const FOR_DEPLOYERS = "Helm's release Secrets, for ";
+
+const STANDARD_TITLES = standardWrites('').map(({ title }) => title);
 
 const HEADING = 'Free, without votes:';
 
@@ -41,17 +52,21 @@ const HEADING = 'Free, without votes:';
 export function freeLines(policies: readonly Pick<Policy, 'name' | 'spec'>[]): readonly string[] {
   const lists = policies.map(({ name, spec }) => ({
     name,
-    titles: spec.exclude.filter((one) => !isCopied(one)).map((one) => titleOf(one, name)),
+    titles: [
+      ...spec.exclude.filter((one) => !isCopied(one) && !namesDeployers(one)).map((one) => titleOf(one, name)),
+      ...when(spec.exclude.some(namesDeployers), FOR_DEPLOYERS + deployersIn(spec.exclude).map(shortUser).join(', ')),
+    ],
   }));
   const first = lists[0]?.titles ?? [];
   const isShared = lists.every(({ titles }) => isDeepStrictEqual(new Set(titles), new Set(first)));
-  if (isShared && first.every((title) => STANDARD_TITLES.includes(title))) return freeList(HEADING, first);
+  if (isShared && first.every((title) => STANDARD_TITLES.includes(title) || title.startsWith(FOR_DEPLOYERS)))
+    return freeList(HEADING, first);
   return lists.flatMap(({ name, titles }) => freeList(`Free in ${name}, without votes:`, titles));
 }
 
 function titleOf(exclusion: Selector, namespace: string): string {
   const text = selectorText(exclusion);
-  return freeWrites(namespace).find(({ selector }) => selectorText(selector) === text)?.title ?? text;
+  return standardWrites(namespace).find(({ selector }) => selectorText(selector) === text)?.title ?? text;
 }
 
 export function warnModeLines(namespaces: readonly string[]): readonly string[] {

@@ -5,6 +5,7 @@ import { strictest } from '../../../src/governance/requirement.ts';
 import { counted, missingIn, when } from '../config/change-review.ts';
 import { approversText, impliesApprovers } from '../../../src/governance/approvers.ts';
 import { controllerLines, isCopied } from '../coverage/powers.ts';
+import { deployerLines, namesDeployers } from '../coverage/deployers.ts';
 
 /** One check for each field, so that a new field cannot be forgotten. */
 type Checks<T> = { readonly [Field in keyof T]-?: (old: T, next: T) => readonly string[] };
@@ -46,10 +47,11 @@ const SPEC: Checks<PolicySpec> = {
   match: (old, next) => uncovered(old.match, next.match).map((lost) => narrowed(lost, old.match, next.match)),
   exclude: (old, next) => {
     const added = uncovered(next.exclude, old.exclude);
-    const single = added.filter((entry) => !isCopied(entry));
+    const single = added.filter((entry) => !isCopied(entry) && !namesDeployers(entry));
     return [
       ...single.map((entry) => `new exclusion, without votes: ${selectorText(entry)}`),
       ...controllerLines(added),
+      ...deployerLines(added),
     ];
   },
   when: (old, next) =>

@@ -13,10 +13,12 @@ import { compare } from '../config/comparison.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 import { withStandIns } from '../who-can/stand-in-review.ts';
 import { baselineNotes } from './baseline-notes.ts';
+import { opensHelm } from './namespace-policy.ts';
 import { policyWeakenings, uncovered } from './policy-weakenings.ts';
 import { reopened, zoneNotes } from './zone-notes.ts';
 import { withApprovers } from '../teams/review-team.ts';
 import { controllerLines, inOneLine } from '../coverage/powers.ts';
+import { deployerLines } from '../coverage/deployers.ts';
 
 /** Undefined for a spec that this version cannot read. */
 export async function reviewPolicy(
@@ -49,8 +51,10 @@ export async function reviewPolicy(
     },
     effects: (before) => {
       // Otherwise the weakenings name the new ones.
-      const controllers = before === undefined || before.mode === 'warn' ? controllerLines(after?.exclude ?? []) : [];
-      const notes = [...controllers, ...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
+      const isFirst = before === undefined || before.mode === 'warn';
+      const controllers = isFirst ? controllerLines(after?.exclude ?? []) : [];
+      const deployers = isFirst || before.exclude.some(opensHelm) ? deployerLines(after?.exclude ?? []) : [];
+      const notes = [...controllers, ...deployers, ...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
       if (before === undefined)
         return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone, notes };
       return {

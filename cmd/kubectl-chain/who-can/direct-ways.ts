@@ -3,10 +3,12 @@ import { MUTATOR_GROUP, MUTATOR_RESOURCES, reachesAny, matchOfWebhook } from '..
 import { at, jsonEqual, listAt, textAt } from '../../../src/change/json.ts';
 import { isEnforcedIn } from '../../../src/governance/match.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
+import { HELM_RELEASE } from '../../../src/governance/rights.ts';
 import type { Operation } from '../../../src/types/change.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import { allows, MASTERS, subjectOf, VERBS, type Subject } from '../cluster/rbac.ts';
 import { ACTS, BUILT_IN_WORKLOADS, EFFECTS, ownActs } from '../coverage/acts.ts';
+import { HELM_SECRET_NAMES, isForHelm } from '../coverage/deployers.ts';
 import { isFreeInPart } from '../coverage/holes.ts';
 import { knownPowers, powersText } from '../coverage/powers.ts';
 import { ANY, enforcer, operatorEntries, requestOf, type Probe } from '../coverage/requests.ts';
@@ -46,6 +48,7 @@ export function directWays(facts: Facts, abilities: Abilities, namespace: string
     ),
     ...policyHoles(facts, namespace),
     ...exemptions(facts, namespace),
+    ...freeHelmSecrets(facts, namespace),
     ...open({ way: 'mutator' }, rbac.holders(mutation.map(permissionFor))),
     ...mutatorBackends(facts, abilities, namespace),
     ...privilegedPods(facts, abilities, namespace),
@@ -74,6 +77,14 @@ function policyHoles({ rules, rbac }: Facts, namespace: string): readonly Way[] 
   });
 }
 
+/** A policy of rules 8 leaves them to everybody with the permission. */
+function freeHelmSecrets({ rules, rbac }: Facts, namespace: string): readonly Way[] {
+  const secrets = requests(['CREATE', 'UPDATE'], '', 'secrets')
+    .map((probe) => ({ ...probe, name: HELM_SECRET_NAMES, secretType: HELM_RELEASE }))
+    .filter((probe) => enforcer(rules, requestOf(rules, namespace, probe)) === undefined);
+  return open({ way: 'helm-release' }, rbac.holders(secrets.map(permissionFor), namespace));
+}
+
 /** Whatever RBAC says: a permission can come from a group. */
 function exemptions({ rules }: Facts, namespace: string): readonly Way[] {
   const isHere = (entry: Selector): boolean => overlaps(entry, { namespaces: [namespace] });
@@ -93,11 +104,23 @@ function exemptions({ rules }: Facts, namespace: string): readonly Way[] {
       entry,
     })),
   );
-  return [...Map.groupBy(held, ({ subject }) => subject)].map(([subject, own]) => {
-    const exempt = own.map(({ entry }) => entry);
-    const how = `use its exemption: ${knownPowers(exempt)[0] ?? powersText(exempt)}`;
-    return { subject, way: 'exemption', how, needs: exempt.every(({ credentials }) => credentials) ? 'uid' : 'name' };
-  });
+  return [...Map.groupBy(held, ({ subject }) => subject)].flatMap(([subject, own]) =>
+    [
+      ...Map.groupBy(
+        own.map(({ entry }) => entry),
+        isForHelm,
+      ),
+    ].map(([isDeployer, exempt]): Way => {
+      const needs = exempt.every(({ credentials }) => credentials) ? 'uid' : 'name';
+      if (isDeployer) return { subject, way: 'helm-release', needs };
+      return {
+        subject,
+        way: 'exemption',
+        how: `use its exemption: ${knownPowers(exempt)[0] ?? powersText(exempt)}`,
+        needs,
+      };
+    }),
+  );
 }
 
 /** The gate sees what a mutator did to any request but those of the control plane. */

@@ -1,6 +1,5 @@
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../src/governance/accounts.ts';
-import { usersIn } from '../../../src/governance/exemptions.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import type { Selector } from '../../../src/governance/policy.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
@@ -8,6 +7,7 @@ import { clusterNameOf, withClusterContext } from '../chain/session.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import { Rbac } from '../cluster/rbac.ts';
+import { exemptUsersIn } from '../coverage/deployers.ts';
 import { someOf } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { when, type ChangeReview, type PartialReview } from '../config/change-review.ts';
@@ -24,7 +24,7 @@ export async function withStandIns(
   exempted: readonly Selector[],
   clusters: readonly string[],
 ): Promise<PartialReview> {
-  const users = usersIn(exempted).filter((user) => !context.describedUsers.has(user));
+  const users = exemptUsersIn(exempted).filter((user) => !context.describedUsers.has(user));
   if (!context.isPending || users.length === 0) return review;
   for (const user of users) context.describedUsers.add(user);
   const session = withClusterContext(context.session);
@@ -47,7 +47,7 @@ export async function withStandIns(
 export async function standInReview(
   kube: KubeApi | undefined,
   exempted: readonly Selector[],
-  users = usersIn(exempted),
+  users = exemptUsersIn(exempted),
 ): Promise<Remarks> {
   if (users.length === 0) return { warnings: [], notes: [] };
   const read = kube && (await Rbac.read(listerOf(kube)).catch(orUndefined));

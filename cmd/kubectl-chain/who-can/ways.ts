@@ -7,6 +7,10 @@ export const WAYS = {
   'chain-node': { title: "take over the chain's node", remedy: 'revoke, or run the node on a host' },
   'policy-hole': { title: 'write what no policy governs', remedy: 'propose govern' },
   exemption: { title: 'use an exemption', remedy: 'narrow it, or propose exemption --remove' },
+  'helm-release': {
+    title: "steer Helm's next command through a release Secret",
+    remedy: 'keep few deployers: propose govern',
+  },
   mutator: { title: 'add a mutator', remedy: 'revoke; observers report it' },
   'mutator-backend': { title: "take over a mutator's server", remedy: 'propose govern --cover backends' },
   'privileged-pod': { title: 'run a privileged Pod', remedy: 'enforce Pod Security there, or govern it' },

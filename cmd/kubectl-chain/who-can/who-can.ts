@@ -48,7 +48,7 @@ export async function whoCan(terminal: Terminal, [word]: readonly string[], opti
       ),
       ...unreadLines(facts).map((line) => `warning: ${line}`),
       `note: this cannot show ${NEVER_SEEN}`,
-      "note: not listed are the control plane, and what governed namespaces leave free for every editor: evictions, Helm's release Secrets, Leases and Events",
+      'note: not listed are the control plane, and what governed namespaces leave free: evictions, Leases and Events',
     ];
     terminal.stderr(remarks.map((line) => `${printable(line)}\n`).join(''));
   });

@@ -1,6 +1,6 @@
 /** With `failClosed: governed`, each webhook has two entries, which differ from the single one of `all` only by what this file adds. */
 import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
-import { EVICT, RULE_FIELDS, ruleOf, UPDATE_INTENT, withIntent } from '../../governance/zone-rules.ts';
+import { EVICT, EVICT_OTHER, RULE_FIELDS, ruleOf, UPDATE_INTENT, withVariants } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
 import { at, isList, isObject, jsonEqual, textAt } from '../json.ts';
@@ -36,14 +36,25 @@ const requestKey = (operation: string): string =>
 const isDryRunOf = (...prefixes: readonly string[]): string =>
   `request.dryRun && k.matches('^CREATE /configmaps/ [^ ]+ (${prefixes.join('|')})')`;
 
+const IS_EVICTION = `request.?subResource.orValue('') == 'eviction' && request.resource.group == ''`;
+/** kubectl and Karpenter patch a Node, Cluster Autoscaler updates it. CEL's cost limit allows two checks in one expression. */
+const MAY_CORDON = ['patch', 'update']
+  .map((verb) => `authorizer.group('').resource('nodes').check('${verb}').allowed()`)
+  .join(' || ');
+const OPERATION_VARIANT = [
+  `request.operation == 'UPDATE' && !(${STATUS_REPORT_CEL}) ? '${UPDATE_INTENT}'`,
+  `${IS_EVICTION} && !(${MAY_CORDON}) ? '${EVICT_OTHER}'`,
+  'request.operation',
+].join(' : ');
+
 function zoneExpression({ always, governed, recovery }: Zone): string {
-  // A zone without free reports keeps the text that earlier releases install and recognise.
-  const opensReports = [...always, ...governed].some(({ operations }) => operations.includes(UPDATE_INTENT));
-  const operation = opensReports
-    ? `request.operation == 'UPDATE' && !(${STATUS_REPORT_CEL}) ? '${UPDATE_INTENT}' : request.operation`
-    : 'request.operation';
+  // A zone without variants keeps the text that earlier releases install and recognise.
+  const hasVariants = [...always, ...governed].some(
+    ({ operations }) => operations.includes(UPDATE_INTENT) || operations.includes(EVICT_OTHER),
+  );
+  const operation = hasVariants ? OPERATION_VARIANT : 'request.operation';
   const matches = (rules: readonly ZoneRule[]): string =>
-    `k.matches(r'(?s)^(?:${(opensReports ? rules.map(withIntent) : rules).map(ruleRegex).join('|')})$')`;
+    `k.matches(r'(?s)^(?:${(hasVariants ? rules.map(withVariants) : rules).map(ruleRegex).join('|')})$')`;
   return [
     `[${requestKey(operation)}].exists(k,`,
     `${isDryRunOf(canaryName(''), TICKET_REQUEST)} || !(${isDryRunOf(canaryName('', 'open'))}) && (`,
@@ -67,16 +78,16 @@ function ruleRegex(rule: ZoneRule): string {
 function zoneIn(expression: string): Zone | undefined {
   const [always, governed, recovery] = [...expression.matchAll(/r'\(\?s\)\^\(\?:([^']*)\)\$'/g)].map(([, regex = '']) =>
     [...regex.matchAll(/\(\?:([^()]*)\) \(\?:([^()]*)\) \(\?:([^()]*)\) \(\?:([^()]*)\)/g)].map(([, ...fields]) =>
-      withoutIntent(ruleOf((field) => globsIn(fields[RULE_FIELDS.indexOf(field)] ?? ''))),
+      withoutVariants(ruleOf((field) => globsIn(fields[RULE_FIELDS.indexOf(field)] ?? ''))),
     ),
   );
   const zone = always && governed && recovery && { governed, recovery, always };
   return zone !== undefined && zoneExpression(zone) === expression ? zone : undefined;
 }
 
-const withoutIntent = (rule: ZoneRule): ZoneRule => ({
+const withoutVariants = (rule: ZoneRule): ZoneRule => ({
   ...rule,
-  operations: rule.operations.map((operation) => (operation === 'UPDATE*' ? 'UPDATE' : operation)),
+  operations: rule.operations.map((operation) => operation.replace(/^(UPDATE|EVICT)\*$/, '$1')),
 });
 
 /** Drops every character that a regular expression would interpret, so that the comparison in `zoneIn` fails. */

@@ -75,7 +75,7 @@ const hasTraits = ({ secretType, trait, owner, scaleTo }: ChangeAttributes): boo
   (secretType ?? trait ?? owner ?? scaleTo) !== undefined;
 
 const isOfAddOns = ({ trait, credential }: ChangeAttributes): boolean =>
-  credential !== undefined || trait === 'status-report' || trait === 'harmless-mutator';
+  credential !== undefined || trait === 'status-report' || trait === 'harmless-mutator' || trait === 'drain';
 
 function firstVersionOfMutation({ attestation, height, ticket }: MutationPayload): number {
   const { digest, commitment, attributes } = attestation;

@@ -5,6 +5,7 @@ import { governsObject } from '../../governance/governed-object.ts';
 import { governs, policyMatches } from '../../governance/match.ts';
 import { matchesAnyGlob } from '../../governance/pattern.ts';
 import type { PolicySpec } from '../../governance/policy.ts';
+import { HELM_RELEASE } from '../../governance/rights.ts';
 import { withType } from '../../kube/consistent-read.ts';
 import { discoverResources, type ApiResource } from '../../kube/discovery.ts';
 import type { KubeHttp } from '../../kube/kube-http.ts';
@@ -13,6 +14,7 @@ import { revisionOf } from '../../kube/resource-version.ts';
 import { baselineObject } from '../../modules/baselines/formats.ts';
 import { FORMS_MAX, type BaselineObject } from '../../modules/baselines/types.ts';
 import type { JsonObject } from '../../types/json.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { controllerOf } from '../drift/owner-chain.ts';
 import { objectNameOf, uidOf } from '../drift/tracked-object.ts';
 import { needsNoRecord } from '../governed-resources.ts';
@@ -94,6 +96,8 @@ function listedObject(
   try {
     const request = { ...(requestOf(resource, 'UPDATE', object, object) as JsonObject), namespace: name.namespace };
     const { attributes, commitment } = attestRequest(request, context).attestation;
+    // Adoption would let others than the deployers restore an earlier state of a release's history.
+    if (attributes.secretType === HELM_RELEASE && (context.appVersion ?? 1) >= SINCE_VERSION.addOns) return undefined;
     const { base, replicas, ignored } = commitment;
     const isFree = !policyMatches(
       {

@@ -13,6 +13,7 @@ import type { SeenHook } from '../../modules/findings/types.ts';
 import type { JsonObject } from '../../types/json.ts';
 import type { ObserverStatus } from '../../types/observing.ts';
 import type { DetectorContext } from '../context.ts';
+import type { ZoneRequest } from '../../governance/zone-rules.ts';
 
 const { sha256 } = nativeBackend;
 const policyName = 'guard/policy';
@@ -101,6 +102,8 @@ export class GateDetectors {
   isPartOfGate(object: JsonObject): boolean {
     return this.#webhooks.isPartOfGate(object) || isGuardPolicy(object) || isProbe(object);
   }
+
+  readonly failsClosed = (request: ZoneRequest): boolean => this.#webhooks.failsClosed(request);
 
   status(): Pick<ObserverStatus, 'hooks' | 'operatorsInstalled' | 'authoritiesEndMs'> {
     const authoritiesEndMs = this.#webhooks.authoritiesEndMs();

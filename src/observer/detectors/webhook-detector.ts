@@ -16,6 +16,8 @@ import {
   type ExclusionSettings,
 } from '../../change/index.ts';
 import { coversScope, NO_ZONE } from '../../governance/scope-order.ts';
+import type { ZoneRequest } from '../../governance/zone-rules.ts';
+import { isClosed } from '../../governance/zone.ts';
 import type { GateScope, GateScopes } from '../../types/zone.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import type { Hash } from '../../types/brand.ts';
@@ -95,6 +97,12 @@ export class WebhookDetector implements Detector {
     return gates.every((name) =>
       this.#hooksOf(name).some((hook) => coversScope(hook.scope, scope) && this.#isRight(hook, name)),
     );
+  }
+
+  /** Whether an installed entry has this request in its closed zone. That zone may be wider than the policies need. */
+  failsClosed(request: ZoneRequest): boolean {
+    const gates = this.#deps.hooks().filter((name) => name !== RECORD_HOOK);
+    return gates.some((name) => this.#hooksOf(name).some(({ scope }) => isClosed(scope.zone, request)));
   }
 
   /** True if the exclusions in the installed entries differ from those that were voted, because `kubectl chain install` has not been run since. */

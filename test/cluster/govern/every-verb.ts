@@ -112,13 +112,16 @@ describe('the policy of a governed namespace', () => {
     },
   );
 
-  test("P1 frees Helm's Secrets by name and type together", async () => {
+  test("P1 frees Helm's Secrets by name and type together, and only for a deployer", async () => {
     const [name, type] = ['sh.helm.release.v1.web.v1', 'helm.sh/release.v1'];
     const secrets = `${CORE}/secrets`;
     expect(await dryRun(['POST', secrets, { metadata: { name } }])).toBe('votes');
     expect(await dryRun(['POST', secrets, { metadata: { name: 'other' }, type }])).toBe('votes');
     expect(await outcomeOf(['POST', secrets, { metadata: { name }, type }])).toBe('free');
     expect(await outcomeOf(['PATCH', `${secrets}/${name}`, ANNOTATED])).toBe('free');
+    expect(await outcomeOf(['PATCH', `${secrets}/${name}`, { stringData: { release: 'x' } }], 'has-edit')).toBe(
+      'votes',
+    );
     expect(await outcomeOf(['DELETE', `${secrets}/${name}`])).toBe('free');
   });
 

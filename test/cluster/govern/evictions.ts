@@ -25,12 +25,12 @@ const cordon = (unschedulable: boolean): Promise<KubeObject> =>
   asAdmin(world.playground, 'PATCH', '/api/v1/nodes/node-1', { spec: { unschedulable } });
 
 /** As `kubectl drain` does it: again after a 429. */
-async function evict(name: string): Promise<ApiResult> {
-  const result = await call(world.playground, 'alice', `${PODS}/${name}/eviction`, {
+async function evict(name: string, user = 'alice'): Promise<ApiResult> {
+  const result = await call(world.playground, user, `${PODS}/${name}/eviction`, {
     method: 'POST',
     body: eviction(name),
   });
-  return result.status === 429 ? sleep(1_000).then(() => evict(name)) : result;
+  return result.status === 429 ? sleep(1_000).then(() => evict(name, user)) : result;
 }
 
 /** Waits for a running Pod of this workload, other than `gone`. */
@@ -79,6 +79,10 @@ describe('an eviction in a governed namespace', { timeout: 300_000 }, () => {
         body: { metadata: { name: `of-${user}`, ownerReferences }, spec },
       });
     for (const name of ['bare', 'voted']) await asAdmin(playground, 'POST', PODS, { metadata: { name }, spec });
+    await playground.kubectl(
+      'alice',
+      `create rolebinding edit -n ${NAMESPACE} --clusterrole=edit --user=has-edit`.split(' '),
+    );
     earlier = await committee.liveProposals();
     await govern(NAMESPACE);
   }, 240_000);
@@ -92,6 +96,13 @@ describe('an eviction in a governed namespace', { timeout: 300_000 }, () => {
     expect(await evict('store-0')).toMatchObject({ status: 201 });
     expect(await evict('absent')).toMatchObject({ status: 404 });
     expect((await world.committee.liveProposals()).filter((id) => !earlier.includes(id))).toEqual([]);
+  });
+
+  test('P1 needs votes if an editor asks, also on a cordoned Node', async () => {
+    await cordon(true);
+    const { message } = await evict(await podOf('rich'), 'has-edit');
+    await cordon(false);
+    expect(message).toContain('free only for those who may cordon Nodes');
   });
 
   test('P1 needs votes for a Pod without a controller, says why, and passes with them', async () => {
@@ -130,6 +141,7 @@ describe('an eviction in a governed namespace', { timeout: 300_000 }, () => {
 
     await playground.kill(0);
     await cordon(true);
+    expect((await evict('bare', 'has-edit')).message).toContain('failed calling webhook');
     for (const name of [second, 'of-bob', 'bare']) expect(await evict(name)).toMatchObject({ status: 201 });
     await podOf('old', second);
     await cordon(false);

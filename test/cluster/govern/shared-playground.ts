@@ -16,7 +16,7 @@ export const world = withPlayground({
 
 /** Enforces the policy of `propose govern`, for scenarios that are not about that command. */
 export async function govern(namespace: string): Promise<void> {
-  await world.committee.enforce(namespace, namespacePolicy(namespace, { approvals: 2 }).spec);
+  await world.committee.enforce(namespace, namespacePolicy(namespace, { approvals: 2 }, 9, ['alice']).spec);
   await world.playground.installHooks();
   await vi.waitUntil(() => isAdopted(namespace), { timeout: 120_000, interval: 300 });
 }

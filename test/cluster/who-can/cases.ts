@@ -62,6 +62,15 @@ export const CASES: Readonly<Record<WayName, Case>> = {
     end: 'a ConfigMap of shop is changed',
     take: changePrices,
   },
+  'helm-release': {
+    holders: { 'User releaser': [[rule('create', '', 'secrets'), 'shop']] },
+    end: 'a release of shop has a new revision',
+    take: (actor) =>
+      actor.send('POST', `${SHOP}/secrets`, {
+        metadata: { name: 'sh.helm.release.v1.web.v1' },
+        type: 'helm.sh/release.v1',
+      }),
+  },
   impersonation: {
     holders: { 'User impersonator': [[rule('impersonate', '', 'serviceaccounts', 'rotator'), 'ops'], UIDS] },
     end: 'a ConfigMap of shop is changed',

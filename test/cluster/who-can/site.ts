@@ -1,5 +1,6 @@
 /** What the ways lead to: objects in shop, two exempt controllers, a mutator, and a hole in the policy. */
 import { userOf, type PolicyRule, type Subject } from '../../../cmd/kubectl-chain/cluster/rbac.ts';
+import { deployerEntry } from '../../../cmd/kubectl-chain/policies/namespace-policy.ts';
 import { accountOf } from '../../../src/governance/accounts.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { COMPANY_USERS } from '../../../tools/playground/company.ts';
@@ -121,5 +122,5 @@ export async function loosenPolicy({ playground, committee }: World): Promise<vo
   const { stdout } = await playground.chain(null, ['policies', '--output=json']);
   const [{ name, spec }] = (JSON.parse(stdout) as { items: [Policy] }).items;
   const hole = { namespaces: ['shop'], resources: [{ group: '', resource: 'resourcequotas' }] };
-  await committee.enforce(name, { ...spec, exclude: [...spec.exclude, hole] });
+  await committee.enforce(name, { ...spec, exclude: [...spec.exclude, hole, deployerEntry('shop', 'releaser')] });
 }

@@ -14,11 +14,15 @@ const [older, newer] = [zoneOf(governing('shop', 8)), zoneOf(governing('shop'))]
 const mixed = zoneOf(governing('shop'), governing('bank', 8));
 const update = { ...change, group: '', resource: 'pods', namespace: 'shop' };
 const report = { ...update, subresource: 'status', trait: 'status-report' } as const;
+const eviction = { ...update, operation: 'CREATE', subresource: 'eviction' } as const;
 
 test.each<[string, ZoneRequest, boolean]>([
   ['a status report', report, false],
   ['intent through status', { ...update, subresource: 'status' }, true],
   ['an update', update, true],
+  ['a drain', { ...eviction, trait: 'drain' }, false],
+  ["an editor's eviction", { ...eviction, trait: 'replaced-pod' }, true],
+  ['an eviction under an older policy', { ...eviction, namespace: 'bank' }, false],
   ['a creation', { ...update, operation: 'CREATE' }, true],
   ['a deletion', { ...update, operation: 'DELETE' }, true],
   ['a connection', { ...update, operation: 'CONNECT', subresource: 'exec' }, true],
@@ -44,7 +48,8 @@ test('P1 a second policy of the namespace keeps its reports closed', () => {
 test('an installed zone that closes reports covers one that opens them, and not the reverse', () => {
   const covers = (outer: Zone, inner: Zone): boolean =>
     inner.governed.every((rule) => containsRule(outer.governed, rule));
-  expect([covers(older, newer), covers(newer, older)]).toEqual([true, false]);
+  const closing = zoneOf({ spec: { ...shopExcluding([]), exclude: [{ namespaces: ['shop'], traits: ['drain'] }] } });
+  expect([covers(closing, newer), covers(newer, closing)]).toEqual([true, false]);
 });
 
 test.each(Object.entries({ older, newer, mixed }))('the %s zone is read back from its entry', (_name, zone) => {

@@ -65,6 +65,14 @@ test('P1 too many large reviews get a refusal, not the HTTP error that the API s
   expect(await ask()).toMatchObject({ allowed: false, status: { code: 429 } });
 });
 
+test('P1 an oversized review gets a refusal too', async () => {
+  await startWithoutQuorum({ limits: { bodyBytesMax: 100_000 } });
+  const { request } = configMapUpdate({}, { key: 'b'.repeat(2_000_000) }) as Loose;
+  const body = { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request };
+  expect(await ask('/admit/open', body)).toMatchObject({ uid: request.uid, allowed: false, status: { code: 413 } });
+  expect(await ask()).toMatchObject({ allowed: true });
+});
+
 test('each route refuses only its own canary, and needs the secret', async () => {
   const pathSecret = 's'.repeat(22);
   await startWithoutQuorum({ pathSecret });

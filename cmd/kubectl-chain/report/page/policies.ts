@@ -13,6 +13,7 @@ const BUILT_IN_GROUP = /^[a-z]*$|\.k8s\.io$/;
 const ACTS = { CREATE: 'creating', UPDATE: 'updating', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
 const TRAITS: Readonly<Record<Trait, string>> = {
   'replaced-pod': 'the Pod is replaced automatically',
+  drain: 'it is part of a drain, and the Pod is replaced automatically',
   'empty-namespace': 'the namespace is empty',
   'no-namespaced-objects': 'it stores nothing in a namespace',
   'status-report': 'it only reports a status',

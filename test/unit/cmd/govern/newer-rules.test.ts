@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { withNewerRules } from '../../../../cmd/kubectl-chain/govern/newer-rules.ts';
+import { openToEditors } from '../../../../cmd/kubectl-chain/policies/open-to-editors.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
+import { zonedCluster } from '../../governance/random-policies.ts';
 import { account } from '../exemptions/sites.ts';
 import { cleanUp, newWorld, terminalOf } from '../fake-terminal.ts';
 
@@ -20,6 +22,13 @@ test('an older policy gains what the standard one has, keeps its edits, and the 
     spec: { ...newer, binding: 'strict', exclude: newer.exclude.slice(1) },
     said: expect.stringMatching(/--keep-rules.*frees status reports.*mutators.*kubectl chain install/s),
   });
+});
+
+test('check names what an older policy leaves to editors, and the update closes it', () => {
+  const open = (spec: PolicySpec) => openToEditors({ cluster: zonedCluster, policies: [{ name: 'shop', spec }] });
+  expect(open(older)).toEqual([expect.stringMatching(/Helm's release Secrets.*evict Pods.*propose govern shop$/)]);
+  expect(offered(older)).toEqual({ spec: newer, said: expect.stringMatching(/only deployers.*may drain Nodes/s) });
+  expect(open(newer)).toEqual([]);
 });
 
 test('the exemption of a ServiceAccount then asks for its token', () => {

@@ -160,6 +160,49 @@ test('with several clusters it also inspects a kube context that is tied to none
 });
 
 test.each([
+  ['a new policy', []],
+  ['an older policy', [namespacePolicy('shop', { approvals: 2 }, 8)]],
+])(
+  "P1: the proposer of %s becomes its deployer, and a colleague's repetition asks for no vote",
+  async (_what, policies) => {
+    const { world, chain, propose, decide } = begin({ appVersion: 9, policies });
+    const answer = { kind: 'List', items: [], status: { userInfo: { username: 'ann' } } };
+    world.kubectl = (args) => ({
+      code: 0,
+      stdout: Buffer.from(args.includes('api-resources') ? 'pods po v1 true Pod\n' : JSON.stringify(answer)),
+      stderr: '',
+    });
+    expect(await decide('shop --server=https://api.example')).toContain(
+      "the deployer ann can write Helm's release Secrets in shop",
+    );
+    expect(chain.policies()[0]?.spec.exclude.filter(({ secretTypes }) => secretTypes)).toMatchObject([
+      { users: ['ann'] },
+    ]);
+    answer.status.userInfo.username = 'bob';
+    expect((await propose('shop --server=https://api.example')).err).toContain('nothing to do');
+  },
+);
+
+test('P1: without a cluster only --deployer names deployers, and a ServiceAccount needs its token unless voters waive it', async () => {
+  const { chain, propose, decide } = begin({ appVersion: 9 });
+  const [ci, tenant] = ['system:serviceaccount:shop:ci', 'system:serviceaccount:shop:tenant'];
+  expect(await decide('shop')).toContain('cannot tell your Kubernetes user');
+  await decide(`shop --deployer ${ci}`);
+  expect(await decide(`shop --deployer ${tenant} --allow shop:tenant=impersonation`)).toContain(
+    'shop:tenant, and whoever impersonates it,',
+  );
+  const entries = chain.policies()[0]?.spec.exclude.filter(({ secretTypes }) => secretTypes);
+  expect(entries?.map(({ users, credentials }) => [users, credentials])).toEqual([
+    [[ci], ['token']],
+    [[tenant], undefined],
+  ]);
+  expect((await propose(`shop --deployer ${ci} --deployer ${tenant}`)).err).toContain('nothing to do');
+  for (const user of ['', 'dev-*', 'system:serviceaccount:ci'])
+    expect((await propose(`shop --deployer=${user}`)).err).toContain('is not the name of one user');
+});
+
+test.each([
+  ['shop --deployer ann', 'propose upgrade'],
   ['shop,bank', 'separated by spaces'],
   ['prod-*', 'For a pattern, write a policy'],
   ['configuration', 'no policy can have the name'],

@@ -3,6 +3,8 @@ import { Rbac } from '../../../../cmd/kubectl-chain/cluster/rbac.ts';
 import { whoCanChange, type Answer } from '../../../../cmd/kubectl-chain/who-can/search.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { deployerEntry } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { shopExcluding } from '../../governance/governed-namespace.ts';
 
 const on = (verb: string, resource: string) => (name: string) => ({
   apiGroups: [''],
@@ -101,4 +103,22 @@ test.each<[string, boolean, readonly JsonObject[]]>([
 ])('if a NetworkPolicy allows %s, anybody can forge requests: %s', (_what, isOpen, ingress) => {
   const answers = whoCanChange({ ...FACTS, networkPolicies: [{ spec: { ingress } }] }, 'shop');
   expect(answers.some(({ subject }) => subject === 'Network *')).toBe(isOpen);
+});
+
+test.each([
+  ['User dana', shopExcluding([], 8)],
+  ['User ann', shopExcluding([deployerEntry('shop', 'ann')])],
+])('%s can steer Helm: an editor under rules 8, then only a deployer', (subject, spec) => {
+  const metadata = { name: 'editor', namespace: 'shop' };
+  const rbac = new Rbac({
+    roles: [{ metadata, rules: [{ apiGroups: [''], verbs: ['create'], resources: ['secrets'] }] }],
+    rolebindings: [{ metadata, roleRef: { kind: 'Role', name: 'editor' }, subjects: [{ kind: 'User', name: 'dana' }] }],
+  });
+  const answers = whoCanChange(
+    { ...FACTS, rbac, rules: { ...FACTS.rules, policies: [{ name: 'shop', spec }] } },
+    'shop',
+  );
+  expect(answers.filter((one) => one.subject.startsWith('User '))).toMatchObject([
+    { subject, way: 'helm-release', otherWays: [] },
+  ]);
 });
