@@ -51,7 +51,9 @@ export function grantLines(proposal: Granting, details: ProposalDetails): readon
     const parts = [
       `${who} may ${DEEDS[name](isNamed ? objects.join(', ') : `${objects.length} objects`)}`,
       ...(times === undefined ? [] : [times === 1 ? 'once' : `up to ${times} times`]),
-      name === 'helm-storage' ? 'until its next release' : whenOf(period, proposal),
+      name === 'helm-storage'
+        ? 'while the changes may be applied, and then until its next release'
+        : whenOf(period, proposal),
     ];
     const more = name === 'apply' ? timeToFinish(grants) : name === 'keep' ? unchangedReplicas(grants, details) : '';
     return [{ name, objects, text: parts.join(', ') + more }];
@@ -92,7 +94,7 @@ function whoOf(user: GrantRule['user'], { applier, deployer }: GrantList, covere
 function whenOf(period: GrantRule['period'], { grants, executionMs, rollbackMs = executionMs }: Granting): string {
   const { notBeforeMs, notAfterMs } = grants;
   const until = notAfterMs === undefined ? undefined : `until ${zonedTime(notAfterMs)}`;
-  const afterwards = (ms: number): string => `for ${exactDuration(ms)} after it is applied`;
+  const afterwards = (ms: number): string => `for ${exactDuration(ms)} after the last change is applied`;
   switch (period) {
     case 'window':
       return `from ${notBeforeMs === undefined ? 'the approval' : zonedTime(notBeforeMs)} ${until ?? `for ${exactDuration(executionMs)}`}`;

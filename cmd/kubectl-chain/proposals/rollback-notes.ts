@@ -13,7 +13,12 @@ export function rollbackNote({ state, changes, executionMs, grants }: ProposalJs
     ({ operation, subresource, binding }) => binding === 'result' && operation === 'UPDATE' && subresource === '',
   );
   if (grants !== undefined || !replaces || (state !== 'OPEN' && state !== 'APPROVED')) return '';
-  return `for ${exactDuration(executionMs)} after an object changes, anybody may roll back to its previous approval or baseline without votes`;
+  const adds = changes.some(({ operation }) => operation === 'CREATE');
+  return (
+    `for ${exactDuration(executionMs)} after an object changes, anybody may roll back to its previous approval or baseline without votes. ` +
+    'WARNING: this proposal lists no grants, so the replicas at the time of applying can count as approved' +
+    (adds ? ', and even a failed rollback can let anybody delete what it adds' : '')
+  );
 }
 
 /** To show after the diff of an adopted object. `all`: the changes of the proposal. */
@@ -33,6 +38,6 @@ export function baselineLines(
   const action = isDeleted ? 'create it again as it was adopted' : 'roll it back to its adopted baseline';
   const differs = isFormOf(current, commitment.base) ? '' : ', which differs from the old object above';
   if (grants !== undefined) return differs === '' ? [] : [`@@ a rollback leads to the adopted baseline${differs}`];
-  const added = operations.includes('CREATE') ? ', and then delete what this proposal adds' : '';
+  const added = operations.includes('CREATE') ? ', and then, even if that fails, delete what this proposal adds' : '';
   return [`@@ for ${exactDuration(executionMs)} afterwards, anybody may ${action}${differs}${added}`];
 }

@@ -11,6 +11,7 @@ import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
 import type { PolicyDocument } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
+import { isGrantee } from './grants/grantees.ts';
 import { followUpGrant, storageGrant, waitingReleases } from './grants/helm.ts';
 import { standingGrant } from './grants/standing.ts';
 import { obstacleTo } from './grants/window.ts';
@@ -146,7 +147,11 @@ function isAsReviewed(
 ): boolean {
   const isUsed = useOf(request.docs, held.proposal.id, held.index) !== undefined;
   const isValid = held.proposal.id === valid?.proposal;
-  if (!isValid && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return false;
+  // Its own reservation does not outdate a change, or the refusal of a bystander would take it from the proposal.
+  const { granted } = state.results;
+  const isOwnUse =
+    granted?.proposal === held.proposal.id && granted.change === held.index && state.results.by === held.proposal.id;
+  if (!isValid && !isOwnUse && isOutdated(state.results, held.proposal, { leaf: held.leaf, isUsed })) return false;
   if (isValid && objectOf(form) === valid.object) return true;
   return hasReviewedBase(state, held, request.change, { by: form.by, mayRestore: () => mayRestore(request, state) });
 }
@@ -165,10 +170,12 @@ function unproposedStatus(
 
 /** A Helm command that comes too early, or from another user, must not open proposals for its Secret and its hooks. */
 function earlyForHelm(request: Request): ApprovalStatus | undefined {
-  const { change, binding, timeMs } = request;
+  const { change, matched, binding, timeMs } = request;
   const [proposal] = waitingReleases(request);
   if (proposal === undefined) return undefined;
-  const code = proposal.state === 'OPEN' ? pendingReason(proposal) : obstacleTo(proposal, change.attributes, timeMs);
+  const isDeployer = proposal.grants && isGrantee('named-deployer', proposal.grants, change.attributes, matched);
+  const obstacle = isDeployer ? obstacleTo(proposal, change.attributes, timeMs) : 'GOVERNANCE_OTHER_APPLIER';
+  const code = proposal.state === 'OPEN' ? pendingReason(proposal) : obstacle;
   return code && { kind: 'pending', binding, proposal, code, use: undefined };
 }
 

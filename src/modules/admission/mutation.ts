@@ -116,7 +116,8 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
     case 'usable': {
       const { index, binding, grant } = status;
       recordAdmission(x, attributes, { proposal: status.proposal.id, change: index });
-      const proposal = startGrants(x, status.proposal, attributes, matched);
+      // A recreation may end weeks later, which must not open the other grants again.
+      const proposal = grant === undefined ? startGrants(x, status.proposal, attributes) : status.proposal;
       reserve(x, proposal, index, attributes, leaf);
       recordResult(x, attestation, leaf, { ...status, proposal });
       noteOvertaking(x, attributes, leaf, proposal.id);

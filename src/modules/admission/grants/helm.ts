@@ -119,11 +119,11 @@ export function countFollowUp(x: Execution, request: ChangeAttributes): void {
   if (used !== undefined && request.operation !== 'DELETE') x.docs.put(key, { ...used, uses: used.uses + 1 });
 }
 
-/** Call this when a deployer applies a change of the proposal. The grants of the release before it end. */
+/** Call this at the first use of a proposal, by whomever: a quicker bystander must not lock Helm out. The grants of the release before it end. */
 export function beginRelease(x: Execution, { id, cluster, requirements }: Proposal, grants: GrantList): void {
   const { helm, deployer, followUps = [] } = grants;
   const key = helm && helmReleaseKey(x.chain.sha256, cluster, helm);
-  if (key === undefined || x.docs.get<ReleaseDocument>(key)?.id === id) return;
+  if (key === undefined) return;
   x.docs.put(key, { id, requirements, deployer } satisfies ReleaseDocument);
   const unused: FollowUpDocument = { untilMs: x.timeMs + MONTH_MS, proposal: id, uses: 0 };
   for (const { object } of followUps) putExpiring(x, followUpKey(object), unused);

@@ -63,10 +63,12 @@ function grantsOfChange(change: DetailedChange, terms: Terms, isRecreated: boole
 }
 
 function wayBack(change: DetailedChange, { release, helm }: Terms): ChangeGrant | undefined {
-  const { operation, binding, kept } = change;
+  const { operation, binding, commitment, kept } = change;
   if (operation === 'UPDATE') return binding === 'result' ? 'restore' : undefined;
   if (!release || kept) return undefined;
   if (operation === 'DELETE') return binding === 'result' && !isRunnable(change) ? 'restore' : undefined;
+  // Only the approval scope `result` follows an object. It may still bind a CREATE that has no result as a difference.
+  if (binding !== 'result' && commitment.result !== undefined) return undefined;
   if (!mayHoldData(change)) return 'remove';
   // Helm cannot finish its rollback without them.
   return helm === undefined && isStorage(change) ? undefined : 'remove-data';

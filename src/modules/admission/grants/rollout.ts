@@ -52,7 +52,7 @@ function endOf(docs: ReadDocuments, period: 'retry' | 'rollback', rollout: Rollo
   return notAfterMs ?? pausedEndMs(docs, usedMs, executionMs, request);
 }
 
-/** Call this when the grant `apply` or `recreate` admits a request. */
+/** Call this when the grant `apply` admits a request. */
 export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList, request: ChangeAttributes): void {
   const { id, requirements, openedLeaf, executionMs, rollbackMs = executionMs, deadlineExecutionMs } = proposal;
   const { groups: _groups, ...terms } = grants;

@@ -4,7 +4,7 @@ import { useOf } from '../../proposals/proposals.ts';
 import type { Request, Standing } from '../request.ts';
 import { REPORTED_MS, storedResult, type ApprovedResult, type Granted } from '../results/history.ts';
 import type { ObjectState } from '../results/reviewed-base.ts';
-import { holdsFor, isMet, isRun, leadsTo } from '../results/valid-result.ts';
+import { holdsFor, isMet, leadsTo } from '../results/valid-result.ts';
 import { absentAt } from '../results/witnessed.ts';
 import { isGrantee } from './grantees.ts';
 import { isOpen, rolloutOf } from './rollout.ts';
@@ -49,13 +49,13 @@ function usesOf({ change }: Request, { results }: ObjectState, granted: Granted,
   if (name === 'apply' || name === 'recreate') return 1;
   // A repeated request belongs to the rollback that is counted already.
   if (goesBack(name)) return granted.rollbacks - Number(granted.isRolledBack);
-  return isRun(change) ? (results.approved[0]?.runs ?? 0) : 0;
+  return actionOf(change) === 'RUN' ? (results.approved[0]?.runs ?? 0) : 0;
 }
 
 /** Until observers could report that a request was never stored, it must not open the result to everybody, at any time. */
-function isConfirmed({ docs, timeMs }: Request, { proposal, change, turnedMs }: Granted): boolean {
+function isConfirmed({ docs, timeMs }: Request, { proposal, change, unconfirmedMs }: Granted): boolean {
   const leaseMs = useOf(docs, proposal, change)?.leaseMs ?? 0;
-  return timeMs > leaseMs && (turnedMs === undefined || timeMs > turnedMs + REPORTED_MS);
+  return timeMs > leaseMs && (unconfirmedMs === undefined || timeMs > unconfirmedMs + REPORTED_MS);
 }
 
 /** The result of the rule, if the request leads there. */

@@ -16,6 +16,7 @@ export type ApprovedRequirement = Pick<
 export interface ApprovedResult {
   readonly proposal: number;
   readonly requirements: readonly ApprovedRequirement[];
+  /** The time for a rollback. */
   readonly executionMs: number;
   /** The object without its replicas; for a deletion, its digest, which contains the uid of the deleted object. */
   readonly object: Hash;
@@ -72,8 +73,8 @@ export interface Granted {
   readonly leaf: number;
   readonly isRolledBack: boolean;
   readonly rollbacks: number;
-  /** The last rollback, or return from one. */
-  readonly turnedMs?: number;
+  /** The last request that no reservation follows: a rollback, the return from one, or the retry of a first use that was not stored. */
+  readonly unconfirmedMs?: number;
 }
 
 /** What is valid for one object after its changes. */
@@ -208,7 +209,7 @@ function afterTurn(
   // Its first use was never stored.
   if (granted?.proposal !== proposal) return state;
   const rollbacks = granted.rollbacks + Number(isBack);
-  return { ...state, granted: { ...granted, isRolledBack: isBack, rollbacks, turnedMs: first.lastMs } };
+  return { ...state, granted: { ...granted, isRolledBack: isBack, rollbacks, unconfirmedMs: first.lastMs } };
 }
 
 const withRun = (approved: readonly ApprovedResult[], object: Hash): readonly ApprovedResult[] =>
@@ -221,7 +222,8 @@ function afterResult(
   const { untilMs, drift } = state;
   const approved = storedResults(state);
   const { proposal, object, replicas, executionMs } = result;
-  const next = { ...state, now: object, drift: undefined, granted };
+  const doubt = first?.isDoubted && { unconfirmedMs: first.lastMs };
+  const next = { ...state, now: object, drift: undefined, granted: granted && { ...granted, ...doubt } };
   const known = approved.find((one) => one.proposal === proposal && one.object === object);
   if (known !== undefined) {
     const inOrder = [known, ...approved.filter((one) => one !== known)];

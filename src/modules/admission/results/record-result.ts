@@ -27,7 +27,7 @@ import {
 } from './history.ts';
 import type { UsedGrant } from '../../../types/grant.ts';
 import { groupOf } from '../grants/list.ts';
-import { goesBack } from '../grants/rules.ts';
+import { actionOf, goesBack } from '../grants/rules.ts';
 import type { Standing } from '../request.ts';
 import { noteRollback, prunesBaseline } from './earlier-rules.ts';
 import {
@@ -168,7 +168,7 @@ function withGrant(
   const isTurn = granted !== undefined && (goesBack(name) || name === 'reapply' || name === 'repeat');
   const turn = isTurn ? withTurn(history, granted, goesBack(name), at) : undefined;
   if (turn !== undefined || valid === undefined || goesBack(name)) return turn;
-  return withRepeat(history, valid, change, at, isRun(change));
+  return withRepeat(history, valid, change, at, actionOf(change) === 'RUN');
 }
 
 function withFirstUse(
@@ -247,7 +247,7 @@ function entryOf(state: ValidResults, requested: AttestedChange, at: At, basis: 
 }
 
 function approvedBy(
-  { proposal: { id, requirements, executionMs, grants }, index }: Voted,
+  { proposal: { id, requirements, executionMs, rollbackMs = executionMs, grants }, index }: Voted,
   state: ValidResults,
   change: AttestedChange,
 ): ApprovedResult {
@@ -273,7 +273,7 @@ function approvedBy(
   return {
     proposal: id,
     requirements: [...own, ...same.filter(({ policy }) => own.every((one) => one.policy !== policy))],
-    executionMs,
+    executionMs: grants === undefined ? executionMs : rollbackMs,
     object,
     // Nobody voted on replicas that an autoscaler set.
     replicas: asked === was ? (approved[0]?.replicas ?? reviewed) : asked,
