@@ -4,6 +4,7 @@ const tally = 'test/unit/governance/tally.test.ts';
 const voting = 'test/unit/modules/proposals/voting.test.ts';
 const admission = 'test/unit/modules/admission/admission.test.ts';
 const bundle = 'test/unit/modules/proposals/bundle.test.ts';
+const grants = 'test/unit/modules/admission/grants/grants.test.ts';
 const results = 'test/unit/modules/admission/results/results.test.ts';
 
 /** A change needs the votes that its policies require, and an approval admits only that change. */
@@ -101,7 +102,7 @@ export const approvalFaults: readonly Fault[] = [
   },
   {
     fault: 'A replaced result stays approved for ever.',
-    file: 'src/modules/admission/results/valid-result.ts',
+    file: 'src/modules/admission/results/earlier-rules.ts',
     find: 'isRecent ? approved : approved.slice(0, 1)',
     replace: 'approved',
     test: results,
@@ -119,5 +120,26 @@ export const approvalFaults: readonly Fault[] = [
     find: ' && this.#deps.lacksWitness(attestation)',
     replace: '',
     test: 'test/unit/webhook/ledger/open-zone.test.ts',
+  },
+  {
+    fault: 'A bystander may use the grants of a deployer.',
+    file: 'src/modules/admission/grants/standing.ts',
+    find: 'isGrantee(user, rollout,',
+    replace: "isGrantee('anybody', rollout,",
+    test: grants,
+  },
+  {
+    fault: 'A rollback deletes an object that its release only claimed to create.',
+    file: 'src/modules/admission/grants/standing.ts',
+    find: 'absentAt(witnessed, change.attributes) >= leaf',
+    replace: 'true',
+    test: grants,
+  },
+  {
+    fault: 'An approval can be used before its window.',
+    file: 'src/modules/admission/grants/window.ts',
+    find: 'timeMs < (grants.notBeforeMs ?? 0)',
+    replace: 'false',
+    test: 'test/unit/modules/admission/grants/windows.test.ts',
   },
 ];

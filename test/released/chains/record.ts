@@ -8,12 +8,23 @@ import { ADD_ONS } from './scenes/add-ons.ts';
 import { CHANGES } from './scenes/changes.ts';
 import { COMMITTEE } from './scenes/committee.ts';
 import { ENGINE } from './scenes/engine.ts';
+import { GRANTS } from './scenes/grants.ts';
 import { METERING } from './scenes/metering.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
 import { SAMPLES } from './scenes/samples.ts';
 import { STORE } from './scenes/store.ts';
 
-const SCENES = [...CHANGES, ...ADD_ONS, ...COMMITTEE, ...OVERSIGHT, ...METERING, ...STORE, ...ENGINE, ...SAMPLES];
+const SCENES = [
+  ...CHANGES,
+  ...ADD_ONS,
+  ...GRANTS,
+  ...COMMITTEE,
+  ...OVERSIGHT,
+  ...METERING,
+  ...STORE,
+  ...ENGINE,
+  ...SAMPLES,
+];
 
 function found(appVersion: number): Recorder {
   const chain = new Recorder(appVersion);

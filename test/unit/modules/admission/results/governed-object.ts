@@ -1,6 +1,7 @@
 import { attestRequest, deriveClusterKeys } from '../../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../../src/crypto/index.ts';
 import type { ValidatorId } from '../../../../../src/types/brand.ts';
+import type { UsedGrant } from '../../../../../src/types/grant.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import type { ProposedChange } from '../../../../../src/modules/proposals/types.ts';
 import { SPEC } from './results.ts';
@@ -43,14 +44,14 @@ export const STAMP = '/metadata/annotations/edited-at';
 const given = (key: string, values: object): object =>
   Object.values(values).some((value) => value !== undefined) ? { [key]: values } : {};
 
-function objectOf(apiVersion: string, content: Content, uid: string, version: number): JsonObject {
+function objectOf(apiVersion: string, name: string, content: Content, uid: string, version: number): JsonObject {
   const { image, team, privileged, hash, hook, stamp, finalizer, restartedAt, status, replicas } = content;
   const annotations = given('annotations', { 'kubectl.kubernetes.io/restartedAt': restartedAt });
   const object = {
     apiVersion,
     kind: 'App',
     metadata: {
-      ...{ name: 'web', namespace: 'prod-web', uid, resourceVersion: String(version) },
+      ...{ name, namespace: 'prod-web', uid, resourceVersion: String(version) },
       ...given('labels', { team }),
       ...given('annotations', { hash, 'helm.sh/hook': hook, 'edited-at': stamp }),
       finalizers: finalizer && [finalizer],
@@ -64,6 +65,8 @@ function objectOf(apiVersion: string, content: Content, uid: string, version: nu
 export interface How {
   /** Default: a member who needs votes. `admin` needs none. */
   readonly user?: string;
+  /** False for a ServiceAccount that is impersonated. */
+  readonly hasToken?: boolean;
   /** False: something refuses it after its admission. */
   readonly isStored?: boolean;
   /** As `kubectl create`, which the API server also reviews if the object exists. */
@@ -74,11 +77,22 @@ export interface Answer {
   readonly isAdmitted: boolean;
   readonly proposal: number | null;
   readonly code: string;
+  readonly grant?: UsedGrant;
+}
+
+interface Options {
+  readonly kind?: Kind;
+  readonly name?: string;
+  /** Several objects can share one. Default: a new one with this `spec` and `appVersion`. */
+  readonly chain?: TestChain;
+  readonly spec?: object;
+  readonly appVersion?: number;
 }
 
 /** One object beside a chain. Its requests are attested as the hooks do it, and observers report what was stored. */
 export class GovernedObject {
   readonly chain: TestChain;
+  readonly name: string;
   live: Content | null = null;
   uid = '';
   /** The served version of the next requests. */
@@ -88,8 +102,9 @@ export class GovernedObject {
   #unreported: number[] = [];
   readonly #kind: Kind;
 
-  constructor({ spec = SPEC, kind = CUSTOM, chain }: { spec?: object; kind?: Kind; chain?: TestChain } = {}) {
-    this.chain = chain ?? alone({ appVersion: 7, policies: [{ name: 'production', spec }] as never }).ready();
+  constructor({ spec = SPEC, kind = CUSTOM, chain, name = 'web', appVersion = 7 }: Options = {}) {
+    this.name = name;
+    this.chain = chain ?? alone({ appVersion, policies: [{ name: 'production', spec }] as never }).ready();
     this.#kind = kind;
   }
 
@@ -102,18 +117,18 @@ export class GovernedObject {
   }
 
   /** The change from any old object, which is the real one only if the hooks attest it. */
-  change(old: Content | null, wanted: Content | null, user = 'ann@alpha'): ProposedChange {
+  change(old: Content | null, wanted: Content | null, user = 'ann@alpha', hasToken = false): ProposedChange {
     const uid = old === null ? `uid-${(this.#requests += 1)}` : this.uid;
     const { group, resource } = this.#kind;
     const version = this.servedVersion;
     const request = {
-      ...{ uid: 'review', name: 'web', namespace: 'prod-web', dryRun: false, options: null },
+      ...{ uid: 'review', name: this.name, namespace: 'prod-web', dryRun: false, options: null },
       kind: { group, version, kind: 'App' },
       resource: { group, version, resource },
       operation: old === null ? 'CREATE' : wanted === null ? 'DELETE' : 'UPDATE',
-      userInfo: { username: user, groups: [] },
-      object: wanted && objectOf(`${group}/${version}`, wanted, uid, this.#version),
-      oldObject: old && objectOf(`${group}/${version}`, old, uid, this.#version),
+      userInfo: { username: user, groups: [], ...(hasToken && { uid: 'account' }) },
+      object: wanted && objectOf(`${group}/${version}`, this.name, wanted, uid, this.#version),
+      oldObject: old && objectOf(`${group}/${version}`, this.name, old, uid, this.#version),
     };
     const { appVersion } = this.chain.app.info();
     const context = { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion, policies: this.chain.policies() };
@@ -121,10 +136,11 @@ export class GovernedObject {
     return { ...change, keyId: hashOf('cluster key') };
   }
 
-  request(wanted: Content | null, { user, isStored = true, isCreate = false }: How = {}): Answer {
-    const change = this.change(isCreate ? null : this.live, wanted, user);
+  request(wanted: Content | null, { user, hasToken, isStored = true, isCreate = false }: How = {}): Answer {
+    const change = this.change(isCreate ? null : this.live, wanted, user, hasToken);
     const { leaf, result } = this.chain.review(change);
-    const answer = { isAdmitted: result.decision === 'ADMITTED', proposal: result.proposal, code: result.code };
+    const { decision, proposal, code, grant } = result;
+    const answer = { isAdmitted: decision === 'ADMITTED', proposal, code, ...(grant && { grant }) };
     if (!answer.isAdmitted) return answer;
     if (!isStored || (isCreate && this.live !== null)) {
       this.#unreported.push(leaf);
@@ -183,7 +199,9 @@ export class GovernedObject {
 
   #observe(results: readonly ReturnType<typeof persisted>[]): void {
     const { chain } = this;
-    const said = { kind: 'observation', cluster: CLUSTER, sequence: (this.#requests += 1), results } as const;
-    chain.block(...['beta', 'gamma', 'delta'].map((node) => chain.sign({ ...said, node: node as ValidatorId })));
+    const observers = ['beta', 'gamma', 'delta'];
+    const sequence = Math.max(...observers.map((node) => chain.app.observationSequence(CLUSTER, node))) + 1;
+    const said = { kind: 'observation', cluster: CLUSTER, sequence, results } as const;
+    chain.block(...observers.map((node) => chain.sign({ ...said, node: node as ValidatorId })));
   }
 }

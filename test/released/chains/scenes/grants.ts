@@ -1,0 +1,56 @@
+import type { GrantName } from '../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { CI, EDITOR, HELM, HOOK, Shop, V1, V2, type Step } from '../../../unit/modules/admission/grants/shop.ts';
+import { HOUR_MS, MINUTE_MS, policyFor, type Recorder, type Scene } from '../recorder.ts';
+
+function helmRelease(chain: Recorder): void {
+  const name = chain.fresh('chart');
+  const spec = policyFor('*', {
+    match: [{ names: [`${name}-*`, `sh.helm.release.v1.${name}.*`] }],
+    binding: 'result',
+    deadlines: { voting: '2h', execution: '1h', rollback: '3h' },
+  });
+  chain.decide({ type: 'policy-put', name, spec, replaces: null });
+  const shop = new Shop({ chain, prefix: `${name}-` });
+  const { settings, firewall, database, migration, probe, cleanup } = shop;
+  const use = (grant: GrantName, step: Step, how = CI): void => chain.must(shop.ask(...step, how), grant);
+
+  settings.voted(V1);
+  const steps: Step[] = [
+    [migration, HOOK],
+    [settings, V2],
+    [firewall, V1],
+    [database, V1],
+  ];
+  const notBeforeMs = chain.nowMs + HOUR_MS;
+  const terms = { notBeforeMs, notAfterMs: notBeforeMs + 10 * MINUTE_MS, applier: CI.user };
+  shop.approve(
+    steps,
+    { ...HELM, helm: { ...HELM.helm, name }, ...terms },
+    { test: [probe, HOOK], 'rollback-hook': [cleanup, HOOK], revert: [settings, { image: 'v0' }] },
+  );
+  chain.must(shop.store(CI, name), 'GOVERNANCE_WINDOW_NOT_OPEN');
+  chain.pass(HOUR_MS);
+  chain.must(shop.store(EDITOR, name), 'GOVERNANCE_OTHER_APPLIER');
+  chain.must(shop.store(CI, name), 'helm-storage');
+  for (const step of steps) use('apply', step);
+  use('repeat', [settings.put(V1), V2]);
+  use('keep', [settings.put(V1), V2], EDITOR);
+  use('clear', [migration, null], EDITOR);
+  use('rerun', [migration, HOOK]);
+  use('test', [probe, HOOK]);
+  chain.must(shop.ask(settings, V1, { ...CI, isStored: false }), 'restore');
+  settings.report();
+  use('restore', [settings, V1]);
+  use('reapply', [settings, V2]);
+
+  chain.pass(2 * HOUR_MS);
+  use('rollback-hook', [cleanup, HOOK]);
+  use('revert', [settings, { image: 'v0' }]);
+  use('remove', [firewall, null]);
+  use('remove-data', [database, null]);
+}
+
+export const GRANTS: readonly Scene[] = [
+  { name: 'the grants of a Helm release', since: SINCE_VERSION.grants, play: helmRelease },
+];

@@ -1,0 +1,130 @@
+import { describe, expect, test } from 'vitest';
+import { CI, DAY_MS, EDITOR, HELM, HOOK, HOUR_MS, MINUTE_MS, NEEDS_VOTES, running, type Shop, V1, V2 } from './shop.ts';
+
+describe("P1 Helm's Secrets", () => {
+  test('wait for the votes, the window and the deployer, and open no proposal meanwhile', () => {
+    const shop = running();
+    const id = shop.propose([[shop.web, V2]], { ...HELM, notBeforeMs: shop.chain.nowMs + HOUR_MS }) as number;
+    expect(shop.requestSecret()).toMatchObject({ isAdmitted: false, proposal: id });
+    shop.web.approve(id);
+    expect(shop.store()).toBe('GOVERNANCE_WINDOW_NOT_OPEN');
+    shop.pass(HOUR_MS);
+    expect([shop.store(EDITOR), shop.store()]).toEqual(['GOVERNANCE_OTHER_APPLIER', 'helm-storage']);
+  });
+
+  test('are only those of this release and of their type', () => {
+    const shop = running();
+    shop.release([[shop.web, V2]], HELM);
+    expect([shop.store({}, 'shop.v1'), shop.store({}, 'shop', 'Opaque')]).toEqual([NEEDS_VOTES, NEEDS_VOTES]);
+  });
+
+  test('stay with the deployer, for unchanged upgrades, until the next release', () => {
+    const shop = running();
+    shop.release([[shop.web, V2]], HELM);
+    shop.pass(100 * DAY_MS);
+    expect([shop.store(), shop.store(CI)]).toEqual(['helm-storage', NEEDS_VOTES]);
+    shop.release([[shop.web, V1]], { ...HELM, applier: 'ci' });
+    expect([shop.store(), shop.store(CI)]).toEqual([NEEDS_VOTES, 'helm-storage']);
+  });
+
+  test('are not granted by an approval that lapsed', () => {
+    const shop = running();
+    shop.approve([[shop.web, V2]], HELM);
+    shop.pass(HOUR_MS);
+    expect(shop.store()).toBe(NEEDS_VOTES);
+  });
+
+  test('are neither won nor blocked by a bystander who applies the changes first', () => {
+    const shop = running();
+    shop.approve([[shop.web, V2]], HELM);
+    expect(shop.ask(shop.web, V2, EDITOR)).toBe('apply');
+    expect([shop.store(EDITOR), shop.store()]).toEqual([NEEDS_VOTES, 'helm-storage']);
+  });
+
+  test('need the token of a ServiceAccount', () => {
+    const shop = running();
+    const user = 'system:serviceaccount:prod-web:deployer';
+    shop.release([[shop.web, V2]], { ...HELM, applier: user });
+    expect([shop.store({ user }), shop.store({ user, hasToken: true })]).toEqual([NEEDS_VOTES, 'helm-storage']);
+  });
+});
+
+describe('P1 follow-ups', () => {
+  test('a test runs as reviewed, after the release began, for the deployer, ten times', () => {
+    const shop = running();
+    shop.approve([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+    expect(shop.ask(shop.probe, HOOK)).toBe(NEEDS_VOTES);
+    expect(shop.ask(shop.web, V2)).toBe('apply');
+    shop.pass(29 * DAY_MS);
+    expect(shop.ask(shop.probe, HOOK, EDITOR)).toBe(NEEDS_VOTES);
+    expect(shop.ask(shop.probe, { ...HOOK, image: 'evil' })).toBe(NEEDS_VOTES);
+    for (let run = 0; run < 10; run++)
+      expect([shop.ask(shop.probe, HOOK), shop.ask(shop.probe, null)]).toEqual(['test', 'test']);
+    expect(shop.ask(shop.probe, HOOK)).toBe(NEEDS_VOTES);
+  });
+
+  test('a test deletes no object of its name that is no hook', () => {
+    const shop = running();
+    shop.release([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+    expect(shop.ask(shop.probe.put(V1), null)).toBe(NEEDS_VOTES);
+  });
+
+  test.each<[string, (shop: Shop) => unknown]>([
+    ['30 days', (shop) => shop.pass(30 * DAY_MS)],
+    ['the next release', (shop) => shop.release([[shop.firewall, V1]], HELM)],
+    ['a vote on its object', (shop) => shop.release([[shop.probe, V1]])],
+  ])('a test ends after %s', (_, end) => {
+    const shop = running();
+    shop.release([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+    end(shop);
+    expect(shop.ask(shop.probe.put(null), HOOK)).toBe(NEEDS_VOTES);
+  });
+
+  test.each([
+    [59, ['rollback-hook', 'revert']],
+    [60, [NEEDS_VOTES, NEEDS_VOTES]],
+  ])('the reviewed way back, after %i minutes: %j', (minutes, outcomes) => {
+    const shop = running();
+    const older = { image: 'v0' };
+    shop.release([[shop.web, V2]], HELM, { 'rollback-hook': [shop.cleanup, HOOK], revert: [shop.web, older] });
+    shop.pass(minutes * MINUTE_MS);
+    expect(shop.ask(shop.web, older, EDITOR)).toBe(NEEDS_VOTES);
+    expect([shop.ask(shop.cleanup, HOOK), shop.ask(shop.web, older)]).toEqual(outcomes);
+  });
+});
+
+describe('a Helm command that begins in time gets time to finish, once', () => {
+  test('an upgrade', () => {
+    const shop = running();
+    shop.approve(
+      [
+        [shop.web, V2],
+        [shop.firewall, V1],
+      ],
+      { ...HELM, notAfterMs: shop.chain.nowMs + MINUTE_MS },
+    );
+    expect(shop.store()).toBe('helm-storage');
+    shop.pass(14 * MINUTE_MS);
+    expect(shop.ask(shop.web, V2)).toBe('apply');
+    shop.pass(MINUTE_MS);
+    expect(shop.ask(shop.firewall, V1)).toBe(NEEDS_VOTES);
+  });
+
+  test('a rollback', () => {
+    const shop = running();
+    shop.release(
+      [
+        [shop.web, V2],
+        [shop.firewall, V1],
+        [shop.settings, V1],
+      ],
+      HELM,
+    );
+    shop.pass(59 * MINUTE_MS);
+    expect(shop.ask(shop.web, V1)).toBe('restore');
+    shop.pass(14 * MINUTE_MS);
+    expect(shop.ask(shop.firewall, null)).toBe('remove');
+    shop.pass(MINUTE_MS);
+    expect(shop.ask(shop.settings, null)).toBe(NEEDS_VOTES);
+  });
+});
