@@ -195,7 +195,7 @@ describe('propose --apply', () => {
         `only for user ${applier} (GOVERNANCE_OTHER_APPLIER)`,
       );
     }
-    const waited = await plugin('bob', ['wait', String(soon.id), '--for=approved', '--timeout=2m'], {
+    const waited = await plugin(null, ['wait', String(soon.id), '--for=approved', '--timeout=2m'], {
       timeoutMs: LONG.timeout,
     });
     expect(waited.code, waited.shown).toBe(0);

@@ -3,6 +3,7 @@ import { toHex } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { detailsOf, encodeDetails } from '../../../src/modules/proposals/details.ts';
 import { ReleaseApplier } from '../../../src/observer/release-applier.ts';
+import type { Application } from '../../../src/ports/application.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 import type { ChangeUse, Proposal } from '../../../src/modules/proposals/types.ts';
@@ -37,7 +38,11 @@ beforeEach(() => {
         return answer(path);
       },
     },
-    reader: { liveProposals: () => [proposal], use: () => use },
+    reader: {
+      liveProposals: () => [proposal],
+      use: () => use,
+      info: () => ({ timeMs: nowMs }) as ReturnType<Application['info']>,
+    },
     findBody: async (hash) => bodies.get(hash),
     now: () => nowMs,
     info: () => undefined,
@@ -97,6 +102,16 @@ describe('a node that applies releases', () => {
     await applier.check();
     const { annotations } = sent[1]![2]['metadata'] as Record<string, Record<string, string>>;
     expect(JSON.parse(annotations![LAST_APPLIED]!)).toEqual(deployment('v2'));
+  });
+
+  test('sends nothing before the window opens', async () => {
+    approved(attested(remove, 5));
+    proposal = { ...proposal, grants: { deployer: 'ci', groups: [], notBeforeMs: 2 } };
+    await applier.check();
+    expect(sent).toEqual([]);
+    nowMs = 2;
+    await applier.check();
+    expect(sent).toHaveLength(1);
   });
 
   test('deletes only the approved object', async () => {
