@@ -1,5 +1,6 @@
 import type { BindingMode, ChangeAttestation, ChangeAttributes, AttestedChange } from '../types/change.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
+import type { UsedGrant } from '../types/grant.ts';
 import type { Json } from '../types/json.ts';
 import type { Brake, TicketUse } from '../modules/emergency/types.ts';
 import type { Proposal } from '../modules/proposals/types.ts';
@@ -75,7 +76,7 @@ export type AdmissionOutcome =
 
 export type Evaluation =
   | { readonly kind: 'unmatched' }
-  | { readonly kind: 'approved'; readonly proposal: number }
+  | { readonly kind: 'approved'; readonly proposal: number; readonly grant?: UsedGrant }
   /** This proposal has granted the user access for an incident. */
   | { readonly kind: 'access'; readonly proposal: number }
   /** It leads to a baseline. */

@@ -222,7 +222,9 @@ function approvalsNeeded(docs: DocumentReader, { require }: PolicySpec): number 
 function evaluation(docs: DocumentReader, attributes: ChangeAttributes, status: Permission): Evaluation {
   if (status.kind === 'unmatched') return { kind: 'unmatched' };
   if (status.kind === 'valid-result')
-    return status.isAdopted ? { kind: 'adopted' } : { kind: 'approved', proposal: status.proposal };
+    return status.isAdopted
+      ? { kind: 'adopted' }
+      : { kind: 'approved', proposal: status.proposal, ...(status.grant && { grant: status.grant }) };
   if (status.kind === 'usable') return { kind: 'approved', proposal: status.proposal.id };
   if (status.kind === 'access') return { kind: 'access', proposal: status.access.proposal };
   if (status.kind === 'braked') return { kind: 'braked', brake: status.brake };

@@ -1,5 +1,6 @@
 import type { AttestedChange } from '../../src/change/index.ts';
 import { changeTitle } from '../../src/codec/change-title.ts';
+import { basisOfUse, grantText, reviewedAs } from '../../src/governance/basis.ts';
 import type { AdmissionLedger } from '../../src/ports/admission-ledger.ts';
 import type { Answer } from '../answer.ts';
 import { brakeText, commandsOf, plural, warningsOf } from '../messages.ts';
@@ -26,14 +27,14 @@ function predictedAnswer(change: AttestedChange, ledger: AdmissionLedger): Answe
   switch (evaluation.kind) {
     case 'unmatched':
       return { outcome: 'dry-run', warnings: warned };
-    case 'approved':
-      return {
-        outcome: 'dry-run',
-        warnings: [
-          `kubectl-chain: ${changeTitle(attributes)} is approved by proposal/${evaluation.proposal}`,
-          ...warned,
-        ],
-      };
+    case 'approved': {
+      const { proposal, grant } = evaluation;
+      const why =
+        grant === undefined || reviewedAs(basisOfUse(proposal, grant)) === 'change'
+          ? `approved by proposal/${proposal}`
+          : `allowed by the ${grantText(grant)}`;
+      return { outcome: 'dry-run', warnings: [`kubectl-chain: ${changeTitle(attributes)} is ${why}`, ...warned] };
+    }
     case 'access':
       return {
         outcome: 'dry-run',

@@ -1,6 +1,7 @@
 import type { RecordQuery } from '../../../src/client/history.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { basisOfResult } from '../../../src/governance/basis.ts';
 import { namespaceKey, objectKey } from '../../../src/modules/admission/state-keys.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
@@ -202,6 +203,7 @@ function isFinding(record: RecordJson, beside: readonly RecordJson[]): boolean {
   const { type, persisted, decision, proposal, digest, index } = record;
   if (type === 'finding' || type === 'evidence') return true;
   if (decision !== 'ADMITTED' || persisted !== false || proposal === null) return false;
+  if (basisOfResult(record).kind === 'helm-storage') return false;
   const isRepeated = (other: RecordJson): boolean =>
     other.index > index && other.proposal === proposal && other.digest === digest && other.persisted === true;
   return !beside.some(isRepeated);

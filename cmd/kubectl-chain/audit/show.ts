@@ -1,6 +1,7 @@
 import { ownersOf } from '../../../src/change/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
+import { basisOfResult, reviewedAs } from '../../../src/governance/basis.ts';
 import type { Owner } from '../../../src/modules/admission/types.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
@@ -175,7 +176,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');
 }
 
-/** For each change, the users who applied it in place of the one it was proposed for: only the approval of a connection or a token is bound to a user. */
+/** For each change, the users who applied it in place of the one it was proposed for. */
 async function otherAppliers(
   { reader }: Session,
   { proposal }: LoadedProposal,
@@ -184,7 +185,9 @@ async function otherAppliers(
   if (proposal.reserved.length + proposal.executed + proposal.uncertain === 0) return [];
   const { records } = await reader.records({ proposal: String(proposal.id), limit: '500' });
   const admitted = records.flatMap(({ leaf, transaction: { payload } }) =>
-    payload.kind === 'mutation' && leaf.result.decision === 'ADMITTED' ? [payload.attestation.attributes] : [],
+    payload.kind === 'mutation' && reviewedAs(basisOfResult(leaf.result)) === 'change'
+      ? [payload.attestation.attributes]
+      : [],
   );
   return changes.map(({ attributes }) => {
     const own = admitted.filter((one) => auditKey.object(one) === auditKey.object(attributes));
@@ -211,7 +214,7 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
 }
 
 function recordText(record: RecordJson, emergency: EmergencyUse | null): string {
-  const { witnesses, proof, persistedBy, notPersistedBy } = record;
+  const { grant, witnesses, proof, persistedBy, notPersistedBy } = record;
   const fields: readonly (readonly [string, string])[] = [
     ['Index', referenceText(record)],
     ['Height', String(record.height)],
@@ -225,6 +228,7 @@ function recordText(record: RecordJson, emergency: EmergencyUse | null): string 
     ['UID', record.uid],
     ['Decision', record.undecided === undefined ? `${record.decision} ${record.code}` : shownDecision(record)],
     ['Proposal', record.proposal === null ? '' : `proposal/${record.proposal}`],
+    ['Grant', grant === undefined ? '' : `${grant.name} of proposal/${grant.proposal}`],
     ['Incident', emergency?.incident ?? ''],
     ['Ratification', emergency?.ratification ?? ''],
     ['Reason', record.reason],

@@ -1,10 +1,11 @@
 import type { ProvenApproval } from '../../../src/client/approvals/approval.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import { basisOf, isWarned } from '../../../src/governance/basis.ts';
 import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import { counted, when } from '../config/change-review.ts';
 import { UndecidedWrites } from '../records/undecided-writes.ts';
 
-const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, access: 0, unproven: 0, warned: 0, adopted: 0, undecided: 0, findingReports: 0 }; // prettier-ignore
+const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies: 0, access: 0, unproven: 0, warned: 0, adopted: 0, helmStorage: 0, undecided: 0, findingReports: 0 }; // prettier-ignore
 
 /** The records of a period by what their signed ballots prove. Exports without an account have these numbers too. */
 export class RecordCounts {
@@ -20,17 +21,14 @@ export class RecordCounts {
   }
 
   add(record: LoggedRecord, approval: ProvenApproval | undefined): void {
-    const [counts, { decision, code }, { payload }] = [this.#counts, record.leaf.result, record.transaction];
+    const [counts, { decision }, { payload }] = [this.#counts, record.leaf.result, record.transaction];
     counts.records += 1;
     counts.undecided += this.#undecided.add(record).filter(({ admitted }) => admitted === undefined).length;
     if (approval?.status === 'UNPROVEN') counts.unproven += 1;
     if (payload.kind === 'finding' && payload.holds && decision === 'DONE') counts.findingReports += 1;
     if (decision === 'ADMITTED' && !this.#retries.has(record.index)) {
       counts.changes += 1;
-      if (code === 'GOVERNANCE_BASELINE') counts.adopted += 1;
-      if (approval === undefined) counts[code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? 'warned' : 'withoutVotes'] += 1;
-      else if (approval.incident !== null) counts.emergencies += 1;
-      else if (approval.status !== 'UNPROVEN') counts[approval.covers === 'access' ? 'access' : 'approved'] += 1;
+      for (const count of countsOf(record, approval?.status !== 'UNPROVEN')) counts[count] += 1;
     }
     if (payload.kind !== 'mutation' || payload.ticket === undefined) return;
     const use = `${ticketName(payload.ticket)} ${payload.attestation.digest.strict}`;
@@ -51,15 +49,17 @@ export class RecordCounts {
       withoutVotes,
       warned,
       adopted,
+      helmStorage,
       ticketsNotAdmitted,
       undecided,
       unproven,
     } = this.numbers;
     const baselines = adopted === 0 ? '' : ` (${adopted} led to an adopted baseline)`;
     const accessed = access === 0 ? '' : `, ${access} under an approved access`;
+    const storage = helmStorage === 0 ? '' : `, ${helmStorage} to Helm's Secrets by an approved deployer`;
     const warnings = warned === 0 ? '' : `, ${warned} only warned about`;
     return [
-      `of ${counted(changes, 'admitted change')}, ${approved} approved${accessed}, ${emergencies} in an emergency, ${withoutVotes} needed no votes${baselines}${warnings}`,
+      `of ${counted(changes, 'admitted change')}, ${approved} approved${storage}${accessed}, ${emergencies} in an emergency, ${withoutVotes} needed no votes${baselines}${warnings}`,
       ...when(
         ticketsNotAdmitted > 0,
         `${counted(ticketsNotAdmitted, 'more change')} made with a ticket, without a decision to admit`,
@@ -67,5 +67,29 @@ export class RecordCounts {
       ...when(undecided > 0, `${counted(undecided, 'more change')} admitted without a quorum`),
       ...when(unproven > 0, `${unproven} unproven`),
     ].join('; ');
+  }
+}
+
+function countsOf(record: LoggedRecord, isProven: boolean): readonly (keyof typeof NONE)[] {
+  switch (basisOf(record).kind) {
+    case 'none':
+      return [];
+    case 'free':
+      return [isWarned(record.leaf.result) ? 'warned' : 'withoutVotes'];
+    case 'baseline':
+      return ['adopted', 'withoutVotes'];
+    case 'approval':
+    case 'repetition':
+    case 'restoration':
+    case 'reversal':
+    case 'hook':
+      return isProven ? ['approved'] : [];
+    case 'helm-storage':
+      return isProven ? ['helmStorage'] : [];
+    case 'access':
+      return isProven ? ['access'] : [];
+    case 'break-glass':
+    case 'ticket':
+      return ['emergencies'];
   }
 }

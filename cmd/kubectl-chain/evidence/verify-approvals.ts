@@ -33,7 +33,7 @@ export class Approvals {
   }
 
   /** Undefined if no vote belongs to the record. Throws CLIENT_BUNDLE. */
-  of(record: Subject): ProvenApproval | undefined {
+  of(record: Subject, timeMs: number): ProvenApproval | undefined {
     const name = approvalFileOf(record);
     if (name === undefined) return undefined;
     const path = join(this.#folder, name);
@@ -43,7 +43,7 @@ export class Approvals {
       if (this.#open.size >= filesKept) this.#open.clear();
       this.#open.set(name, file);
       this.#used.add(name);
-      return approvalOf(record, file, this.#genesis);
+      return approvalOf(record, timeMs, file, this.#genesis);
     });
   }
 
@@ -82,7 +82,7 @@ export class PeriodApprovals extends Approvals {
       if (file !== undefined && file.asOfMs < timeMs)
         throw wrong(file.name, `it lacks the ${payload.kind} in record ${record.index} of ${PERIOD.log}`);
     }
-    const [approval, name = ''] = [this.of(record), approvalFileOf(record)];
+    const [approval, name = ''] = [this.of(record, timeMs), approvalFileOf(record)];
     if (approval === undefined) return undefined;
     const { status, state, proposal, asOfMs } = approval;
     const isUndecided = payload.kind === 'proposal' && (state === 'OPEN' || state === 'APPROVED');

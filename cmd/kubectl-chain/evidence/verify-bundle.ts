@@ -17,6 +17,7 @@ import { genesisIn } from '../../../src/client/invitation.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { onlyDocumentIn } from '../../../src/files/documents.ts';
+import { basisOfResult, grantText } from '../../../src/governance/basis.ts';
 import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { openGenesis, subjectNameOf } from '../../../src/ledger/index.ts';
 import { tombstoneKey } from '../../../src/execution/state-keys.ts';
@@ -100,7 +101,7 @@ export async function verifyBundleIn(
   const proven = verifyBundle(files, trustedHash(files, pinned, options));
   const { record, atMs } = proven;
   const approvals = hasApprovals ? new Approvals(folder, proven) : undefined;
-  const approval = record && approvals?.of(record);
+  const approval = record && approvals?.of(record, record.timeMs);
   await approvals?.checkAllUsed();
   const isOld = terminal.nowMs() - atMs > maxAgeMs;
   const content =
@@ -281,7 +282,25 @@ const timeText = (ms: number): string => new Date(ms).toISOString();
 /** The decision, with its reason if there is one: a change without votes was admitted too. */
 function decisionText({ leaf }: ProvenRecord): string {
   const { decision, code } = leaf.result;
-  if (code === 'GOVERNANCE_ACCESS') return `${decision} under the access of proposal/${leaf.result.proposal}`;
-  if (code === 'GOVERNANCE_BASELINE') return `${decision} without votes, because it leads to the adopted baseline`;
-  return code === 'OK' ? decision : `${decision} (${code})`;
+  const basis = basisOfResult(leaf.result);
+  const coded = code === 'OK' ? decision : `${decision} (${code})`;
+  const granted = 'grant' in basis ? ` by the ${grantText(basis.grant)}` : '';
+  switch (basis.kind) {
+    case 'access':
+      return `${decision} under the access of proposal/${basis.proposal}`;
+    case 'baseline':
+      return `${decision}${granted || ' without votes'}, because it leads to the adopted baseline`;
+    case 'approval':
+    case 'repetition':
+    case 'restoration':
+    case 'reversal':
+    case 'hook':
+    case 'helm-storage':
+      return coded + granted;
+    case 'none':
+    case 'free':
+    case 'break-glass':
+    case 'ticket':
+      return coded;
+  }
 }

@@ -4,6 +4,7 @@ import type { Subject } from '../../../src/client/approvals/approval-file.ts';
 import { checkLeaves, PERIOD, type Period } from '../../../src/client/approvals/period.ts';
 import { configTitle } from '../../../src/client/config-title.ts';
 import { blocksIn, type LoggedRecord, type RawLeaf } from '../../../src/client/log-range.ts';
+import { isWarned } from '../../../src/governance/basis.ts';
 import { actorOf } from '../../../src/ledger/audit-index.ts';
 import { subjectNameOf } from '../../../src/ledger/index.ts';
 import { periodOf } from '../audit/audit-filters.ts';
@@ -165,8 +166,8 @@ function accountText({ exceptions, bases, rejections, retractions, problems, ope
 
 /** What a record shows by itself, for an export without an account. */
 function exceptionsIn(record: LoggedRecord, timeMs: number): readonly string[] {
-  const [{ payload }, { decision, code }] = [record.transaction, record.leaf.result];
-  if (code === 'GOVERNANCE_VOTES_NOT_ENFORCED') return ['a policy that only warns would have refused it'];
+  const [{ payload }, { decision }] = [record.transaction, record.leaf.result];
+  if (isWarned(record.leaf.result)) return ['a policy that only warns would have refused it'];
   if (payload.kind === 'finding' && decision === 'DONE')
     return [
       `${payload.finding} ${payload.subject}`,

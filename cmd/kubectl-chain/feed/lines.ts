@@ -71,6 +71,7 @@ export function linesOf(
       ? payload.entries.map((one) => ('gap' in one ? payload.node : one.attributes.user))
       : [actorOf(payload)];
   return actors.map((actor, entry) => {
+    const grant = accounts[entry]?.grant ?? result.grant;
     const line = {
       cursor: `${chain}:${index}:${entry}`,
       time: new Date(timeMs).toISOString(),
@@ -83,6 +84,7 @@ export function linesOf(
       decision: result.decision,
       code: result.code,
       proposal: result.proposal ?? ('proposal' in payload ? payload.proposal : null),
+      ...(grant && { grant }),
       binding: result.binding ?? '',
       witnesses: result.witnesses,
       ticket: payload.kind === 'mutation' && payload.ticket !== undefined,

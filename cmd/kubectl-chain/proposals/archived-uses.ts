@@ -3,6 +3,7 @@ import type { ChainReader } from '../../../src/client/reader.ts';
 import { boundDigest, digestName } from '../../../src/codec/change-digest.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
+import { basisOf } from '../../../src/governance/basis.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
 import type { ChangeUse, Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
@@ -66,7 +67,7 @@ interface Admission {
   readonly attestation: ChangeAttestation;
 }
 
-/** Oldest first. */
+/** The records that may be first uses, oldest first. */
 async function admissionsOf(reader: ChainReader, id: number): Promise<readonly Admission[]> {
   const found: Admission[] = [];
   let before: number | null | undefined;
@@ -78,7 +79,7 @@ async function admissionsOf(reader: ChainReader, id: number): Promise<readonly A
     });
     for (const record of records) {
       const { payload } = record.transaction;
-      if (payload.kind === 'mutation' && record.leaf.result.decision === 'ADMITTED')
+      if (payload.kind === 'mutation' && basisOf(record).kind === 'approval')
         found.push({ record, attestation: payload.attestation });
     }
     before = next;

@@ -12,6 +12,7 @@ import { changeTitle } from '../../../src/codec/change-title.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { newestVersionFirst } from '../../../src/execution/resource-version.ts';
+import { storedResults } from '../../../src/modules/admission/results/history.ts';
 import { objectStateOf, type ObjectState } from '../../../src/modules/admission/results/reviewed-base.ts';
 import { isIncomparable, newestRequest } from '../../../src/modules/admission/results/witnessed.ts';
 import { changesOf } from '../../../src/modules/proposals/details.ts';
@@ -133,7 +134,7 @@ async function checkAgainstState(
 ): Promise<CheckedBase> {
   const { attributes, commitment } = shown.change;
   // No voter has seen a baseline.
-  const lasting = results.approved.find(({ adopted }) => adopted === undefined);
+  const lasting = storedResults(results).find(({ adopted }) => adopted === undefined);
   const isApproved = lasting !== undefined && lasting.object === commitment.base;
   const newest = newestRequest(witnessed);
   const isSeen =
@@ -142,7 +143,7 @@ async function checkAgainstState(
   const since = unvoted.length === 0 ? '' : ` (${named(unvoted)})`;
   const updatesApproved = lasting !== undefined && attributes.operation === 'UPDATE';
   const exception =
-    updatesApproved || results.approved[0]?.adopted !== undefined
+    updatesApproved || storedResults(results)[0]?.adopted !== undefined
       ? ', unless a write in another API version keeps them from comparing it'
       : '';
   const isUnconfirmed =

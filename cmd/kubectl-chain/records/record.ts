@@ -1,16 +1,20 @@
 import { recordOf, type VerifiedRecord } from '../../../src/client/answer.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
+import { basisOfResult, isWarned } from '../../../src/governance/basis.ts';
 import { actorOf, changesOf } from '../../../src/ledger/audit-index.ts';
 import { observersNeeded } from '../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import type { ClusterRecord, Validator } from '../../../src/types/chain.ts';
+import type { UsedGrant } from '../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Payload, TxResult } from '../../../src/types/transaction.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { ageOf } from '../output/age.ts';
 import type { View } from '../output/print.ts';
 import { bindingKeyOf, isHousekeeping, subjectOf, type State, type Subject } from './transaction-views.ts';
+import { usedGrants } from './used-grants.ts';
 
 /** A record in JSON for scripts; fields may be added, never removed. Strings are empty if there is no value. */
 export interface RecordJson extends Subject {
@@ -28,6 +32,8 @@ export interface RecordJson extends Subject {
   readonly decision: TxResult['decision'];
   readonly code: string;
   readonly proposal: number | null;
+  /** Only if a grant admitted the change. After a rollback it names the release, and `proposal` the restored approval. */
+  readonly grant?: UsedGrant;
   readonly binding: string;
   readonly witnesses: readonly { readonly org: string; readonly index: number }[];
   /**
@@ -82,7 +88,8 @@ export async function describeRecords(
   // One after the other: parallel requests would each open a connection, which costs more time than it saves.
   const times = await reader.times(records);
   const witnesses = await reader.leaves([...new Set(missing)]);
-  const { values } = await reader.state([...asked]);
+  const { values, head } = await reader.state([...asked]);
+  const grants = head.header.appVersion < SINCE_VERSION.grants ? [] : await usedGrants(reader, records);
   const amended = new Set(documentOf<readonly number[]>(values, AMENDED_KEY));
   const amendments = records.flatMap(({ index }) => (amended.has(index) ? [amendmentKey(index)] : []));
   const state: State = new Map([
@@ -90,7 +97,10 @@ export async function describeRecords(
     ...(amendments.length === 0 ? [] : (await reader.state(amendments)).values),
   ]);
   for (const leaf of witnesses) present.set(leaf.index, recordOf(leaf));
-  return records.flatMap((record) => describe(record, times.get(record.leaf.height) ?? 0, present, state));
+  return records.flatMap((record, i) => {
+    const [lines, grant] = [describe(record, times.get(record.leaf.height) ?? 0, present, state), grants[i]];
+    return grant === undefined ? lines : lines.map((line) => ({ ...line, grant }));
+  });
 }
 
 type Persistence = Pick<RecordJson, 'persisted' | 'persistedBy' | 'notPersistedBy'>;
@@ -240,12 +250,27 @@ export const ADOPTED = 'ADOPTED';
 /** Decision of a request that an access for an incident admitted. */
 export const ACCESS = 'ACCESS';
 
-export function shownDecision({ decision, code, undecided }: RecordJson): string {
-  if (decision === 'RECORDED' && undecided !== undefined) return NO_QUORUM;
-  if (code === 'GOVERNANCE_ACCESS') return ACCESS;
-  if (code === 'GOVERNANCE_BASELINE') return ADOPTED;
-  if (code === 'GOVERNANCE_BREAK_GLASS') return BREAK_GLASS;
-  return code === 'GOVERNANCE_VOTES_NOT_ENFORCED' ? WARNED : decision;
+export function shownDecision(record: RecordJson): string {
+  const { decision, undecided } = record;
+  switch (basisOfResult(record).kind) {
+    case 'none':
+      return decision === 'RECORDED' && undecided !== undefined ? NO_QUORUM : decision;
+    case 'access':
+      return ACCESS;
+    case 'baseline':
+      return ADOPTED;
+    case 'break-glass':
+    case 'ticket':
+      return BREAK_GLASS;
+    case 'free':
+    case 'approval':
+    case 'repetition':
+    case 'restoration':
+    case 'reversal':
+    case 'hook':
+    case 'helm-storage':
+      return isWarned(record) ? WARNED : decision;
+  }
 }
 
 function persistedCell({ type, decision, persisted, persistedBy, notPersistedBy }: RecordJson): string {
@@ -286,6 +311,11 @@ export const recordView: View<RecordJson> = {
     { header: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: true },
     { header: 'HEIGHT', cell: ({ height }) => String(height), isWide: true },
     { header: 'DIGEST', cell: ({ digest }) => digest.slice(0, 16), isWide: true },
+    {
+      header: 'GRANT',
+      cell: ({ grant }) => (grant === undefined ? '' : `${grant.proposal}/${grant.name}`),
+      isWide: true,
+    },
   ],
 };
 

@@ -4,6 +4,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { observersNeeded } from '../../../src/execution/active-config.ts';
 import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { OBSERVER_HEARTBEAT_MS, type ObserverDocument } from '../../../src/modules/admission/observation.ts';
+import { storedResult } from '../../../src/modules/admission/results/history.ts';
 import {
   objectStateOf,
   type ObjectState as StoredState,
@@ -149,7 +150,7 @@ async function describe(
   const contradicting = new Set<string>();
   const objects = changes.flatMap((change, i): ReleaseJson['objects'][number][] => {
     const { last, ...object } = states[i] as (typeof states)[number];
-    const newest = object.results.approved[0]?.proposal ?? 0;
+    const newest = storedResult(object.results)?.proposal ?? 0;
     if (newest > proposal.id && released.includes(newest)) return [];
     const { attributes, binding, commitment } = change;
     const use = uses[i];
@@ -158,7 +159,9 @@ async function describe(
       binding === 'result' && commitment.passing !== true
         ? isAsReleased(object, proposal.id, change)
         : use !== undefined;
-    const state = stateOf(proposal, use?.state, isNow);
+    const { granted } = object.results;
+    const isRolledBack = granted?.proposal === proposal.id && granted.isRolledBack;
+    const state = stateOf(proposal, use?.state, isNow && !isRolledBack);
     if (state === 'replaced' && repeated?.has(nameOf(attributes)) === true) return [];
     const key = auditKey.object(attributes);
     const found = findings.filter(({ closedMs }) => closedMs === null || closedMs >= proposal.openedMs);

@@ -1,5 +1,6 @@
 import { isObservedOnly, LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import { basisOf, grantText, isWarned, reviewedAs, usedGrant } from '../../../src/governance/basis.ts';
 import { isAbout, matchedPolicies, warningPolicies } from '../../../src/governance/match.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import type { MutationPayload, RecordedChange } from '../../../src/modules/admission/types.ts';
@@ -42,44 +43,58 @@ export class Admissions {
   /** Undefined if the change did not get in. */
   async ofMutation(
     record: LoggedRecord,
-    { attestation, ticket }: MutationPayload,
+    { attestation }: MutationPayload,
     timeMs: number,
   ): Promise<Change | undefined> {
-    const { decision, code, proposal } = record.leaf.result;
-    // With a ticket, the node admits the change before the chain decides anything.
-    const isTicket =
-      ticket !== undefined && (decision === 'ADMITTED' || decision === 'WAITING' || code === 'GOVERNANCE_TICKET_TWICE');
-    if (!isTicket && decision !== 'ADMITTED') return undefined;
+    const [basis, { result }] = [basisOf(record), record.leaf];
+    if (basis.kind === 'none') return undefined;
     const { attributes, bodyHash } = attestation;
-    const row = this.#rowOf(attributes, timeMs, { record: record.index, proposal, stored: 'unknown', bodyHash });
+    const row = this.#rowOf(attributes, timeMs, {
+      record: record.index,
+      proposal: result.proposal,
+      stored: 'unknown',
+      bodyHash,
+      ...('grant' in basis && { grant: basis.grant, notes: [`admitted by the ${grantText(basis.grant)}`] }),
+    });
     const all = this.#decisions.configuration.policies.allAt(timeMs);
     const withoutVotes = (fields: Partial<Row>): Change => ({
       row: { ...row, policies: namesOf(matchedPolicies(all, attributes)), ...fields },
     });
-    if (isTicket) {
-      const notes = [
-        `made at about ${timeText(ticket.timeMs)}, while the chain had no quorum`,
-        ...when(code === 'GOVERNANCE_TICKET_TWICE', 'a node admitted it with a ticket that was already used'),
-      ];
-      return withoutVotes({ basis: 'emergency', exception: 'ticket', reason: `ticket ${ticketName(ticket)}`, notes });
+    const withWarning = (plain: Row): Row => {
+      if (!isWarned(result)) return plain;
+      const policies = [...plain.policies, ...namesOf(warningPolicies(all, attributes))];
+      return { ...plain, exception: 'warned', basis: plain.basis === 'exemption' ? plain.basis : 'warning', policies };
+    };
+    switch (basis.kind) {
+      case 'ticket': {
+        const { ticket, isReused } = basis;
+        const notes = [
+          `made at about ${timeText(ticket.timeMs)}, while the chain had no quorum`,
+          ...when(isReused, 'a node admitted it with a ticket that was already used'),
+        ];
+        return withoutVotes({ basis: 'emergency', exception: 'ticket', reason: `ticket ${ticketName(ticket)}`, notes });
+      }
+      case 'break-glass':
+        return withoutVotes({ basis: 'emergency', exception: 'break-glass' });
+      case 'access':
+        return withoutVotes(await this.#access(basis.proposal));
+      case 'baseline':
+        return withoutVotes({
+          basis: isNoOp(attestation) ? 'baseline' : 'rollback',
+          reason: 'leads to the adopted baseline',
+        });
+      case 'free':
+        return { row: withWarning({ ...row, ...this.#unmatched(attributes, timeMs) }) };
+      case 'approval':
+        return this.#approved(withWarning(row), record, attestation, undefined);
+      case 'restoration':
+      case 'reversal':
+        return this.#approved(withWarning(row), record, attestation, 'rollback');
+      case 'repetition':
+      case 'hook':
+      case 'helm-storage':
+        return this.#approved(withWarning(row), record, attestation, basis.kind);
     }
-    if (code === 'GOVERNANCE_BREAK_GLASS') return withoutVotes({ basis: 'emergency', exception: 'break-glass' });
-    if (code === 'GOVERNANCE_ACCESS') return withoutVotes(await this.#access(proposal as number));
-    if (code === 'GOVERNANCE_BASELINE')
-      return withoutVotes({
-        basis: isNoOp(attestation) ? 'baseline' : 'rollback',
-        reason: 'leads to the adopted baseline',
-      });
-    if (proposal === null) Object.assign(row, this.#unmatched(attributes, timeMs));
-    if (code === 'GOVERNANCE_VOTES_NOT_ENFORCED') {
-      const policies = [...row.policies, ...namesOf(warningPolicies(all, attributes))];
-      Object.assign(row, {
-        exception: 'warned',
-        basis: row.basis === 'exemption' ? row.basis : 'warning',
-        policies,
-      } satisfies Partial<Row>);
-    }
-    return proposal === null ? { row } : this.#approved(row, record, attestation);
   }
 
   /** Has `policies` only if it concerns an auditor: an exempt write, or the end of a governed object that no controller will replace. */
@@ -154,38 +169,50 @@ export class Admissions {
     return { basis: 'access', exception: 'access', ...granted };
   }
 
-  async #approved(row: Row, record: LoggedRecord, attestation: ChangeAttestation): Promise<Change> {
+  /** `stated`: undefined if only the object's history tells how the approval was used. */
+  async #approved(
+    row: Row,
+    record: LoggedRecord,
+    attestation: ChangeAttestation,
+    stated: Row['basis'] | undefined,
+  ): Promise<Change> {
     const proposal = await this.#decisions.proposal(row.proposal as number);
     if (proposal === undefined)
       return {
         row: {
           ...row,
-          basis: 'approval',
+          basis: stated ?? 'approval',
           author: UNKNOWN_AUTHOR,
-          notes: ['approved, but its proposal is not available'],
+          notes: [...row.notes, 'approved, but its proposal is not available'],
         },
       };
     const votes = await this.#ballots.before(proposal, record.index);
     const own = selfApprovals(proposal, votes);
-    const { basis, earlier } = await this.history.useOf(record, attestation, proposal);
+    const isChange = reviewedAs(basisOf(record)) === 'change';
+    const use = isChange ? await this.history.useOf(record, attestation, proposal) : undefined;
+    const [basis, earlier] = [stated ?? use?.basis ?? 'approval', use?.earlier];
+    const grant = usedGrant(basisOf(record), proposal);
     // Observers attest such a change under the name in its proposal.
     const isObserved = isObservedOnly(attestation.attributes.group);
     const again = `${basis === 'rollback' ? 'a rollback to' : 'a repetition of'} record ${earlier}, which ${authorOf(proposal)} proposed`;
     const approved: Row = {
       ...row,
       basis,
+      ...(grant && { grant }),
       exception: own.length > 0 ? 'self-approved' : row.exception,
       author: basis === 'approval' ? authorOf(proposal) : row.author,
       approvers: approversOf(proposal, votes),
       reason: proposal.reason,
       policies: [...new Set([...proposal.requirements.map(({ policy }) => policy), ...row.policies])],
+      ...(isObserved && stated !== undefined && { author: UNKNOWN_AUTHOR }),
       ...(isObserved && { basis: 'observed', appliedBy: UNKNOWN_AUTHOR }),
       notes: [
         ...when(earlier !== undefined, `${again}; the votes and the reason are from then`),
         ...when(isObserved, 'observers found the approved change in the cluster; nobody knows who made it'),
+        ...row.notes,
         ...own,
       ],
     };
-    return { row: approved, isUncertain: proposal.uncertain > 0 };
+    return { row: approved, isUncertain: isChange && proposal.uncertain > 0 };
   }
 }

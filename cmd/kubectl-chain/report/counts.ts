@@ -48,7 +48,7 @@ export function countsOf(rows: Iterable<Row>): Counts {
     if (type !== 'change') continue;
     if (basis !== '') bases[basis] += 1;
     if (exception !== null) counts.exceptional += 1;
-    else if (proposal !== null) counts.approved += 1;
+    else if (proposal !== null && basis !== 'helm-storage') counts.approved += 1;
     if (stored === 'no') counts.notStored += 1;
   }
   return { ...counts, exceptions, bases, incidents: incidents.size, unresolved };

@@ -1,5 +1,6 @@
-/** The result of a record names its approval, but not how it was used. That follows from the earlier records of its object, to which each leaf links. */
+/** Without a grant, a record names its approval, but not how it was used. That follows from the earlier records of its object, to which each leaf links. */
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
+import { basisOfResult, reviewedAs } from '../../../src/governance/basis.ts';
 import { changesOf, previousLeaf } from '../../../src/ledger/audit-index.ts';
 import { repeatKeyOf } from '../../../src/modules/emergency/repeated-reviews.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
@@ -119,11 +120,11 @@ export class ObjectHistory {
 }
 
 function stepOf({ index, leaf: { result }, transaction: { payload } }: LoggedRecord, object: string): Step | undefined {
-  const { decision, code } = result;
+  const [{ decision }, basis] = [result, basisOfResult(result)];
   // The use of an access is no release, so the next repetition is no rollback.
-  const proposal = code === 'GOVERNANCE_ACCESS' ? null : result.proposal;
+  const proposal = reviewedAs(basis) === 'change' ? result.proposal : null;
   if (decision !== 'ADMITTED' && decision !== 'RECORDED') return undefined;
-  const isCovered = proposal !== null || code === 'GOVERNANCE_BASELINE';
+  const isCovered = proposal !== null || basis.kind === 'baseline';
   const change = changesOf(payload).findLast(
     (one) => (isCovered || one.operation === 'DELETE') && auditKey.object(one) === object,
   );

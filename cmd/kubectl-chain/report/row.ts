@@ -1,3 +1,5 @@
+import type { UsedGrant } from '../../../src/types/grant.ts';
+
 /** The kinds of exception, in the order of the report. */
 export const EXCEPTIONS = [
   'incomplete',
@@ -24,6 +26,8 @@ export const BASIS_TEXT = {
   approval: 'first use of an approval',
   repetition: 'repetition of an approved change',
   rollback: 'rollback without a new vote',
+  hook: 'reviewed test or rollback hook of an approved release',
+  'helm-storage': 'release Secret of Helm, whose content no voter saw',
   baseline: 'leaves an adopted object as it was',
   exemption: 'its user is exempt from the policy',
   access: 'covered by an approved access for an incident',
@@ -92,6 +96,8 @@ export interface Row {
   readonly reason: string;
   readonly policies: readonly string[];
   readonly proposal: number | null;
+  /** Only if a grant admitted the change. */
+  readonly grant?: UsedGrant;
   /** The Kubernetes user of the request. */
   readonly appliedBy: string;
   /** What observers reported; empty unless this is an admitted change of a cluster. */

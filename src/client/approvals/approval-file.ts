@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { bytesEqual, canonicalJson, decodeWith, fromBase64, fromHex, parseJson } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import { basisOfResult } from '../../governance/basis.ts';
 import { decodeArchived, verifyArchived } from '../../ledger/archive.ts';
 import {
   decodeLeaf,
@@ -33,7 +34,7 @@ export type Subject = Pick<LoggedRecord, 'index' | 'leaf' | 'transaction'>;
 
 /** Made without votes, by break-glass or with a ticket. A ticket's change may be in the cluster whatever the decision is. */
 export function isEmergency({ leaf: { result }, transaction: { payload } }: Subject): boolean {
-  return payload.kind === 'mutation' && (result.code === 'GOVERNANCE_BREAK_GLASS' || payload.ticket !== undefined);
+  return payload.kind === 'mutation' && (basisOfResult(result).kind === 'break-glass' || payload.ticket !== undefined);
 }
 
 /** The file with the votes on a record; undefined if no vote belongs to it. Only the record decides this, so a sender cannot leave one out. */

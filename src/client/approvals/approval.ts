@@ -1,4 +1,5 @@
 import { boundDigest, resultDigest } from '../../codec/change-digest.ts';
+import { basisOf, reviewedAs, usedGrant } from '../../governance/basis.ts';
 import { ticketName } from '../../modules/emergency/tickets.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
@@ -24,6 +25,7 @@ import { isEmergency, type ApprovalFile, type Subject } from './approval-file.ts
 import { grantCovers, grantOf, policyRequirements } from '../../modules/access/coverage.ts';
 import { countApprovers } from '../../governance/approvers.ts';
 import { rosterAtApproval } from '../../governance/teams/roster.ts';
+import { proveGrant, type ProvenGrant } from './grant.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -48,7 +50,9 @@ export interface ProvenApproval {
   readonly groups?: readonly (ApproverGroup & { readonly policy: string; readonly approvedBy: readonly string[] })[];
   readonly ballots: readonly Omit<ProvenBallot, 'atMs' | 'frozen'>[];
   /** How a change is tied to what the voters signed. */
-  readonly covers: 'digest' | 'result' | 'difference' | 'access' | 'validators' | null;
+  readonly covers: 'digest' | 'result' | 'difference' | 'access' | 'grant' | 'validators' | null;
+  /** Only if a grant admitted the change. */
+  readonly grant?: ProvenGrant;
   /** Only for a change without votes; empty if the file does not show it. */
   readonly incident: string | null;
   /** Only with NOT_RATIFIED: the committee rejected the change, or did not decide in time. */
@@ -76,18 +80,34 @@ function documentIn<T>({ entries }: ApprovalFile, key: string): T | undefined {
 }
 
 /** Counts the votes on a record again, with the code of the chain. Throws CLIENT_BUNDLE. */
-export function approvalOf(record: Subject, file: ApprovalFile, genesis: LoadedGenesis): ProvenApproval {
+export function approvalOf(
+  record: Subject,
+  timeMs: number,
+  file: ApprovalFile,
+  genesis: LoadedGenesis,
+): ProvenApproval {
   if (isEmergency(record)) return ratificationOf(record, file, genesis);
   const terms = termsIn(file, record.leaf.result.proposal ?? 0, genesis);
   // Ballots could have been cast between an earlier state and the record.
   if (terms.leaf < record.index && isLive(terms.proposal)) throw wrong(file.name, 'its state is older than the record');
   const { payload } = record.transaction;
   if (payload.kind !== 'mutation') return decided(terms);
-  const [votes, grant] = [counted(terms, record.index), grantOf(terms.proposal)];
-  if (grant === undefined) return { ...votes, covers: coverOf(record, terms) };
-  return terms.proposal.state === 'EXECUTED' && grantCovers(grant, payload.attestation)
+  const [votes, access] = [counted(terms, record.index), grantOf(terms.proposal)];
+  if (access === undefined) return withGrant({ ...votes, covers: coverOf(record, terms) }, record, timeMs, terms);
+  return terms.proposal.state === 'EXECUTED' && grantCovers(access, payload.attestation)
     ? { ...votes, covers: 'access' }
     : { ...votes, status: 'UNPROVEN', approvers: [] };
+}
+
+function withGrant(approval: ProvenApproval, record: Subject, timeMs: number, terms: Terms): ProvenApproval {
+  const [basis, { payload }] = [basisOf(record), record.transaction];
+  const used = usedGrant(basis, terms.proposal);
+  if (used === undefined || payload.kind !== 'mutation') return approval;
+  const binding = record.leaf.result.binding ?? 'diff';
+  const grant = proveGrant(used, { change: payload.attestation, binding, timeMs }, terms);
+  if (Object.values(grant.checks).includes('failed'))
+    return { ...approval, status: 'UNPROVEN', approvers: [], covers: null, grant };
+  return { ...approval, covers: reviewedAs(basis) === 'change' ? approval.covers : 'grant', grant };
 }
 
 /** The proposal as a quorum stored it, with every ballot that it lists: the state is what proves that none was left out. */

@@ -108,7 +108,8 @@ export class ApprovalExporter {
     for (const one of required)
       policies.push(await this.#find(this.#policies, one.policyDigest, policyKey(one.policy)));
     const hasResults = proposal?.kind === 'change' && required.some(({ binding }) => binding === 'result');
-    const details = hasResults ? await this.#reader.details(proposal?.details as Hash) : undefined;
+    const details =
+      hasResults || proposal?.grants !== undefined ? await this.#reader.details(proposal?.details as Hash) : undefined;
     return canonicalJson({
       v: 1,
       details: details === undefined ? null : toBase64(encodeDetails(details)),

@@ -57,7 +57,7 @@ export async function findRatification(reader: ProposalReader, record: Subject):
   return undefined;
 }
 
-async function proposalsOf(reader: ProposalReader, ids: readonly number[]): Promise<readonly Proposal[]> {
+export async function proposalsOf(reader: ProposalReader, ids: readonly number[]): Promise<readonly Proposal[]> {
   const { values } = await reader.state(ids.map(proposalKey));
   const retired = await reader.archived(ids.filter((id) => values.get(proposalKey(id)) === undefined));
   return ids.flatMap(

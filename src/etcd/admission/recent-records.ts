@@ -1,5 +1,6 @@
 import { generatedPlaces } from '../../change/index.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import { basisOfResult, type Basis } from '../../governance/basis.ts';
 import { previousLeaf } from '../../ledger/audit-index.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
@@ -23,14 +24,8 @@ export interface RecentRecord {
   readonly attestation: ChangeAttestation;
   /** It attested the change, and has its body. */
   readonly node: ValidatorId;
-  /** Set if only its user could make the change. */
-  readonly privilege: 'break-glass' | 'access' | undefined;
+  readonly basis: Basis;
 }
-
-const PRIVILEGES: Readonly<Record<string, RecentRecord['privilege']>> = {
-  GOVERNANCE_BREAK_GLASS: 'break-glass',
-  GOVERNANCE_ACCESS: 'access',
-};
 
 /** The ADMITTED records of an object that still count, newest first. RECORDED ones never do: one node can invent them. */
 export function* recentRecords(
@@ -57,7 +52,7 @@ function* recordsAt(...[state, leaves, place, nowMs]: Parameters<typeof recentRe
         use: { id: String(leaf), notAfterMs: timeMs + RECORD_VALID_MS },
         attestation: payload.attestation,
         node: payload.node,
-        privilege: PRIVILEGES[record.result.code],
+        basis: basisOfResult(record.result),
       };
     leaf = previousLeaf(payload, record.prev, 'object', auditKey.object(place));
   }

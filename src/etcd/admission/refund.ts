@@ -23,7 +23,7 @@ export function lastBreakGlassUse(
   const [customGroup = '', plural = ''] = folder.split('/');
   const { group, resource } = BUILT_IN.get(folder) ?? { group: customGroup, resource: plural };
   const [newest] = recentRecords(main, leaves, { cluster, group, resource, namespace, name }, Date.now());
-  if (newest?.privilege !== 'break-glass') return undefined;
+  if (newest?.basis.kind !== 'break-glass') return undefined;
   const { user } = newest.attestation.attributes;
   const owner = stateDocument<UserBinding>(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
   return owner && { owner, record: Number(newest.use.id) };

@@ -1,24 +1,29 @@
 import { nativeBackend } from '../../crypto/index.ts';
 import { accountOf } from '../../governance/accounts.ts';
-import { holdsForAnybody, policyMatches } from '../../governance/match.ts';
+import { usedGrant, type Basis } from '../../governance/basis.ts';
+import { holdsForAnybody, matchedPolicies, policyMatches } from '../../governance/match.ts';
 import { userBindingKey } from '../../execution/state-keys.ts';
+import { isGrantee, type Grantees } from '../../modules/admission/grants/grantees.ts';
+import { GRANTS } from '../../modules/admission/grants/rules.ts';
+import { rolloutKey } from '../../modules/admission/state-keys.ts';
 import { stateDocument } from '../../replica/state-document.ts';
 import type { OrgId } from '../../types/brand.ts';
 import type { UserBinding } from '../../types/chain.ts';
 import type { ChangeAttributes } from '../../types/change.ts';
+import type { UsedGrant } from '../../types/grant.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import type { Governance, MainState } from './governance.ts';
 import type { RecentRecord } from './recent-records.ts';
 
 /**
- * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access or exemption counts only at
+ * Why the sender may not use this record; undefined if it may. Every API server can claim any user, so a user's break-glass, access, grant or exemption counts only at
  * the API servers of the organisation to which the user is bound.
  *
- * The exemption of a ServiceAccount counts everywhere. Its Pods reach any API server through the `kubernetes` Service, and a user mapping would protect
+ * The exemption or grant of a ServiceAccount counts everywhere. Its Pods reach any API server through the `kubernetes` Service, and a user mapping would protect
  * nothing: every organisation has the key that signs tokens, and could present one to the bound organisation's API server.
  */
 export function foreignUserReason(
-  { attestation: { attributes }, privilege }: RecentRecord,
+  { attestation: { attributes }, basis }: RecentRecord,
   sender: OrgId,
   main: MainState,
   { policies }: Governance,
@@ -30,6 +35,7 @@ export function foreignUserReason(
       holdsForAnybody([policy], attributes) &&
       (byToken === undefined || policyMatches(policy.spec, byToken)),
   );
+  const privilege = privilegeOf(basis, main, (grant) => isPersonal(grant, attributes, main, policies));
   if (privilege === undefined && !needsBinding) return undefined;
   const { cluster, user } = attributes;
   const org = stateDocument<UserBinding>(main, userBindingKey(nativeBackend.sha256, cluster, user))?.org;
@@ -39,6 +45,46 @@ export function foreignUserReason(
       ? 'bind the user with `kubectl chain propose binding`'
       : `repeat the request through an API server of ${org}`;
   return `it was admitted by the ${privilege ?? 'exemption'} of ${user}, who is not bound to ${sender}; ${remedy}`;
+}
+
+/** Undefined unless the basis holds only for the record's user. */
+function privilegeOf(basis: Basis, main: MainState, isForUser: (grant: UsedGrant) => boolean): string | undefined {
+  switch (basis.kind) {
+    case 'none':
+    case 'free':
+      return undefined;
+    case 'access':
+    case 'break-glass':
+    case 'ticket':
+      return basis.kind;
+    case 'approval':
+    case 'repetition':
+    case 'restoration':
+    case 'reversal':
+    case 'hook':
+    case 'helm-storage':
+    case 'baseline': {
+      const grant = usedGrant(basis, basis.kind === 'approval' ? main.proposal(basis.proposal) : undefined);
+      return grant !== undefined && isForUser(grant) ? `${grant.name} grant` : undefined;
+    }
+  }
+}
+
+/** Whether the grant would serve neither a stranger nor a token of the request's ServiceAccount. */
+function isPersonal(
+  { proposal, name }: UsedGrant,
+  request: ChangeAttributes,
+  main: MainState,
+  policies: Governance['policies'],
+): boolean {
+  const byToken = withTokenGroups(request);
+  // It goes by the user's name alone, and outlasts the rollout.
+  if (name === 'helm-storage') return byToken === undefined;
+  const { user } = GRANTS[name];
+  const grantees = stateDocument<Grantees>(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
+  if (grantees === undefined) return user !== 'anybody';
+  const stranger = { ...request, user: 'system:anonymous', groups: [] };
+  return !isGrantee(user, grantees, byToken ?? stranger, matchedPolicies(policies, request));
 }
 
 /** The change with the groups that a token of its ServiceAccount gives, whichever the admission request claims. Undefined for any other user. */

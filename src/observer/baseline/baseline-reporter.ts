@@ -1,5 +1,6 @@
 import type { AttestContext } from '../../change/index.ts';
 import { canonicalJson } from '../../codec/index.ts';
+import { basisOfResult, reviewedAs } from '../../governance/basis.ts';
 import { isEnforcedIn } from '../../governance/match.ts';
 import { policyDigest } from '../../ledger/version-hash.ts';
 import { enforcedAdoptions, proposedAdoptions, type AdoptingPolicy } from '../../modules/baselines/adoption.ts';
@@ -183,8 +184,8 @@ export class BaselineReporter {
       const scales = attributes.subresource === 'scale' || replicas?.asked !== replicas?.was;
       const rewrites = attributes.subresource === '' && (result === undefined || base !== result);
       if (attributes.uid !== object.uid || !(rewrites || (scales && object.replicas !== null))) continue;
-      const { proposal, code } = recordAt(this.#deps.store, record.leaf)?.result ?? {};
-      const isVoted = typeof proposal === 'number' && code !== 'GOVERNANCE_ACCESS';
+      const stored = recordAt(this.#deps.store, record.leaf);
+      const isVoted = stored !== undefined && reviewedAs(basisOfResult(stored.result)) !== undefined;
       if (!isVoted || object.forms.some((form) => form === result)) return true;
     }
     return false;

@@ -160,11 +160,14 @@ async function judgeDeletion(
   const fitting = approvalsFor(made, approvals).find(
     ({ change: { attributes } }) => attributes.operation === 'DELETE' && attributes.uid === tracked.uid,
   );
-  if (fitting !== undefined)
-    return { approved: withTarget(fitting.change, tracked.uid, BigInt(version.previous ?? tracked.last)) };
+  const before = BigInt(version.previous ?? tracked.last);
+  if (fitting !== undefined) return { approved: withTarget(fitting.change, tracked.uid, before) };
   // Nobody had approved that the object existed: without it, the cluster is as before.
   if (tracked.baseline === undefined) return 'recorded';
   if (made !== undefined && !deps.observed.needsVotes(made.attestation.attributes)) return 'recorded';
+  // A rollback removes what its release created.
+  const valid = made && withTarget(made.attestation, tracked.uid, before);
+  if (valid && deps.observed.isApproved(valid)) return { approved: valid, body: made.body };
   return (await judgeDormant(deps, made, version)) ?? 'deleted';
 }
 

@@ -1,3 +1,4 @@
+import { basisOfResult } from '../../governance/basis.ts';
 import type { RecordedWrite } from './never-stored.ts';
 import { mutationLifeMs } from '../../replica/pool/mempool.ts';
 import type { Store } from '../../db/index.ts';
@@ -33,8 +34,7 @@ export async function* recordedWrites(
     if (decidedMs < nowMs - rememberedMs) continue;
     const stored = recordAt(store, leaf);
     if (stored === undefined) continue;
-    const { code, proposal, binding } = stored.result;
-    const isReserved = proposal !== null && binding !== 'result' && code !== 'GOVERNANCE_ACCESS';
+    const isReserved = basisOfResult(stored.result).kind === 'approval' && stored.result.binding !== 'result';
     if (isReserved) continue;
     const payload = payloadOf(stored);
     if (payload.kind !== 'mutation' || payload.attestation.attributes.cluster !== cluster) continue;

@@ -230,6 +230,15 @@ export function modulesUsedBy(path: string, text: string): string[] {
     .flatMap((file) => moduleOf(file) ?? []);
 }
 
+const BASIS_CODE = /\bGOVERNANCE_(?:BREAK_GLASS|ACCESS|BASELINE|TICKET_TWICE|VOTES_NOT_ENFORCED)\b/;
+
+/** The modules write the codes of an admission, and only `basisOf` reads them. */
+export function bypassesBasis(path: string, text: string): string[] {
+  if (!/^(?:src|webhook|cmd)\//.test(path) || /^src\/(?:modules\/|governance\/basis\.ts)/.test(path)) return [];
+  const code = BASIS_CODE.exec(text)?.[0];
+  return code === undefined ? [] : [`${path} names ${code}: use src/governance/basis.ts`];
+}
+
 const FILES_PER_FOLDER_MAX = 30;
 
 export function crowdedFolders(paths: readonly string[]): string[] {

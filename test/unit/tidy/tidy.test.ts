@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
   badNames,
+  bypassesBasis,
   bypassesInterface,
   bypassesOrdering,
   crowdedFolders,
@@ -30,6 +31,11 @@ describe('the house rules', () => {
 
   it('only the composition root and the vote formats import Tendermint', () => {
     expect(sources.flatMap((path) => bypassesOrdering(path, read(path)))).toEqual([]);
+  });
+
+  it('readers of the log learn why a record was admitted from basisOf', () => {
+    expect(sources.flatMap((path) => bypassesBasis(path, read(path)))).toEqual([]);
+    expect(bypassesBasis('cmd/reader.ts', "code === 'GOVERNANCE_ACCESS'")).toHaveLength(1);
   });
 
   it('folders do not import each other in a circle', () => {

@@ -507,6 +507,9 @@ describe('a dry run', () => {
       'proposal/7 is OPEN; the author: kubectl chain claim 7; other organisations: kubectl chain vote 7 --approve',
     );
     await running.webhook.close();
+    const evaluation = { kind: 'approved', proposal: 8, grant: { proposal: 8, name: 'revert' } } as const;
+    const granted = await ask(dry(), ({ ledger }) => void (ledger.evaluation = evaluation));
+    expect(granted.warnings[0]).toContain('is allowed by the grant revert of proposal/8');
     const approved = await ask(dry(), ({ ledger }) => void (ledger.evaluation = { kind: 'approved', proposal: 8 }));
     expect(approved.warnings[0]).toContain('approved by proposal/8');
   });

@@ -31,7 +31,7 @@ interface FollowUpDocument extends Expiring {
 type ReleaseName = Pick<HelmTerms, 'namespace' | 'name'>;
 
 /** The release whose Secret a request writes. */
-function storedRelease({ namespace, name, secretType }: ChangeAttributes): ReleaseName | undefined {
+export function storedRelease({ namespace, name, secretType }: ChangeAttributes): ReleaseName | undefined {
   const release = secretType === HELM_RELEASE ? /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1] : undefined;
   return release === undefined ? undefined : { namespace, name: release };
 }
@@ -82,7 +82,10 @@ export function waitingReleases(request: Request): readonly Proposal[] {
     .toReversed();
 }
 
-function isFollowUp({ sha256, change, binding }: Request, { name, object, digest }: FollowUp): boolean {
+export function isFollowUp(
+  { sha256, change, binding }: Pick<Request, 'sha256' | 'change' | 'binding'>,
+  { name, object, digest }: FollowUp,
+): boolean {
   const { actions, result } = GRANTS[name];
   if (!actions.includes(actionOf(change))) return false;
   if (result === 'hook' && change.attributes.operation === 'DELETE')

@@ -102,7 +102,11 @@ describe('a quarter with every kind of event has one account', { timeout: 300_00
     const { rows, summary } = await audited.report(...period);
     expect(rows).toMatchObject(TRUTH.map((one) => ({ ...fieldsOf(one), unresolved: one.unresolved })));
     expect(EXCEPTIONS.filter((kind) => summary.exceptions[kind] === 0)).toEqual(['incomplete', 'data-loss']);
-    expect(Object.values(summary.bases)).not.toContain(0);
+    // Rules 8 have no grants: ../evidence/grants.slow.test.ts has these two.
+    expect(Object.keys(summary.bases).filter((basis) => summary.bases[basis as Basis] === 0)).toEqual([
+      'hook',
+      'helm-storage',
+    ]);
     expect(summary).toMatchObject({
       changes: 17,
       incidents: 3,

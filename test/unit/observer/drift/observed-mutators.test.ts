@@ -22,8 +22,8 @@ const update = attestRequest(requestOf(INJECTORS, 'UPDATE', changed, adopted), {
   policies: [shop],
 });
 
-/** Whether an observer objects when `adopted` becomes `object`. */
-async function isFinding(object: JsonObject, observed: Partial<ObservedDeps>, policy = shop): Promise<boolean> {
+/** Whether an observer objects when `adopted` becomes `object`, or is deleted. */
+async function isFinding(object: JsonObject | null, observed: Partial<ObservedDeps>, policy = shop): Promise<boolean> {
   let nowMs = 1_000_000;
   const read = { resourceOf: () => INJECTORS, live: async () => undefined, now: () => nowMs };
   const attribution = new Attribution({
@@ -53,7 +53,7 @@ async function isFinding(object: JsonObject, observed: Partial<ObservedDeps>, po
     },
   });
   attribution.willWatch(INJECTORS);
-  attribution.changed(INJECTORS, object, false, null);
+  attribution.changed(INJECTORS, object ?? injector({}, 30), object === null, null);
   for (const afterMs of [1_500, 1_500]) {
     nowMs += afterMs;
     await attribution.evaluate();
@@ -83,6 +83,15 @@ test('a rollback that the chain allows, and no proposal lists, is attested with 
   ).toBe(false);
   const [change, body] = attest.mock.lastCall!;
   expect(change.attributes).toMatchObject({ operation: 'UPDATE', uid: 'injector', resourceVersion: '29' });
+  verifyBody(body!, change, sha256);
+});
+
+test('P4 a deletion is a finding, unless the chain allows it as a rollback: then it is attested', async () => {
+  expect(await isFinding(null, {})).toBe(true);
+  const attest = vi.fn<ObservedDeps['attest']>();
+  expect(await isFinding(null, { attest, isApproved: () => true })).toBe(false);
+  const [change, body] = attest.mock.lastCall!;
+  expect(change.attributes).toMatchObject({ operation: 'DELETE', uid: 'injector' });
   verifyBody(body!, change, sha256);
 });
 

@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { OrgId } from '../../../../src/types/brand.ts';
+import type { Terms } from '../../../../src/types/grant.ts';
+import { objectOf, Signer, withMetadata } from './signer.ts';
+
+const MAP = 'configmaps/shop/a';
+const map = objectOf('v1', 'ConfigMap', 'shop/a', { data: { key: 'one' } });
+const FROM_ALPHA = { sender: 'alpha' as OrgId };
+const ACCOUNT = 'system:serviceaccount:ci:deployer';
+
+const start = (more: object = {}): Promise<Signer> =>
+  Signer.start([{ match: [{ namespaces: ['shop'] }], binding: 'result', ...more }], { appVersion: 9 });
+
+function approve({ chain }: Signer, change: ProposedChange, terms: Terms): void {
+  expect(chain.propose('alpha', [change], { body: { terms } })).toBe('DONE OK');
+  const { id } = chain.app.liveProposals().at(-1)!;
+  chain.held(id);
+  for (const org of ['beta', 'gamma']) chain.vote(org, id);
+}
+
+test.each([
+  [{ release: true } as const, 'ann@alpha', 'recorded'],
+  [{ applier: ACCOUNT }, ACCOUNT, 'recorded'],
+  [{ applier: 'ann@alpha' }, 'ann@alpha', 'apply grant of ann@alpha, who is not bound to gamma'],
+])("a first use with the terms %j by %s, at another organisation's API server: %s", async (terms, user, verdict) => {
+  const signer = await start();
+  approve(signer, signer.change('configmaps', null, map), terms);
+  expect(await signer.review('configmaps', null, map, { user })).toBe('ADMITTED');
+  expect(await signer.verdict(MAP, map)).toContain(verdict);
+  expect(await signer.verdict(MAP, map, FROM_ALPHA)).toBe('recorded');
+});
+
+test("a rollback and Helm's Secret count only for the deployer's organisation", async () => {
+  const signer = await start({ exclude: [{ secretTypes: ['helm.sh/release.v1'], groups: ['deployers'] }] });
+  const helm = { namespace: 'shop', name: 'web', finishMs: 60_000 };
+  approve(signer, signer.change('configmaps', null, map), { release: true, helm });
+  const place = 'shop/sh.helm.release.v1.web.v1';
+  const secret = objectOf('v1', 'Secret', place, { type: 'helm.sh/release.v1' });
+  expect(await signer.review('secrets', null, secret)).toBe('ADMITTED');
+  expect(await signer.verdict(`secrets/${place}`, secret)).toContain('helm-storage grant of ann@alpha');
+  expect(await signer.verdict(`secrets/${place}`, secret, FROM_ALPHA)).toBe('recorded');
+
+  await signer.review('configmaps', null, map);
+  signer.has(MAP, map).has('namespaces/shop', objectOf('v1', 'Namespace', 'shop'));
+  // No token has this group.
+  expect(await signer.review('configmaps', map, null, { user: ACCOUNT, groups: ['deployers'] })).toBe('ADMITTED');
+  expect(await signer.verdict(MAP, null)).toContain(`remove grant of ${ACCOUNT}`);
+  expect(await signer.review('configmaps', map, null)).toBe('ADMITTED');
+  expect(await signer.verdict(MAP, null)).toContain('not bound to gamma');
+  expect(await signer.verdict(MAP, null, FROM_ALPHA)).toBe('recorded');
+});
+
+test('a rollback restores a pruned webhook configuration, and removes a created one', async () => {
+  const [group, resource] = ['admissionregistration.k8s.io', 'validatingwebhookconfigurations'];
+  const signer = await start({ match: [{ resources: [{ group, resource }] }] });
+  const key = `${resource}/checks`;
+  const checks = objectOf(`${group}/v1`, 'ValidatingWebhookConfiguration', 'checks', {
+    webhooks: [{ name: 'a.example' }],
+  });
+  const terms = { release: true, helm: { namespace: 'shop', name: 'web', finishMs: 60_000 } } as const;
+  approve(signer, signer.change(resource, null, checks), terms);
+  await signer.review(resource, null, checks);
+  expect(await signer.has(key, withMetadata(checks, { uid: 'other' })).verdict(key, null)).toContain(
+    'no admitted record',
+  );
+  expect(await signer.has(key, checks).verdict(key, null)).toBe('free');
+
+  approve(signer, signer.change(resource, checks, null), terms);
+  await signer.review(resource, checks, null);
+  expect(await signer.lost(key, 0).verdict(key, withMetadata(checks, { uid: 'again' }))).toBe('free');
+});
