@@ -96,6 +96,12 @@ class Model {
     this.approved.push(wanted);
   }
 
+  /** With grants, the side of a rollback that was stored last is the lasting one. */
+  turn(to: number | null): void {
+    if (this.lasting) this.back.push(this.lasting);
+    this.lasting = this.approvals.find(({ id }) => id === to)?.wanted;
+  }
+
   store(content: Maybe): void {
     this.states.push(content);
     for (const { real, era } of this.approvals) if (era === this.era) real.push(content);
@@ -138,14 +144,15 @@ const step = fc.oneof(
 type Step = typeof step extends fc.Arbitrary<infer S> ? S : never;
 
 class Run {
-  readonly #web = new GovernedObject();
+  readonly #web: GovernedObject;
   readonly #model = new Model();
   /** Everything that the object was, or that a request asked for. */
   readonly #known: Content[] = [];
   #isAllReported = true;
   readonly #covered: Record<string, number>;
 
-  constructor(covered: Record<string, number>) {
+  constructor(appVersion: number, covered: Record<string, number>) {
+    this.#web = new GovernedObject({ appVersion });
     this.#covered = covered;
   }
 
@@ -226,7 +233,7 @@ class Run {
     const [web, model] = [this.#web, this.#model];
     const { live: from, uid } = web;
     if (isSame(from, wanted)) return false;
-    const { isAdmitted, proposal } = web.request(wanted, how);
+    const { isAdmitted, proposal, grant } = web.request(wanted, how);
     if (wanted !== null) this.#known.push(wanted);
     if (!isAdmitted) return this.#count('refused', false);
     if (web.live !== wanted) {
@@ -244,6 +251,8 @@ class Run {
       if (approval === undefined) this.#count('restored', true);
       else if (!isSame(wanted, approval.wanted)) this.#count('by difference', true);
       if (approval !== undefined) model.use(approval, from, nowMs);
+      else if (grant?.name === 'restore' || grant?.name === 'reapply') model.turn(proposal);
+      if (grant?.name === 'reapply') model.backMs = nowMs + HOUR_MS;
     }
     model.store(wanted);
     return true;
@@ -255,22 +264,26 @@ class Run {
   }
 }
 
-test('P1 no approval admits more than its review showed, whatever its proposer states, and whenever it is applied', () => {
-  const covered: Record<string, number> = {};
-  fc.assert(
-    fc.property(fc.array(step, { minLength: 12, maxLength: 24, size: 'max' }), (steps) => {
-      const run = new Run(covered);
-      for (const s of steps) {
-        run.apply(s);
-        run.probe();
-      }
-    }),
-    {
-      numRuns: Number(process.env['RESULTS_RUNS'] ?? 40),
-      seed: Number(process.env['RESULTS_SEED'] ?? 7),
-      endOnFailure: process.env['RESULTS_RUNS'] === undefined,
-    },
-  );
-  // Without these, the property would prove nothing.
-  expect(Object.keys(covered).toSorted()).toEqual(['by difference', 'not stored', 'refused', 'restored']);
-}, 600_000);
+test.each([7, 9])(
+  'P1 no approval admits more than its review showed, whatever its proposer states, and whenever it is applied: rules %i',
+  (appVersion) => {
+    const covered: Record<string, number> = {};
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 12, maxLength: 24, size: 'max' }), (steps) => {
+        const run = new Run(appVersion, covered);
+        for (const s of steps) {
+          run.apply(s);
+          run.probe();
+        }
+      }),
+      {
+        numRuns: Number(process.env['RESULTS_RUNS'] ?? 40),
+        seed: Number(process.env['RESULTS_SEED'] ?? 7),
+        endOnFailure: process.env['RESULTS_RUNS'] === undefined,
+      },
+    );
+    // Without these, the property would prove nothing.
+    expect(Object.keys(covered).toSorted()).toEqual(['by difference', 'not stored', 'refused', 'restored']);
+  },
+  600_000,
+);
