@@ -20,16 +20,17 @@ function showsProgress(args: readonly string[]): boolean {
   return process.stderr.isTTY === true && process.env['TERM'] !== 'dumb' && !args.some((arg) => quiet.includes(arg));
 }
 
-/** What a command uses of the machine, in this environment: the clock, kubectl and the network. `show` writes to the user. */
+/** What a command uses of the machine, in this environment: the clock, kubectl, Helm and the network. `show` writes to the user. */
 export function machine(
   env: Terminal['env'],
   show: (text: string) => void,
-): Pick<Terminal, 'env' | 'nowMs' | 'sleep' | 'kubectl' | 'transport'> {
+): Pick<Terminal, 'env' | 'nowMs' | 'sleep' | 'kubectl' | 'helm' | 'transport'> {
   return {
     env,
     nowMs: () => Date.now(),
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     kubectl: async (...request) => (await import('./terminal/kubectl-process.ts')).runKubectl(env, request, show),
+    helm: async (call) => (await import('./terminal/helm-process.ts')).runHelm(env, call),
     transport: async (options, kubectlFlags) => {
       const [{ httpsTransport }, { PortForwards }] = await Promise.all([
         import('../../src/client/transport.ts'),

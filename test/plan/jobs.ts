@@ -65,6 +65,7 @@ const BINARIES: readonly (readonly [files: RegExp, names: readonly BinaryName[]]
   [/^test\/(?:cli|cluster|tools|install(?!\/default))\//, ['kube-apiserver', 'etcd', 'kubectl']],
   [/^test\/(?:cluster|tools)\//, ['kube-controller-manager', 'kube-scheduler', 'kwok', 'helm']],
   [/^test\/cluster\/controllers\//, ['keda', 'reloader']],
+  [/^test\/cluster\/helm\//, ['helm4']],
   [/^test\/cluster\/metering\//, ['pod-requests']],
   [/^test\/cluster\/peers\./, ['helm4', 'argocd', 'flux']],
   [/^test\/cluster\/store-transfer/, ['etcdctl', 'etcdutl']],

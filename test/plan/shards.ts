@@ -14,6 +14,7 @@ const FILE_SHARDS = {
   ),
   governance: testFiles('cluster/{govern,govern/holes,operations,taken-names,workflow}'),
   controllers: testFiles('cluster/{controllers,who-can}/*'),
+  helm: testFiles('cluster/helm/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles('cluster/{kubeconfig,oidc,peers,playground,tutorial}', 'cli/story', 'tools/{build,cluster}'),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
@@ -36,7 +37,7 @@ const ON_COMETBFT = without(
   testFiles(
     'tools/*',
     'cli/commands',
-    'cluster/{govern/add-ons,controllers/*,who-can/*}',
+    'cluster/{govern/add-ons,controllers/*,helm/*,who-can/*}',
     'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),

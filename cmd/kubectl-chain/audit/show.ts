@@ -3,7 +3,7 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { basisOfResult, reviewedAs } from '../../../src/governance/basis.ts';
 import type { Owner } from '../../../src/modules/admission/types.ts';
-import { changesOf } from '../../../src/modules/proposals/details.ts';
+import { reviewedRequests } from '../../../src/modules/proposals/details.ts';
 import type { ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { auditKey } from '../../../src/schema/audit-keys.ts';
 import { emergencyUseOf, type EmergencyUse } from './emergency-use.ts';
@@ -142,23 +142,31 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const loaded = await loadProposal(session.reader, id);
   if (loaded.proposal.kind === 'configuration') return showConfig(session, loaded, options);
   const described = describeProposal(loaded);
-  const attested = loaded.details === undefined ? [] : changesOf(loaded.details, nativeBackend.sha256);
+  const attested = loaded.details === undefined ? [] : reviewedRequests(loaded.details, nativeBackend.sha256);
   const identity = attested.length === 0 ? undefined : await identityIfAny(session, options);
   const read = await mapConcurrently(attested, bodiesAtOnce, (change) => diffOrReason(session, identity, change, id));
   const bodies = read.map(({ body }) => body);
   const bases = identity === undefined ? [] : await checkedBases(session, identity, loaded, bodies);
   const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
   const highlights = proposalHighlights(described, bodies, bases);
-  const appliedBy = await otherAppliers(session, loaded, attested);
+  const appliedBy = await otherAppliers(session, loaded, attested.slice(0, described.changes.length));
   if (!isTable(options)) {
-    const changes = described.changes.map((change, i) => ({
-      ...change,
-      ...(appliedBy[i]?.length && { appliedBy: appliedBy[i] }),
+    const contentAt = (i: number) => ({
       summary: highlights[i] ?? null,
       diff: diffs[i]?.diff ?? null,
       diffUnavailable: diffs[i]?.reason ?? '',
+    });
+    const changes = described.changes.map((change, i) => ({
+      ...change,
+      ...(appliedBy[i]?.length && { appliedBy: appliedBy[i] }),
+      ...contentAt(i),
     }));
-    return printOne(terminal, options, proposalView, { ...described, changes } as ProposalJson);
+    const followUps = described.followUps?.map((one, i) => ({ ...one, ...contentAt(changes.length + i) }));
+    return printOne(terminal, options, proposalView, {
+      ...described,
+      changes,
+      ...(followUps && { followUps }),
+    } as ProposalJson);
   }
   const isFull = options.full === true;
   const texts = diffs.map(({ diff, reason }) => diff ?? [`(${printable(reason)})`]);

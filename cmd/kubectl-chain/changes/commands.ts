@@ -3,6 +3,7 @@ import type { CommandDefinition } from '../terminal/command-definition.ts';
 import { collect, proposalFlags, signingFlags, sourceFlags } from '../terminal/flags.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import type { TermFlags } from './asked-terms.ts';
+import type { ProposeChartOptions } from './helm/propose-chart.ts';
 
 function termFlags(command: Command): Command {
   return proposalFlags(command)
@@ -40,7 +41,7 @@ export const changeCommands: readonly CommandDefinition[] = [
     ],
   },
   {
-    usage: 'propose change',
+    usage: 'propose change [helm-arguments...]',
     description:
       'propose to apply objects, as `kubectl apply` does; repeat --cluster-name to propose one release for several clusters',
     examples: [
@@ -51,8 +52,8 @@ export const changeCommands: readonly CommandDefinition[] = [
       ['Propose the change, wait for the votes, and apply it', 'propose change -f web.yaml --apply'],
       ['Show what needs votes in a kustomization, and sign nothing', 'propose change -k overlays/prod --dry-run'],
       [
-        'Propose a Helm upgrade, from the output of `helm template`',
-        'propose change -f rendered.yaml -n shop --applied-by helm/web',
+        'Propose a Helm release, with its tests and its rollback',
+        'propose change --helm -- upgrade --install web ./chart -n shop -f values.yaml --atomic',
       ],
       ['Propose one release for two clusters', 'propose change -f release/ --cluster-name factory --cluster-name shop'],
       ['Propose to undo the change of record 42', 'propose change --undo 42'],
@@ -60,6 +61,14 @@ export const changeCommands: readonly CommandDefinition[] = [
     flags: (command) =>
       applyFlags(sourceFlags(termFlags(command)))
         .option('-n, --namespace <namespace>', 'namespace of objects that do not set one')
+        .option(
+          '--helm',
+          'propose what Helm does with the arguments after --: install or upgrade; with --apply, then run it',
+        )
+        .option(
+          '--oci-digest <digest>',
+          "with --helm and helmrelease/...: the digest of the OCIRepository, which Flux adds to the chart's version",
+        )
         .option('--server-side', 'predict a server-side apply, as GitOps tools use it')
         .option('--force-conflicts', 'with --server-side: take over fields that other managers own')
         .option('--field-manager <name>', 'field manager of the tool that will apply the objects')
@@ -97,8 +106,12 @@ export const changeCommands: readonly CommandDefinition[] = [
           'restore the object as it was before this recorded change; repeat for several',
           collect,
         ),
-    run: async (terminal, _words, options) =>
-      (await import('./propose-change.ts')).proposeChange(terminal, await withTerms(terminal, options)),
+    run: async (terminal, words, given: ProposeChartOptions & TermFlags) => {
+      const options = await withTerms(terminal, given);
+      return options.helm === true || options.ociDigest !== undefined || words.length > 0
+        ? (await import('./helm/propose-chart.ts')).proposeChart(terminal, words, options)
+        : (await import('./propose-change.ts')).proposeChange(terminal, options);
+    },
   },
   {
     usage: 'propose delete [what...]',

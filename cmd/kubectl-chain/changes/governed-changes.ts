@@ -30,6 +30,8 @@ export interface GovernedChange {
   /** Digests of the policies that match it. */
   readonly policies: readonly Hash[];
   readonly isRecreated: boolean;
+  /** No rollback deletes the object. */
+  readonly isKept: boolean;
   /** Lines for the proposer, after the diffs. */
   readonly remarks: readonly string[];
 }
@@ -85,6 +87,7 @@ export async function changesToVoteOn(
         highlights: highlightsOf(attributes, body),
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
+        isKept: request.isKept === true,
         remarks: [
           ...contentWarnings(body),
           ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply)),

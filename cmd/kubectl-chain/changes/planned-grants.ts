@@ -13,7 +13,7 @@ import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 export async function plannedGrants(session: Session, plan: ProposalPlan): Promise<string> {
   if ((await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return '';
   const details = bodyOf(plan);
-  const stated = new Set(plan.fresh.flatMap(({ policies }) => policies));
+  const stated = new Set([...plan.fresh, ...(plan.followUps ?? [])].flatMap(({ policies }) => policies));
   const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
   const [caller] = plan.fresh.map(({ change }) => callerOf(change.attributes));
   const grants = { ...grantsOf(details, nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };

@@ -5,8 +5,8 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../src/governance/match.ts';
 import { isLive } from '../../../src/governance/transitions.ts';
 import { historyOf, isOutdated, validResultsOf } from '../../../src/modules/admission/results/history.ts';
-import { changesOf } from '../../../src/modules/proposals/details.ts';
-import type { Proposal, ProposedChange } from '../../../src/modules/proposals/types.ts';
+import { changesOf, reviewedRequests } from '../../../src/modules/proposals/details.ts';
+import type { Proposal, ProposalDetails, ProposedChange } from '../../../src/modules/proposals/types.ts';
 import { identityOf, type Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { withSession, type Session } from '../chain/session.ts';
@@ -23,7 +23,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { checkRulesHaveTerms } from './asked-terms.ts';
 import { printTitles, shortTitle } from './governed-changes.ts';
 import { proposeChanges, type ProposeOptions } from './propose-requests.ts';
-import type { ShownChange } from './submit-proposal.ts';
+import type { ShownChange, ShownFollowUp } from './submit-proposal.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -51,7 +51,7 @@ export async function proposeAgain(
     const unused = changesOf(details, sha256).filter((_, index) => uses[index] === undefined);
     if (unused.length === 0) throw refused(proposal, 'all its approvals were used');
     const changes = await withoutOutdated(session, proposal, selected(proposal, unused, objects));
-    const found = await governed(session, identity, id, changes);
+    const found = await governed(session, identity, id, details, changes);
     for (const line of rejectionLines(describeRejection(proposal)))
       terminal.stderr(`note: rejected before: ${printable(line)}\n`);
     if (proposal.caller !== undefined)
@@ -60,8 +60,27 @@ export async function proposeAgain(
       terminal.stderr(
         `note: the terms of proposal/${id} (${restrictionText(proposal.grants)}) are not copied; --not-before, --not-after and --applier set new ones\n`,
       );
-    await proposeChanges(session, identity, details.cluster, found, options);
+    // Helm applies a release only as a whole.
+    const { helm, release } = objects.length === 0 ? (details.terms ?? {}) : {};
+    const terms = { ...options.terms, ...(helm && { helm, ...(release && { release }) }) };
+    const followUps = helm === undefined ? [] : await followUpsOf(session, identity, id, details);
+    await proposeChanges(session, identity, details.cluster, found, { ...options, terms }, followUps);
   });
+}
+
+async function followUpsOf(
+  session: Session,
+  identity: Identity,
+  id: number,
+  details: ProposalDetails,
+): Promise<readonly ShownFollowUp[]> {
+  const requests = reviewedRequests({ ...details, changes: [] }, sha256);
+  const found: ShownFollowUp[] = [];
+  for (const grant of new Set(details.followUps?.map((one) => one.grant))) {
+    const granted = requests.filter((_, i) => details.followUps?.[i]?.grant === grant);
+    for (const one of await governed(session, identity, id, details, granted)) found.push({ ...one, grant });
+  }
+  return found;
 }
 
 /** All changes if no object is named. Throws CLI_USAGE. */
@@ -102,6 +121,7 @@ async function governed(
   session: Session,
   identity: Identity,
   id: number,
+  details: ProposalDetails,
   changes: readonly ProposedChange[],
 ): Promise<readonly ShownChange[]> {
   const policies = await policiesInForce(session);
@@ -119,6 +139,7 @@ async function governed(
       highlights: highlightsOf(attributes, body),
       policies: matched.map((policy) => policy.digest),
       isRecreated: otherRecreationStep(steps, attributes) >= 0,
+      isKept: details.changes.some(({ kept, bodyHash }) => kept && bodyHash === change.bodyHash),
       remarks: contentWarnings(body),
     };
   });

@@ -7,6 +7,7 @@ import { KubeApi } from '../cluster/kube-api.ts';
 import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
 import { helmReleaseOf } from '../prediction/applied-by.ts';
 import { deletionRequest, type DeletionOptions } from '../prediction/deletion.ts';
+import { helmTermsOf } from '../prediction/helm-aftermath.ts';
 import { predictHelmUninstall } from '../prediction/helm-release.ts';
 import { locateObjects, withLive, type ObjectWithLive } from '../prediction/predict-request.ts';
 import { printable } from '../terminal/printable.ts';
@@ -41,7 +42,10 @@ export async function proposeDelete(
         throw new ChainError('CLI_USAGE', {
           problem: '--applied-by must be helm/RELEASE or helmrelease/NAMESPACE/NAME[/RELEASE]',
         });
-      return () => predictHelmUninstall({ kube, user, namespace: own }, helm);
+      return {
+        predict: () => predictHelmUninstall({ kube, user, namespace: own }, helm),
+        helm: { terms: helmTermsOf(helm), user: options.appliedBy.startsWith('helm/') ? user : undefined },
+      };
     }
     const objects = isOfFiles ? await locateObjects(kube, own, await kube.read(filesOf(options), stdin)) : [];
     const noted = new Set<string>();
@@ -51,7 +55,7 @@ export async function proposeDelete(
       if (!noted.has(what)) terminal.stderr(`note: not found, so not deleted: ${printable(what)}\n`);
       noted.add(what);
     };
-    return async () => {
+    const predict = async () => {
       const there = isOfFiles
         ? await withLive(kube, objects)
         : await Promise.all(names.map((one) => namedObject(kube, own, one)));
@@ -61,6 +65,7 @@ export async function proposeDelete(
       if (requests.length === 0 && options.apply !== true) missing('none of the objects');
       return requests;
     };
+    return { predict };
   };
   await withSession(terminal, options, (session) => proposeSource([withClusterContext(session)], source, options));
 }

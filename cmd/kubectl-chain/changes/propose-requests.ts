@@ -1,6 +1,5 @@
 import type { Policy } from '../../../src/governance/policy.ts';
 import { currentDigest } from '../../../src/governance/requirement.ts';
-import { changeTitle } from '../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { digestsOf } from '../../../src/modules/proposals/details.ts';
@@ -18,18 +17,23 @@ import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
 import { predictAdmissions, type ExistingProposal, type PredictedAdmission } from './existing-proposal.ts';
 import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts';
+import { withHelmGrants } from './helm/follow-ups.ts';
+import { storageObstacle } from './helm/storage.ts';
 import { plannedGrants } from './planned-grants.ts';
-import { detailsOfAll, submitProposals, type ProposalPlan, type ShownChange } from './submit-proposal.ts';
+import { showPlans } from './show-plans.ts';
+import {
+  detailsOfAll,
+  submitProposals,
+  type ProposalPlan,
+  type ShownChange,
+  type ShownFollowUp,
+} from './submit-proposal.ts';
 import { humanDuration } from '../output/age.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
-import { printPaged, type PagerOptions } from '../output/pager.ts';
+import type { PagerOptions } from '../output/pager.ts';
 import type { ClusterRequests } from '../prediction/canonical.ts';
-import { dependentsText } from '../proposals/dependents.ts';
-import { foldDiffs } from '../proposals/fold.ts';
-import { changeReview } from '../proposals/proposal-review.ts';
-import { summaryText } from '../proposals/summary/summary.ts';
-import { otherRecreationStep, recreationLine } from '../proposals/recreation-steps.ts';
+import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
@@ -48,6 +52,8 @@ interface ClusterChanges {
   readonly admitted: readonly PredictedAdmission['admitted'][];
   /** Those that a baseline admits. */
   readonly adopted?: readonly ShownChange[];
+  /** Adds the grants for Helm to a new proposal. */
+  readonly complete?: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
 
 export interface ProposeOptions extends SigningOptions, PagerOptions {
@@ -73,19 +79,19 @@ export async function proposeTogether(
     return [];
   }
   const matched: ClusterChanges[] = [];
-  for (const { session: there, requests } of wanted) {
-    const record = await clusterOf(there);
-    matched.push(
-      await partOf(
-        there,
-        identity,
-        record.name,
-        await changesToVoteOn(there, identity, record, requests, options),
-        options,
-      ),
-    );
+  for (const one of wanted) {
+    const record = await clusterOf(one.session);
+    const found = await changesToVoteOn(one.session, identity, record, one.requests, options);
+    const part = await partOf(one.session, identity, record.name, found, options);
+    matched.push({ ...part, complete: (plan) => withHelmGrants(one, identity, found, plan) });
   }
-  return proposeParts(session, identity, matched, await earlierReleases(wanted), options);
+  const holders = await proposeParts(session, identity, matched, await earlierReleases(wanted), options);
+  const needsNoVote = matched.every(({ admitted }) => !admitted.includes(undefined));
+  if (needsNoVote && options.apply !== true && options.terms?.applier === undefined)
+    for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
+      if (obstacle !== undefined)
+        session.terminal.stderr(`warning: ${printable(obstacle.message)}. ${obstacle.remedy}\n`);
+  return holders;
 }
 
 /** The same for changes of one cluster that have their canonical form already. */
@@ -95,8 +101,10 @@ export async function proposeChanges(
   cluster: ClusterId,
   found: readonly ShownChange[],
   options: ProposeOptions,
+  followUps: readonly ShownFollowUp[],
 ): Promise<void> {
-  const part = await partOf(session, identity, cluster, found, options);
+  const complete = async (plan: ProposalPlan) => ({ ...plan, followUps });
+  const part = { ...(await partOf(session, identity, cluster, found, options)), complete };
   await proposeParts(session, identity, [part], { here: [], elsewhere: [] }, options);
 }
 
@@ -140,8 +148,7 @@ async function proposeParts(
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
   const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
   const holders = others.map((id) => existingHolder(parts, id));
-  const fresh = plans.filter((part) => part.fresh.length > 0);
-  const changes = fresh.reduce((sum, part) => sum + part.fresh.length, 0);
+  const changes = plans.reduce((sum, part) => sum + part.fresh.length, 0);
   const { org } = identity;
   const member = identity.member.name;
   if (changes === 0) {
@@ -151,8 +158,13 @@ async function proposeParts(
     return holders;
   }
   if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
-  await show(session, fresh, options);
+  const fresh: ProposalPlan[] = [];
+  for (const [i, plan] of plans.entries())
+    if (plan.fresh.length > 0) fresh.push((await matched[i]?.complete?.(plan)) ?? plan);
+  await showPlans(session, fresh, options);
   for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan));
+  for (const warning of fresh.flatMap(({ warnings = [] }) => warnings))
+    terminal.stderr(`warning: ${printable(warning)}\n`);
   for (const { proposal, others } of earlier)
     if (replaces.includes(proposal.id) && others.length > 0)
       terminal.stderr(
@@ -183,7 +195,7 @@ async function preview(wanted: readonly ClusterRequests[], options: SigningOptio
     const record = await clusterOf(session);
     parts.push({ cluster: record.name, fresh: await changesToVoteOn(session, undefined, record, requests) });
   }
-  await show((wanted[0] as ClusterRequests).session, parts, options);
+  await showPlans((wanted[0] as ClusterRequests).session, parts, options);
   const changes = parts.flatMap(({ fresh }) => fresh).length;
   if (changes > 0) terminal.stderr('note: without a key, changes that are already proposed or approved count too\n');
   const outcome = `for ${changes} change${changes === 1 ? '' : 's'} would be needed (dry run)`;
@@ -307,36 +319,4 @@ function printExisting(
     if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
   }
   return ids;
-}
-
-async function show(
-  session: Session,
-  parts: readonly Pick<ProposalPlan, 'cluster' | 'fresh'>[],
-  options: PagerOptions & { readonly full?: boolean },
-): Promise<void> {
-  const { terminal } = session;
-  const all = parts.flatMap(({ fresh }) => fresh);
-  const { diffs, note } = foldDiffs(
-    all.map(({ diff }) => diff),
-    options.full === true,
-  );
-  const shown = parts.flatMap(({ cluster, fresh }) => {
-    const steps = fresh.map(({ change }) => change.attributes);
-    const reviews = fresh.map((one) => {
-      const { attributes } = one.change;
-      const diff = diffs[all.indexOf(one)] ?? [];
-      return changeReview(terminal, changeTitle(attributes), diff, recreationLine(steps, attributes));
-    });
-    const summary = summaryText(
-      fresh.flatMap(({ highlights }) => highlights),
-      options.full === true,
-    );
-    return [parts.length > 1 ? `\nCluster ${cluster}\n` : '', summary, ...reviews];
-  });
-  await printPaged(terminal, options, 'stderr', shown.join(''));
-  terminal.stderr(note + all.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join(''));
-  for (const { cluster, fresh } of parts) {
-    const changes = fresh.map(({ change }) => change.attributes);
-    terminal.stderr(await dependentsText(session, cluster, changes, options.full === true));
-  }
 }

@@ -28,7 +28,7 @@ import { ownEndpoints } from '../prediction/canonical.ts';
 import { callerOf } from '../../../src/codec/caller.ts';
 import { targetsOf } from '../../../src/modules/proposals/targets.ts';
 import { grantsOf, mixesOperations } from '../../../src/modules/admission/grants/list.ts';
-import type { Terms } from '../../../src/types/grant.ts';
+import type { FollowUpGrant, Terms } from '../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 
@@ -61,6 +61,7 @@ const { sha256 } = nativeBackend;
 
 /** A change as its proposer sees it, whether it was predicted or comes from an earlier proposal. */
 export type ShownChange = Omit<GovernedChange, 'request'>;
+export type ShownFollowUp = ShownChange & { readonly grant: FollowUpGrant };
 
 /** What a new proposal for a part contains, and the changes that stay in other proposals. */
 export interface ProposalPlan {
@@ -69,6 +70,9 @@ export interface ProposalPlan {
   readonly outdated: readonly ShownChange[];
   readonly elsewhere: readonly (Proposal | undefined)[];
   readonly terms?: Terms;
+  readonly followUps?: readonly ShownFollowUp[];
+  /** What the approval will not cover. */
+  readonly warnings?: readonly string[];
 }
 
 /** Creates one proposal for each part, all in one transaction. */
@@ -153,11 +157,21 @@ export const detailsOfAll = (found: readonly ShownChange[]): ProposalDetails =>
   detailsOf(found.map(({ change }) => change)) as ProposalDetails;
 
 /** The body under rules that have grants. */
-export function bodyOf({ fresh, terms: asked }: Pick<ProposalPlan, 'fresh' | 'terms'>): ProposalDetails {
+export function bodyOf({ fresh, terms: asked, followUps = [] }: ProposalPlan): ProposalDetails {
   const details = detailsOfAll(fresh);
-  const isRelease = asked?.helm !== undefined || mixesOperations(details.changes);
-  const terms: Terms = { ...asked, ...(isRelease && { release: true }) };
-  return { ...details, ...(Object.keys(terms).length > 0 && { terms }) };
+  const terms: Terms = {
+    ...asked,
+    ...(asked?.helm === undefined && mixesOperations(details.changes) && { release: true }),
+  };
+  const later = followUps.flatMap((one) =>
+    detailsOfAll([one]).changes.map((change) => ({ ...change, grant: one.grant })),
+  );
+  return {
+    ...details,
+    changes: details.changes.map((change, i) => (fresh[i]?.isKept === true ? { ...change, kept: true } : change)),
+    ...(Object.keys(terms).length > 0 && { terms }),
+    ...(later.length > 0 && { followUps: later }),
+  };
 }
 
 /** The node of the own organisation stores the body first; the others fetch it from there, before the vote starts. */

@@ -21,6 +21,7 @@ import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { AttestRules } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import type { HelmPrediction } from './helm-aftermath.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const LOCAL_KEY = randomBytes(CLUSTER_KEY_BYTES);
@@ -43,6 +44,8 @@ export interface PredictedRequest {
   readonly isComputed?: true;
   /** An unchanged hook of Argo CD, which syncs by itself only if another object differs. */
   readonly isOnlyInSync?: true;
+  /** A new object that no rollback of Helm deletes. */
+  readonly isKept?: true;
   /** Why the real request may differ. */
   readonly warning?: string;
   /** Paths whose values differ each time the source is rendered. */
@@ -53,6 +56,7 @@ export interface PredictedRequest {
 export interface ClusterRequests {
   readonly session: Session;
   readonly requests: readonly PredictedRequest[];
+  readonly helm?: HelmPrediction;
 }
 
 /** The `request` of the AdmissionReview that the API server would send. */

@@ -1,4 +1,5 @@
-import { isList, isObject, jsonEqual, member, newObject } from '../../../src/change/json.ts';
+import { isList, isObject, jsonEqual, member, newObject, textAt } from '../../../src/change/json.ts';
+import { toBase64, utf8Encode } from '../../../src/codec/index.ts';
 import type { Json, JsonObject } from '../../../src/types/json.ts';
 
 /** Fields by which Kubernetes merges the elements of a list (patchMergeKey in k8s.io/api), by the list's own field. */
@@ -97,4 +98,25 @@ export function applyMergePatch(former: JsonObject, wanted: JsonObject, live: Js
     else result[key] = isObject(is) ? applyMergePatch(isObject(was) ? was : {}, is, member(live, key)) : is;
   }
   return result;
+}
+
+/** Whether `whole` has all the content of `part`. The API server drops empty values, and adds defaults. */
+export const isContained = (part: JsonObject, whole: JsonObject): boolean => hasAll(contentOf(part), contentOf(whole));
+
+function contentOf({ metadata, status: _status, stringData, ...content }: JsonObject): JsonObject {
+  const encoded = Object.keys(stringData ?? {}).map(
+    (key) => [key, toBase64(utf8Encode(textAt(stringData, key)))] as const,
+  );
+  return {
+    ...content,
+    ...(encoded.length > 0 && { data: { ...(content['data'] as JsonObject), ...Object.fromEntries(encoded) } }),
+    metadata: [member(metadata, 'labels') ?? null, member(metadata, 'annotations') ?? null],
+  };
+}
+
+function hasAll(part: Json, whole: Json | undefined): boolean {
+  if (isObject(part)) return Object.entries(part).every(([key, value]) => hasAll(value, member(whole, key)));
+  if (!isList(part)) return whole === undefined || part === null ? !part : jsonEqual(part, whole);
+  const others = isList(whole) ? whole : [];
+  return part.length === others.length && part.every((value, i) => hasAll(value, others[i]));
 }

@@ -31,11 +31,22 @@ import type { Terminal } from '../terminal/terminal.ts';
 /** The objects of a release before an upgrade; null if the release does not exist, undefined if they are unknown. */
 export type PreviousManifest = readonly JsonObject[] | null | undefined;
 
+/** What a prediction needs besides the rendered objects. */
+export interface Chart {
+  readonly former: PreviousManifest;
+  /** See `definitionsIn`. */
+  readonly definitions: ReadonlySet<string>;
+  /** Helm's --timeout, --no-hooks and --cleanup-on-fail, if its command is known. */
+  readonly timeoutMs?: number | undefined;
+  readonly skipsHooks?: boolean;
+  readonly cleansUp?: boolean;
+}
+
 /** Groups of client-go's scheme, and apiextensions: Helm 3 merges these by their types, all others as plain JSON. */
 const TYPED =
   /^(apps|autoscaling|batch|extensions|policy|(admissionregistration|apiextensions|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io)?$/;
 /** Helm keeps a release in a Secret of 1 MiB at most, compressed. */
-const releaseBytesMax = 64 * 1024 * 1024;
+const RELEASE_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
  * The requests of `helm upgrade --install` (pkg/kube/client.go and pkg/action of Helm 3; with --server-side of Helm 4): it merges objects with the cluster and the former
@@ -45,8 +56,7 @@ export async function predictHelmUpgrade(
   how: Omit<ApplyContext, 'missing'>,
   release: string,
   source: readonly JsonObject[],
-  former: PreviousManifest,
-  definitions: ReadonlySet<string>,
+  { former, definitions, skipsHooks = false, cleansUp = false }: Chart,
 ): Promise<readonly PredictedRequest[]> {
   const { kube, namespace } = how;
   const isDefinition = (object: JsonObject): boolean =>
@@ -90,14 +100,20 @@ export async function predictHelmUpgrade(
   ]);
   const run = former === undefined ? /-(install|upgrade)$/ : former === null ? /-install$/ : /-upgrade$/;
   const hooks = labelled.filter(({ object }) => hookEvents(object).some((event) => run.test(event)));
+  const isKept = ({ old, object, resource, name }: PredictedRequest): boolean => {
+    if (old !== null || object === null) return false;
+    if (isDefinition(object) || (resource.kind === 'Namespace' && created.has(name))) return true;
+    // The cleanup of an upgrade ignores the resource policy.
+    return isKeptByHelm(object) && !(cleansUp && former !== null);
+  };
   return [
-    ...requests,
+    ...requests.map((one) => (isKept(one) ? { ...one, isKept: true as const } : one)),
     ...(await predictRemovals(context, objects, before, isKeptByHelm)),
-    ...(await predictHooks(context, hooks)),
+    ...(await predictHooks(context, skipsHooks ? [] : hooks)),
   ];
 }
 
-const isKeptByHelm = (object: JsonObject): boolean =>
+export const isKeptByHelm = (object: JsonObject): boolean =>
   textAt(object, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep';
 
 /** The requests of `helm uninstall`. Throws CLI_NOT_FOUND, CLI_KUBECTL. */
@@ -112,8 +128,7 @@ export async function predictHelmUninstall(
   const context: ApplyContext = { ...how, missing: new Set(), flags: [], creates: 'create', recreation: {} };
   const objectsOf = async (text: string): Promise<readonly LocatedObject[]> =>
     locateObjects(kube, namespace, await objectsIn(kube, text));
-  const texts = ((member(stored, 'hooks') ?? []) as readonly Json[]).map((hook) => textAt(hook, 'manifest'));
-  const hooks = (await objectsOf(texts.join('\n---\n'))).filter(({ object }) =>
+  const hooks = (await objectsOf(yamlStream(hookManifests(stored)))).filter(({ object }) =>
     hookEvents(object).some((event) => event.endsWith('-delete')),
   );
   const objects = await objectsOf(textAt(stored, 'manifest'));
@@ -124,23 +139,35 @@ export async function predictHelmUninstall(
  * Definitions in the `crds` directory of a chart, found by the comments that `helm template --include-crds` writes. Helm
  * installs them unchanged.
  */
-export function definitionsIn(rendered: string): ReadonlySet<string> {
-  const names = new Set<string>();
+export function crdDocuments(rendered: string): readonly string[] {
   let isOfFolder = false;
-  for (const text of rendered.split(/^---.*$/m)) {
+  return rendered.split(/^---.*$/m).filter((text) => {
     const [, source] = /^# Source: (\S+)/m.exec(text) ?? [];
     // A file may contain several definitions with only one comment.
-    if (source !== undefined) isOfFolder = source.includes('/crds/');
-    const document: unknown = isOfFolder ? parse(text) : null;
-    if (document !== null) names.add(textAt(document as JsonObject, 'metadata', 'name'));
-  }
-  return names;
+    if (source !== undefined) isOfFolder = source.includes('/crds/') && !source.includes('/templates/');
+    return isOfFolder;
+  });
 }
 
-function hookEvents(object: JsonObject): readonly string[] {
+/** The names of these definitions. */
+export function definitionsIn(rendered: string): ReadonlySet<string> {
+  const documents = crdDocuments(rendered).map((text) => parse(text) as Json);
+  return new Set(documents.flatMap((one) => (one === null ? [] : [textAt(one, 'metadata', 'name')])));
+}
+
+/** kubectl reads a text that begins with a brace as JSON, which has no separators. */
+export const yamlStream = (documents: readonly string[]): string => documents.map((text) => `---\n${text}\n`).join('');
+
+export const hookManifests = (revision: Json): readonly string[] =>
+  ((member(revision, 'hooks') ?? []) as readonly Json[]).map((hook) => textAt(hook, 'manifest'));
+
+export function hookEvents(object: JsonObject): readonly string[] {
   const events = textAt(object, 'metadata', 'annotations', 'helm.sh/hook');
   return events === '' ? [] : events.split(',').map((event) => event.trim());
 }
+
+export const mergeFor = ({ resource }: Pick<LocatedObject, 'resource'>) =>
+  TYPED.test(resource.group) ? threeWayMerge : applyMergePatch;
 
 /** Existing objects, after the patches of Helm 3. */
 async function patched(
@@ -151,8 +178,7 @@ async function patched(
   const formerOf = new Map(before.map((one) => [keyOf(one), one.object]));
   const wanted = objects.map(({ object, old, ...place }) => {
     const former = formerOf.get(keyOf({ ...place, object })) ?? object;
-    const merge = TYPED.test(place.resource.group) ? threeWayMerge : applyMergePatch;
-    const result = merge(former, object, old as JsonObject);
+    const result = mergeFor(place)(former, object, old as JsonObject);
     return place.kind === undefined ? result : withDefaults(result, place.kind);
   });
   // Helm sends no request if nothing differs.
@@ -187,20 +213,74 @@ export async function previousManifest(
 
 /** A chart with only hooks has no objects, which is an error for kubectl. */
 export const objectsIn = async (kube: KubeApi, manifest: string): Promise<readonly JsonObject[]> =>
-  manifest.includes('kind') ? kube.read(['--filename=-'], manifest) : [];
+  /^[^#\n]*kind/m.test(manifest) ? kube.read(['--filename=-'], manifest) : [];
 
 /** From the Secrets of Helm: the last deployed revision, or else the last attempt. */
 export async function storedRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {
-  const secrets = pathOf({ group: '', version: 'v1', resource: 'secrets' }, namespace, '');
   for (const status of ['status=deployed', 'status in (failed,superseded,uninstalling)']) {
-    const selector = encodeURIComponent(`owner=helm,name=${release},${status}`);
-    const found = ((await kube.get(`${secrets}?labelSelector=${selector}`))?.['items'] ?? []) as readonly JsonObject[];
-    const versionOf = (secret: JsonObject): number => Number(textAt(secret, 'metadata', 'labels', 'version'));
-    const last = found.toSorted((a, b) => versionOf(a) - versionOf(b)).at(-1);
-    if (last === undefined) continue;
-    // The Secret encodes the base64 text of Helm, which contains gzip, in base64 again.
-    const packed = fromBase64(utf8Decode(fromBase64(textAt(last, 'data', 'release'))));
-    return parseJson(gunzipSync(packed, { maxOutputLength: releaseBytesMax }), { bytesMax: releaseBytesMax });
+    const last = (await revisionSecrets(kube, { release, storage: namespace }, status)).at(-1);
+    if (last !== undefined) return revisionIn(last);
   }
   return undefined;
+}
+
+/** The revision to which Helm returns if a release fails. */
+export interface RollbackTarget {
+  /** Empty if it uninstalls; undefined if it cannot go back, or if they are unknown. */
+  readonly objects: readonly JsonObject[] | undefined;
+  readonly hooks: readonly JsonObject[];
+  /** No failed revision has changed the objects since. */
+  readonly isLast: boolean;
+  /** What could not be read. */
+  readonly unknown?: string;
+}
+
+/** It is the newest revision that is deployed or superseded. */
+export async function rollbackTarget(
+  kube: KubeApi,
+  release: HelmRelease,
+  former: PreviousManifest,
+): Promise<RollbackTarget> {
+  if (former === null) return { objects: [], hooks: [], isLast: true };
+  try {
+    const deployed = (await revisionSecrets(kube, release, 'status=deployed')).at(-1);
+    const later = await revisionSecrets(kube, release, `version>${deployed === undefined ? 0 : versionOf(deployed)}`);
+    const secret = later.findLast((one) => textAt(one, 'metadata', 'labels', 'status') === 'superseded') ?? deployed;
+    if (secret === undefined) return { objects: undefined, hooks: [], isLast: false };
+    const revision = revisionIn(secret);
+    const hooks = hookManifests(revision).filter((text) => /test|rollback/.test(text));
+    return {
+      objects: secret === deployed ? former : await objectsIn(kube, textAt(revision, 'manifest')),
+      hooks: await objectsIn(kube, yamlStream(hooks)),
+      isLast: later.length === 0,
+    };
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    return {
+      objects: former,
+      hooks: [],
+      isLast: true,
+      unknown: 'the earlier revisions and their hooks cannot be read',
+    };
+  }
+}
+
+const versionOf = (secret: JsonObject): number => Number(textAt(secret, 'metadata', 'labels', 'version'));
+
+/** Oldest first. */
+async function revisionSecrets(
+  kube: KubeApi,
+  { release, storage }: HelmRelease,
+  labels: string,
+): Promise<readonly JsonObject[]> {
+  const secrets = pathOf({ group: '', version: 'v1', resource: 'secrets' }, storage, '');
+  const selector = encodeURIComponent(`owner=helm,name=${release},${labels}`);
+  const found = ((await kube.get(`${secrets}?labelSelector=${selector}`))?.['items'] ?? []) as readonly JsonObject[];
+  return found.toSorted((a, b) => versionOf(a) - versionOf(b));
+}
+
+function revisionIn(secret: JsonObject): Json {
+  // The Secret encodes the base64 text of Helm, which contains gzip, in base64 again.
+  const packed = fromBase64(utf8Decode(fromBase64(textAt(secret, 'data', 'release'))));
+  return parseJson(gunzipSync(packed, { maxOutputLength: RELEASE_BYTES_MAX }), { bytesMax: RELEASE_BYTES_MAX });
 }

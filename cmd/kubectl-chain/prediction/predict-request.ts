@@ -110,10 +110,11 @@ export async function withLive(kube: KubeApi, objects: readonly LocatedObject[])
   });
 }
 
-/** The requests to the API server when the objects are applied, each with the resulting object. */
+/** The requests to the API server when the objects are applied, each with the resulting object. `created`: what will exist by then. */
 export async function predictRequests(
   context: ApplyContext,
   objects: readonly ObjectWithLive[],
+  created: readonly EarlierObject[] = [],
 ): Promise<readonly PredictedRequest[]> {
   const made = new Map<ObjectWithLive, JsonObject>();
   const isLate = ({ resource, old }: ObjectWithLive): boolean => old === null && isMutatedByPlugins(resource);
@@ -121,7 +122,9 @@ export async function predictRequests(
   (await results(context, first, [])).forEach((object, i) => made.set(first[i] as ObjectWithLive, object));
   const earlier = first.flatMap((one) => (one.old === null ? [{ ...one, object: made.get(one) as JsonObject }] : []));
   const late = objects.filter(isLate);
-  (await results(context, late, earlier)).forEach((object, i) => made.set(late[i] as ObjectWithLive, object));
+  (await results(context, late, [...created, ...earlier])).forEach((object, i) =>
+    made.set(late[i] as ObjectWithLive, object),
+  );
   return objects.map((one) => ({
     ...writeRequest(context.user, one, made.get(one) as JsonObject),
     manifest: manifestOf(context, one),

@@ -15,6 +15,7 @@ import { unusedCount } from '../../../src/governance/transitions.ts';
 import { changesOf, digestsOf } from '../../../src/modules/proposals/details.ts';
 import type { Proposal, Requirement } from '../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
+import type { FollowUpGrant } from '../../../src/types/grant.ts';
 import type { Progress } from '../../../src/types/progress.ts';
 import { describeComments, type CommentJson } from './comments.ts';
 import { grantLines, type GrantLine } from './grant-lines.ts';
@@ -49,6 +50,8 @@ export interface ProposalJson {
   readonly execution: string;
   /** Empty if the body of the proposal is unavailable. */
   readonly changes: readonly ChangeJson[];
+  /** Requests that Helm may send after the changes: tests, and steps of a rollback. */
+  readonly followUps?: readonly FollowUpJson[];
   readonly config: readonly ConfigChange[];
   /** All proposals of the same release, which are approved together; empty for a proposal for one cluster. */
   readonly release: readonly number[];
@@ -123,6 +126,13 @@ export interface ChangeJson extends Omit<Subject, 'cluster' | 'org' | 'digests' 
   readonly persistedBy: readonly string[];
 }
 
+export interface FollowUpJson extends Pick<
+  ChangeJson,
+  'operation' | 'group' | 'version' | 'resource' | 'subresource' | 'namespace' | 'name'
+> {
+  readonly grant: FollowUpGrant;
+}
+
 interface RequirementJson extends Requirement {
   /** Whom `excludeAuthor` really excludes: with one organisation, it may be nobody. */
   readonly excluded: Requirement['excludeAuthor'];
@@ -176,6 +186,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     changeCount: proposal.changeCount,
     execution: executionOf(proposal),
     changes: changesJson(loaded),
+    ...(details?.followUps && { followUps: details.followUps.map(followUpJson) }),
     config: proposal.config,
     release: proposal.release?.proposals ?? [],
     replaces: proposal.release?.replaces ?? [],
@@ -247,6 +258,11 @@ function grantsJson({
     ...(notAfterMs !== undefined && { notAfter: time(notAfterMs) }),
     ...(applier !== undefined && { applier }),
   };
+}
+
+function followUpJson(followUp: FollowUpJson): FollowUpJson {
+  const { grant, operation, group, version, resource, subresource, namespace, name } = followUp;
+  return { grant, operation, group, version, resource, subresource, namespace, name };
 }
 
 function changesJson({ proposal, details, uses, secondSteps }: LoadedProposal): readonly ChangeJson[] {

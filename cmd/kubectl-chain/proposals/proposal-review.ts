@@ -4,7 +4,7 @@ import { changeTitle } from '../../../src/codec/change-title.ts';
 import { exactDuration, humanDuration } from '../output/age.ts';
 import { commentsText } from './comments.ts';
 import { grantsText } from './grant-lines.ts';
-import type { ProposalJson } from './proposal-json.ts';
+import type { FollowUpJson, ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
 import { rollbackNote } from './rollback-notes.ts';
 import { printable } from '../terminal/printable.ts';
@@ -24,7 +24,7 @@ export function authorLine(actor: string, org: string): string {
 }
 
 /**
- * Everything that a voter should know about a proposal: who requested it, its effect, the needed votes, its deadline, and the diffs of its changes.
+ * Everything that a voter should know about a proposal: who requested it, its effect, the needed votes, its deadline, and the diffs of its changes and follow-ups.
  * `config/` describes changes of the configuration.
  */
 export function proposalReview(
@@ -103,6 +103,7 @@ export function proposalReview(
     grantsText(proposal.grants ?? []),
     summary,
     ...changes,
+    ...(proposal.followUps ?? []).map((one, i) => followUpReview(terminal, one, diffs[changes.length + i] ?? [])),
     ...unnamed,
   ].join('');
 }
@@ -136,7 +137,7 @@ function effectFields(
 }
 
 /** Effects that no diff shows, because the API server reviews only the one object. */
-function cascadeWarning({ operation, group, resource, subresource }: ProposalJson['changes'][number]): string {
+function cascadeWarning({ operation, group, resource, subresource }: Omit<FollowUpJson, 'grant'>): string {
   if (group === '' && resource === 'namespaces' && (operation === 'DELETE' || subresource === 'finalize'))
     return '! this also deletes everything in the namespace\n';
   if (group === 'apiextensions.k8s.io' && resource === 'customresourcedefinitions' && operation === 'DELETE')
@@ -147,6 +148,17 @@ function cascadeWarning({ operation, group, resource, subresource }: ProposalJso
 /** One change with its diff. */
 export function changeReview(terminal: Terminal, title: string, diff: readonly string[], warning = ''): string {
   return `\n${printable(title)}\n${warning}${paintDiff(terminal, diff)}`;
+}
+
+export function followUpReview(terminal: Terminal, followUp: FollowUpJson, diff: readonly string[]): string {
+  const loss =
+    followUp.operation === 'DELETE' ? '! this deletes an object that exists today, with all data in it\n' : '';
+  return changeReview(
+    terminal,
+    `${changeTitle(followUp)} [afterwards: ${followUp.grant}]`,
+    diff,
+    loss + cascadeWarning(followUp),
+  );
 }
 
 function requirementText(

@@ -53,7 +53,7 @@ interface ReviewedChange {
   readonly body: VerifiedBody;
 }
 
-/** For each change of a proposal. Only approvals that may still be used are checked. `bodies`: undefined for those that cannot be read. */
+/** For each change and follow-up of a proposal. Only approvals that may still be used are checked. `bodies`: undefined for those that cannot be read. */
 export async function checkedBases(
   session: Session,
   identity: Identity,
@@ -99,7 +99,15 @@ export async function checkedBases(
     const found = deleted === null ? (checked.get(one.index) ?? CONFIRMED) : asRecreated(one, deleted);
     checked.set(one.index, { ...found, lines: [...found.lines, ...wholeStatus(one)] });
   }
-  return bodies.map((_, index) => checked.get(index) ?? CONFIRMED);
+  return bodies.map((body, index) =>
+    index < proposal.changeCount ? (checked.get(index) ?? CONFIRMED) : ofFollowUp(body),
+  );
+}
+
+/** Its old object does not exist yet, so nobody can check it. */
+function ofFollowUp(body: VerifiedBody | undefined): CheckedBase {
+  if (body?.whole.operation !== 'UPDATE') return CONFIRMED;
+  return { ...CONFIRMED, lines: wholeResult({ body }, 'only the proposer states the old one'), checkedOld: null };
 }
 
 /** Controllers report a status all the time, so no base has one. A change of the status is approved as a whole, whatever the old one was. */
@@ -216,7 +224,7 @@ function checkAgainstLog(
   };
 }
 
-function wholeResult({ body: { whole } }: ReviewedChange, why: string): readonly string[] {
+function wholeResult({ body: { whole } }: Pick<ReviewedChange, 'body'>, why: string): readonly string[] {
   return [`@@ also approved: the whole resulting object, because ${why}`, ...asContext(whole.new)];
 }
 

@@ -1,5 +1,6 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { proposeChange, type ProposeChangeOptions } from '../changes/propose-change.ts';
+import type { ProposeChangeOptions } from '../changes/predict-source.ts';
+import { proposeChange } from '../changes/propose-change.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** Proposes the same Job for several clusters, whose results the chain compares. */

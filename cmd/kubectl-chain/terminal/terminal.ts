@@ -14,6 +14,13 @@ export interface KubectlFiles {
   readonly stdout?: number;
 }
 
+export interface HelmCall extends Pick<Terminal, 'stdout' | 'stderr'> {
+  readonly args: readonly string[];
+  /** Added to the environment. */
+  readonly env: Terminal['env'];
+  readonly stdin: string | undefined;
+}
+
 /** All access of a command to the outside; tests replace it. */
 export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -44,6 +51,8 @@ export interface Terminal {
     hasCredentialPlugin: boolean,
     files?: KubectlFiles,
   ) => Promise<KubectlResult>;
+  /** Runs the `helm` on the PATH, and returns its exit code. Throws CLI_HELM_MISSING. */
+  readonly helm: (call: HelmCall) => Promise<number>;
   readonly sleep: (ms: number) => Promise<void>;
   /** HTTPS to nodes. Services of the cluster (hosts that end in .svc) are reached through `kubectl port-forward` with these flags. */
   readonly transport: (options: TransportOptions, kubectlFlags: readonly string[]) => Promise<Transport>;

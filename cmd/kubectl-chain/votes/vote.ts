@@ -2,7 +2,7 @@ import { renderDiff, type VerifiedBody } from '../../../src/change/index.ts';
 import { changeTitle } from '../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
-import { changesOf, checkDetails, digestsOf } from '../../../src/modules/proposals/details.ts';
+import { checkDetails, digestsOf, reviewedRequests } from '../../../src/modules/proposals/details.ts';
 import type { BallotChoice, BallotPayload, Proposal } from '../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../src/schema/limits.ts';
 import type { Hash } from '../../../src/types/brand.ts';
@@ -261,7 +261,10 @@ async function verifiedBodies(
   if (details === undefined) return [];
   const { sha256 } = nativeBackend;
   checkDetails(proposal, digestsOf(details, sha256), details, await policiesInForce(session), sha256);
-  const changes = changesOf(details, sha256).map((change) => ({ ...change, title: changeTitle(change.attributes) }));
+  const changes = reviewedRequests(details, sha256).map((change) => ({
+    ...change,
+    title: changeTitle(change.attributes),
+  }));
   return allBodies(session, identity, proposal.id, changes);
 }
 

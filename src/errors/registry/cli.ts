@@ -155,6 +155,21 @@ export const cliErrors = {
     (p) => `kubectl ${p.command}: ${p.reason}`,
     'kubectl or the API server refused the request. Correct the problem in the message.',
   ),
+  CLI_HELM_MISSING: entry<Record<never, never>>(
+    400,
+    () => 'helm could not be started',
+    'Add Helm 3.13 or later to the PATH, under the name helm.',
+  ),
+  CLI_HELM: entry<{ command: string; reason: string }>(
+    502,
+    (p) => `helm ${p.command}: ${p.reason}`,
+    'Correct the problem that Helm reports, and run the command again.',
+  ),
+  CLI_HELM_DEPLOYER: entry<{ user: string; release: string }>(
+    403,
+    (p) => `${p.user} may not write the Secrets of Helm release ${p.release}, so the gate would refuse Helm`,
+    "Run Helm as the user whom the release's last proposal names, or as a deployer of the policy.",
+  ),
   CLI_TICKET: entry<{ reason: string }>(
     409,
     (p) => `no ticket is ready: ${p.reason}`,

@@ -21,7 +21,8 @@ export function describeRecipes(world: World, programs: () => Programs): void {
     const pipeline = new Pipeline(world, person, { helm: programs()[tool] });
     // Both run at once.
     const [namespace, group] = [`prod-web-${tool}`, `${tool}.example.org`];
-    const own = (heading: string): string => recipe(heading).replaceAll('prod-web', namespace);
+    const own = (heading: string): string =>
+      recipe(heading).replaceAll('prod-web', namespace).replaceAll('--install', '--install --create-namespace');
     const chart = (size: number, password: string): void => {
       pipeline.write('chart/values.yaml', { password });
       pipeline.write(

@@ -72,6 +72,7 @@ export function terminalOf(world: World, written = { out: '', err: '' }): Termin
       world.paged.push(text);
       return true;
     },
+    helm: () => Promise.reject(new Error('only cluster tests run Helm')),
     readStdin: async () => world.stdin,
     ask: async (question) => {
       written.err += question;

@@ -4,9 +4,11 @@ import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { matchedPolicies } from '../../../../src/governance/match.ts';
 import { approvalStatus, type ApprovalStatus } from '../../../../src/modules/admission/approval-status.ts';
+import { goesBack } from '../../../../src/modules/admission/grants/rules.ts';
 import { brakeOn } from '../../../../src/modules/emergency/brake.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { UsedGrant } from '../../../../src/types/grant.ts';
 import type { Identity } from '../../chain/identity.ts';
 import { attestRulesInForce } from '../../chain/policies-in-force.ts';
 import { clusterOf } from '../../chain/session.ts';
@@ -53,7 +55,7 @@ export async function planSteps(
       const at = (timeMs: number): ApprovalStatus =>
         approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs);
       const status = at(nowMs);
-      const isRollback = status.kind === 'valid-result' && at(Infinity).kind !== 'valid-result';
+      const isRollback = status.kind === 'valid-result' && !goesForward(status) && at(Infinity).kind !== 'valid-result';
       const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
       return { request, attributes, status, isRollback, brake };
     }),
@@ -82,6 +84,9 @@ export async function planSteps(
     return { request, attributes, isHeld, isRollback };
   });
 }
+
+const goesForward = ({ grant }: { readonly grant?: UsedGrant }): boolean =>
+  grant !== undefined && grant.name !== 'revert' && !goesBack(grant.name);
 
 function covers(seen: ChangeAttributes, now: ChangeAttributes): boolean {
   if (seen.name !== now.name || changeTitle(seen) !== changeTitle(now)) return false;

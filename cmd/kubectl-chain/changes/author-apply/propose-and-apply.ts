@@ -22,8 +22,10 @@ export interface ApplyOptions extends ProposeOptions {
   readonly timeout?: string;
 }
 
-/** Reads the author's files once. The function that it returns compares these objects with the cluster as it is at each call. */
-export type Source = (session: Session) => Promise<() => Promise<readonly PredictedRequest[]>>;
+export type Prediction = Omit<Target, 'session' | 'requests'>;
+
+/** Reads the author's files once. */
+export type Source = (session: Session) => Promise<Prediction>;
 
 /** Throws CLI_USAGE. */
 export function checkApplyFlags({ apply, appliedBy, timeout }: ApplyOptions): void {
@@ -48,9 +50,9 @@ export async function proposeSource(
   for (const given of sessions) {
     const session = options.apply === true ? await pinned(given) : given;
     if (options.apply === true) await checkApplier(new KubeApi(session.terminal, session.options), options.terms);
-    const predictAll = await source(session);
-    const predict = async () => (await predictAll()).filter((request) => !isUnderWay(request, options));
-    targets.push({ session, predict, requests: await predict() });
+    const read = await source(session);
+    const predict = async () => (await read.predict()).filter((request) => !isUnderWay(request, options));
+    targets.push({ ...read, session, predict, requests: await predict() });
   }
   if (options.apply === true) targets.forEach(checkNamed);
   await (options.apply === true && options.dryRun !== true ? proposeAndApply : proposeTogether)(targets, options);
@@ -89,8 +91,9 @@ async function proposeAndApply(given: readonly Target[], options: ApplyOptions):
     options.terms,
   );
   let changes = 0;
-  for (const target of targets) changes += await applyApproved(target, identity, approved, options);
-  if (changes === 0) terminal.stderr('nothing to apply: the cluster is as you asked\n');
+  for (const target of targets) changes += await (target.apply ?? applyApproved)(target, identity, approved, options);
+  if (changes === 0 && targets.every(({ apply }) => apply === undefined))
+    terminal.stderr('nothing to apply: the cluster is as you asked\n');
   const fields = { ...(ids.length > 0 && { proposal: ids.at(-1) }), proposals: ids, changes };
   if (output !== undefined)
     await printOutcome(terminal, options, names, changes === 0 ? 'unchanged' : 'applied', fields);

@@ -5,6 +5,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../../chain/identity.ts';
+import type { Session } from '../../chain/session.ts';
 import { KubeApi } from '../../cluster/kube-api.ts';
 import type { ClusterRequests, PredictedRequest } from '../../prediction/canonical.ts';
 import { isTerminating, optionsApproved } from '../../prediction/deletion.ts';
@@ -29,6 +30,8 @@ const TRANSIENT =
 export interface Target extends ClusterRequests {
   /** The requests for the same objects now. */
   readonly predict: () => Promise<readonly PredictedRequest[]>;
+  /** For another tool than kubectl. */
+  readonly apply?: typeof applyApproved;
 }
 
 /**
@@ -41,7 +44,7 @@ export async function applyApproved(
   approved: readonly Proposal[],
   options: { readonly yes?: boolean },
 ): Promise<number> {
-  const { terminal, context } = target.session;
+  const { terminal } = target.session;
   const kube = new KubeApi(terminal, target.session.options);
   const sent = new Set<string>();
   const keyOf = ({ operation, resource, namespace, name }: PredictedRequest): string =>
@@ -52,13 +55,7 @@ export async function applyApproved(
   };
   return poll(terminal, POLL_MS, async ({ attempt }) => {
     const steps = await whenFree(terminal, plan);
-    // Without a proposal, the author has not been asked yet.
-    if (attempt === 1 && approved.length === 0 && steps.length > 0) {
-      if (options.yes !== true) terminal.stderr(steps.map((step) => `${titleOf(step)}\n`).join(''));
-      for (const step of steps.filter(({ isRollback }) => isRollback))
-        terminal.stderr(`warning: ${titleOf(step)} rolls back a later approved change\n`);
-      await confirm(terminal, options, `apply this in kube context ${context.name || '(none)'}`);
-    }
+    if (attempt === 1 && approved.length === 0 && steps.length > 0) await confirmSteps(target.session, steps, options);
     try {
       for (const step of steps.toSorted((a, b) => rankOf(a.request) - rankOf(b.request))) {
         await send(terminal, kube, step);
@@ -76,10 +73,22 @@ export async function applyApproved(
   });
 }
 
+/** Without a proposal, the author has not been asked yet. */
+export async function confirmSteps(
+  { terminal, context }: Session,
+  steps: readonly Step[],
+  options: { readonly yes?: boolean },
+): Promise<void> {
+  if (options.yes !== true) terminal.stderr(steps.map((step) => `${titleOf(step)}\n`).join(''));
+  for (const step of steps.filter(({ isRollback }) => isRollback))
+    terminal.stderr(`warning: ${titleOf(step)} rolls back a later approved change\n`);
+  await confirm(terminal, options, `apply this in kube context ${context.name || '(none)'}`);
+}
+
 const titleOf = ({ attributes }: Step): string => printable(changeTitle(attributes));
 
 /** Plans again until no earlier request holds an approval. Throws CLI_NOT_APPLIED. */
-async function whenFree(terminal: Terminal, plan: () => Promise<readonly Step[]>): Promise<readonly Step[]> {
+export async function whenFree(terminal: Terminal, plan: () => Promise<readonly Step[]>): Promise<readonly Step[]> {
   return poll(terminal, HELD_POLL_MS, async ({ attempt }) => {
     const steps = await plan();
     const held = steps.find(({ isHeld }) => isHeld);

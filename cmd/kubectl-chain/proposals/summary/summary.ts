@@ -50,11 +50,13 @@ export function highlightsOf(
 
 /** Those of each change of a proposal; null if its content cannot be read. */
 export function proposalHighlights(
-  { changes }: Pick<ProposalJson, 'changes'>,
+  { changes, followUps = [] }: Pick<ProposalJson, 'changes' | 'followUps'>,
   bodies: readonly (VerifiedBody | undefined)[],
   bases: readonly CheckedBase[],
 ): readonly (readonly Highlight[] | null)[] {
-  return changes.map((change, i) => (bodies[i] === undefined ? null : highlightsOf(change, bodies[i], bases[i])));
+  return [...changes, ...followUps].map((change, i) =>
+    bodies[i] === undefined ? null : highlightsOf(change, bodies[i], bases[i]),
+  );
 }
 
 const identityOf = ({ subject, value, details = null }: Fact): string => canonicalText([subject, value, details]);

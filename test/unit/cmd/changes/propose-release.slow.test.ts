@@ -414,6 +414,55 @@ describe('for a release that Helm will upgrade, propose change', () => {
     expect(await proposed()).toEqual(['UPDATE web', 'DELETE api']);
   });
 
+  describe('with grants', () => {
+    const check = (name: string): JsonObject => ({
+      ...hook('test'),
+      metadata: { ...(hook('test')['metadata'] as JsonObject), name },
+    });
+    const as = (person: string, ...words: string[]): Promise<Ran> =>
+      world.run(...words, '--yes', '--key', keyFile(world, person));
+    beforeEach(() => {
+      begin({ appVersion: 9, policies: [{ name: 'production', spec }] });
+      store([named('web', 'v1')]);
+    });
+
+    test('adds tests and the way back of an unapproved object, which nobody approves unseen', async () => {
+      const { err } = await helm([named('web', 'v2'), check('check')]);
+      expect(made.chain.proposal(1).grants, err).toMatchObject({
+        release: true,
+        helm: { namespace: 'prod-web', name: 'shop', finishMs: 900_000 },
+        followUps: [{ name: 'revert' }, { name: 'test' }],
+      });
+      const review = await as('ann of beta', 'approve', '1', '--dry-run');
+      expect(review.err).toMatch(/\[afterwards: revert\].*the whole resulting object.*\[afterwards: test\]/s);
+      const { followUps } = decodeDetails(
+        (await made.node.details(made.chain.proposal(1).details as Hash)) as Uint8Array,
+      );
+      made.node.bodies.delete(followUps?.[1]?.bodyHash as Hash);
+      expect((await as('ann of beta', 'approve', '1')).err).toContain('[CLI_BODY]');
+    });
+
+    test('keeps them for another vote', async () => {
+      await helm([named('web', 'v2'), check('check')]);
+      await as('bob of alpha', 'withdraw', '1');
+      const { out, err } = await as('bob of alpha', 'propose', 'again', '1');
+      expect(out, err).toBe('proposal/2 proposed\n');
+      expect(made.chain.proposal(2).grants).toEqual(made.chain.proposal(1).grants);
+    });
+
+    test('warns of what does not fit, and prefers the way back', async () => {
+      const { err } = await helm([named('web', 'v2'), ...Array.from({ length: 48 }, (_, i) => check(`check-${i}`))]);
+      expect(err).toContain('warning: helm test may need another vote: the proposal has room for 47 tests');
+      expect(made.chain.proposal(1).grants?.followUps).toMatchObject([{ name: 'revert' }]);
+    });
+
+    test('gives an uninstallation the Secrets, and no way back', async () => {
+      await as('bob of alpha', 'propose', 'delete', '--applied-by=helm/shop', '-n=prod-web');
+      const { grants } = made.chain.proposal(1);
+      expect([grants?.helm?.name, grants?.release]).toEqual(['shop', undefined]);
+    });
+  });
+
   test('includes the namespace that Helm creates for a first release', async () => {
     begin({ policies: [{ name: 'all', spec: { clusters: ['*'], match: [{}], require: { approvals: 2 } } }] });
     stored.clear();
