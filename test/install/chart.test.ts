@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { APP_VERSION_NEWEST } from '../../src/ledger/app-version.ts';
 import { parse } from 'yaml';
 import { Machine } from './machine/machine.ts';
 import { localVolumes } from './machine/volumes.ts';
@@ -273,7 +274,7 @@ describe('the chart', () => {
     expect(refused).toEqual([]);
     await kubectl('create', 'configmap', 'upgraded');
     await expectSoon(() => kubectl('chain', 'audit', 'configmap/upgraded')).toContain('ADMITTED');
-    await expectSoon(rules).toBe('8 8 8 8');
+    await expectSoon(rules).toBe(Array(4).fill(APP_VERSION_NEWEST).join(' '));
   });
 
   test('gets CometBFT by a value without one refused change, and moves to it by vote; the later tests run on it', async () => {
