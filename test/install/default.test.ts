@@ -65,13 +65,21 @@ test('P1: a change is refused, and runs once two people have signed it', async (
   });
   const screen = await Promise.race([waiting.promise, applying]);
   expect(await carol('! kubectl get deployment/web -n shop')).toContain('NotFound');
-  expect(await bob(approve(screen))).toMatch(/^\+.*image: "localhost\/pause:1"$/m);
+  const review = await bob(approve(screen));
+  expect(review).toMatch(/^Grants:\s+apply +anybody may make the reviewed change of .*shop\/web/m);
+  expect(review).toMatch(/^\+.*image: "localhost\/pause:1"$/m);
   expect(await applying).toContain('deployments.apps shop/web applied');
   await carol('kubectl rollout status deployment/web -n shop --timeout=120s');
 });
 
 test('P1: another image needs another vote', async () => {
   expect(await bob(`! ${GOVERNED_CHANGE}`)).toContain('GOVERNANCE_VOTES_REQUIRED');
+});
+
+test("P1: only the deployer writes Helm's release Secrets", async () => {
+  const write = 'kubectl create secret generic sh.helm.release.v1.web.v1 --type=helm.sh/release.v1 -n shop';
+  expect(await carol(`! ${write}`)).toContain('--deployer');
+  expect(await alice(write)).toContain('created');
 });
 
 test('P1: who-can names Alice and the exempt controller, whose name gives an editor nothing', async () => {

@@ -16,7 +16,12 @@ const FILE_SHARDS = {
   controllers: testFiles('cluster/{controllers,who-can}/*'),
   helm: testFiles('cluster/helm/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
-  clients: testFiles('cluster/{kubeconfig,oidc,peers,playground,tutorial}', 'cli/story', 'tools/{build,cluster}'),
+  clients: testFiles(
+    'cluster/{kubeconfig,oidc,peers,playground,tutorial}',
+    'cli/story',
+    'released/evidence',
+    'tools/{build,cluster}',
+  ),
   packages: testFiles('install/{alerts,chart-objects,init,installer,package,release}'),
   kubelet: testFiles('install/{chart,founding,store,trial}'),
   store: testFiles('cluster/store*', 'fault/etcd/{history,main-chain,same-answers,server,storage}', 'sim/store/*'),
