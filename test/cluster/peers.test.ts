@@ -131,8 +131,12 @@ describe('P1 one vote for a release, with each deployment tool', { timeout: TIME
     expect([failed.code, idsIn(failed)], failed.stderr).toEqual([1, []]);
     await passes(helm(tool, 'upgrade', 'shop', second));
 
-    // What the second version removed comes back with a vote.
-    await deployer.oneRound(helm(tool, 'rollback', 'shop', '1'));
+    // What the second version removed comes back without another vote.
+    const rollback = helm(tool, 'rollback', 'shop', '1');
+    await passes(rollback);
+    expect(await deployer.image()).toBe('web:1');
+    expect(await deployer.kubectl('get', 'configmap/former')).toMatchObject({ code: 0 });
+    await passes(rollback);
     await deployer.drift();
     await passes(helm('helm4', 'upgrade', 'shop', first, '--force-conflicts', '--server-side=true'));
 

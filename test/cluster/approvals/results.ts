@@ -105,11 +105,11 @@ async function stored(request: Ask, voters?: readonly string[]): Promise<void> {
   await isAdmitted(request);
 }
 
-/** An approval for a Job is valid for this time. */
+/** A hook may run again for this time. */
 const EXECUTION_S = 20;
 const JOBS = '/apis/batch/v1/namespaces/jobs/jobs';
 const createJob = ask('POST', JOBS, {
-  metadata: { name: 'migrate' },
+  metadata: { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-upgrade' } },
   spec: { template: { spec: { restartPolicy: 'Never', containers: [{ name: 'migrate', image: 'busybox' }] } } },
 });
 let ranMs = 0;
@@ -161,9 +161,10 @@ describe('P1 approval of a result', () => {
     await refused(['patch', 'deployment/web', '--patch={"metadata":{"finalizers":["example.com/hold"]}}']);
     await refused(['patch', 'service/web', '--type=merge', '--patch={"spec":{"externalIPs":["10.9.9.9"]}}']);
 
-    // After a failed release, going back is possible immediately.
+    // After a failed release, its deployer can go back immediately, and nobody else.
     const second = await approved(['set', 'image', 'deployment/web', 'web=nginx:2']);
     expect(second).toBeGreaterThan(first);
+    await needsVotes(ask('PATCH', WEB, withImage('web', 'nginx:1'), 'carol'));
     await passes(['set', 'image', 'deployment/web', 'web=nginx:1']);
     await passes(serverSide, deployment('nginx:2'));
 
@@ -203,7 +204,8 @@ describe('P1 approval of a result', () => {
     await passes(clientSide, release);
     // Like the controller that removes finished Jobs.
     await admin('DELETE', `/apis/batch/v1/namespaces/${NS}/jobs/ended`, { propagationPolicy: 'Background' });
-    await passes(clientSide, release);
+    // A Job that is no hook runs once.
+    await refused(clientSide, JSON.stringify(job));
   });
 
   test('the approval of a restart admits one restart, at any time', { timeout: TIMEOUT_MS }, async () => {
@@ -340,7 +342,7 @@ describe('P1 approval of a result', () => {
       await needsVotes(apply(`${DEPLOYMENTS}/edited`, manifest('edited'), 'bob'));
     });
 
-    test('to a Job that runs again long after its release', async () => {
+    test('to a hook that runs again long after its release', async () => {
       await sleep(Math.max(0, 1_000 * (EXECUTION_S + 1) - (performance.now() - ranMs)));
       await needsVotes(createJob);
     });

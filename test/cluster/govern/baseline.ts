@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { namespacePolicy } from '../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import type { ProposalJson } from '../../../cmd/kubectl-chain/proposals/proposal-json.ts';
 import type { Policy } from '../../../src/governance/policy.ts';
 import { policyKey } from '../../../src/execution/state-keys.ts';
 import { hasFinished } from '../../../src/modules/baselines/baseline-report.ts';
@@ -68,8 +69,12 @@ describe('a baseline', () => {
         `helm template web chart -n ${NS} | kubectl chain propose change -f - -n ${NS} --applied-by helm/web --yes`,
       );
       const review = await chain('show', `proposal/${id}`, '--full');
-      expect(review).toMatch(/Rollback: +for 1h after/);
-      expect(review).toContain('anybody may create it again as it was adopted');
+      expect(review).toMatch(/^ +restore +the sole applier, alice or a deployer .* for 1h after/m);
+      const { stdout } = await playground.chain('alice', ['show', `proposal/${id}`, '-o=json']);
+      const { grants = [] } = JSON.parse(stdout) as ProposalJson;
+      const covered = (grant: string) => grants.find(({ name }) => name === grant)?.objects;
+      expect(covered('restore')).toContain(`configmaps ${NS}/web-1`);
+      expect(covered('remove')).toEqual([`configmaps ${NS}/web-2`]);
       const state = `kubectl -n ${NS} get deployment/web configmap/web-1 configmap/web-2 --ignore-not-found -o jsonpath='{..image} {..data.version}'`;
       await pipeline.passes(`helm upgrade web chart -n ${NS}`);
       expect(await pipeline.passes(state)).toBe('web:2 2');
@@ -78,6 +83,9 @@ describe('a baseline', () => {
 
       expect(await chain('verify', 'configmap/web-1', '-n', NS)).toContain(`rolled back from proposal/${id}`);
       expect(await chain('audit', '-n', NS, '--decision', 'ADOPTED')).toContain('web-1');
+      expect(await chain('audit', 'configmap/web-2', '-n', NS, '-o=wide')).toMatch(
+        new RegExp(`DELETE .* ADMITTED .* ${id}/remove`),
+      );
       expect(
         (await openFindings(committee.reader))
           .flatMap(({ objects }) => objects)
