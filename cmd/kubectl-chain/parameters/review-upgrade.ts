@@ -68,7 +68,7 @@ export const ADDS: Readonly<Record<number, string>> = {
   6: 'receipts: a change that no policy matches does not wait for its block',
   7: 'approvals that bind what their voters saw; only a signature speaks for somebody; comments; the role proposer',
   8: 'baselines for a first rollback; exemptions that end no approval and can name owners; policies for types of Secrets and for evictions; no votes on kubelet metrics, nor for a namespace on cluster-scoped CRDs; gates that fail closed only for what policies can reach, and votes that add namespaces to a gate; overtaken proposals close, only a member reopens a rejected change, a connection or token serves only the reviewed user, and a recreation cannot expire half-way; a later mutator excuses no Pod until it is approved; policies that enforce templates in the store; access for an incident; teams, and policies that name approvers; each gate stays as it is until a further vote',
-  9: "policies can free status reports and harmless mutators, and limit evictions to drains; exemptions can copy a controller's RBAC, and refuse its impersonation; each policy stays as it is until a further vote",
+  9: "an approval lists its grants, and can have a window and an applier; under every policy, only deployers roll back, a release rolls back whole, and a Job that is no hook runs once; policies can free status reports and harmless mutators, and limit evictions to drains; exemptions can copy a controller's RBAC, and refuse its impersonation; otherwise each policy stays as it is until a further vote",
 };
 
 export function reviewUpgrade(

@@ -28,7 +28,7 @@ export async function baselineNotes(
   const { execution, rollback } = spec.deadlines;
   const effect =
     spec.binding === 'result'
-      ? `${rollback === undefined ? 'anybody' : 'its deployers'} may roll an object back to it for ${rollback ?? execution} after its first approved change`
+      ? `deployers${rollback === undefined ? ' (before rules 9, anybody)' : ''} may roll an object back to it for ${rollback ?? execution} after its first approved change`
       : 'a rollback to it still needs votes, because the approval scope (binding) is not result';
   const summary = `baseline: adopts what ${moment}, unless it changes before the vote ends or has a finding; ${effect}`;
   // The review of an ended proposal is part of reports, which must not change afterwards.

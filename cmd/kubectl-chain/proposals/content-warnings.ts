@@ -27,7 +27,7 @@ export function contentWarningText(bodies: readonly (VerifiedBody | undefined)[]
 function helmWarnings(object: JsonObject): readonly string[] {
   return [...new Set(textsIn(object).flatMap((text) => text.match(HELM_SECRET) ?? []))].map(
     (name) =>
-      `uses the Secret ${name}, which has the name of a Helm release: in a governed namespace, anybody may write it without votes`,
+      `uses the Secret ${name}, which has the name of a Helm release: in a governed namespace, deployers may write it without votes, and under an older policy every editor`,
   );
 }
 
