@@ -113,8 +113,8 @@ export function createWebhook(options: WebhookOptions): Webhook {
       // The time limit of the caller includes the time for sending its body.
       const receivedMs = Date.now();
       const timeoutMs = timeoutOf((request.query as { timeout?: unknown }).timeout);
-      let openUid = '';
-      const onHead = hook === gates.open ? (head: Buffer) => void (openUid = peekUid(head)) : undefined;
+      let head: Buffer | undefined;
+      const onHead = hook === gates.open ? (first: Buffer) => void (head = first) : undefined;
       try {
         const { uid, answer } = await budget.hold(socketOf(request), async (share) => {
           const body = await readBody(request.raw, announcedBytes(request), share, limits, onHead).catch(
@@ -132,8 +132,8 @@ export function createWebhook(options: WebhookOptions): Webhook {
       } catch (error) {
         if (isChainError(error, 'WEBHOOK_NOT_RECORDED')) metrics.answered('lost', Date.now() - receivedMs);
         // On the open route, the API server would admit the write after an HTTP error.
-        const refusal = openUid === '' ? undefined : unreadAnswer(error);
-        if (refusal === undefined) throw error;
+        const [openUid, refusal] = head === undefined ? [] : [peekUid(head), unreadAnswer(error, head)];
+        if (!openUid || refusal === undefined) throw error;
         request.raw.resume();
         metrics.answered(refusal.outcome, Date.now() - receivedMs);
         return admissionReview(openUid, refusal);
@@ -216,8 +216,10 @@ export function createWebhook(options: WebhookOptions): Webhook {
 }
 
 /** The refusal of a body for which there is no room; undefined for any other error. */
-function unreadAnswer(error: unknown): Answer | undefined {
+function unreadAnswer(error: unknown, head: Buffer): Answer | undefined {
   if (!isChainError(error)) return undefined;
-  if (error.code === 'WEBHOOK_BODIES_FULL') return overloadedAnswer(error.code);
+  // Load must not stop the other writes of the open zone.
+  if (error.code === 'WEBHOOK_BODIES_FULL' && head.includes('"subResource":"eviction"'))
+    return overloadedAnswer(error.code);
   return error.code === 'WEBHOOK_BODY_TOO_LARGE' ? invalidAnswer(error.code, error.message) : undefined;
 }

@@ -7,7 +7,7 @@ const time = (ms: number): string => new Date(ms).toISOString();
 /** For a change that has its votes, and comes too early or from another user. Undefined for all other codes. */
 export function obstacleText({ grants }: Proposal, code: ErrorCode | undefined): string | undefined {
   if (code === 'GOVERNANCE_WINDOW_NOT_OPEN') return `is approved, but not before ${time(grants?.notBeforeMs ?? 0)}`;
-  return code === 'GOVERNANCE_OTHER_APPLIER' ? `is approved, but only for user ${grants?.applier}` : undefined;
+  return code === 'GOVERNANCE_OTHER_APPLIER' ? `is approved, but only for user ${grants?.deployer}` : undefined;
 }
 
 export function restrictionLines({ state, grants }: Proposal): readonly string[] {

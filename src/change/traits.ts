@@ -3,6 +3,7 @@ import type { ChangeAttributes, Trait } from '../types/change.ts';
 import type { Json, JsonObject } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { accountOf } from '../governance/accounts.ts';
+import { HELM_RELEASE, helmReleaseIn } from '../governance/rights.ts';
 import { isEviction } from '../governance/effects.ts';
 import type { Policy } from '../governance/policy.ts';
 import { at, isList, isObject, textAt } from './json.ts';
@@ -39,11 +40,16 @@ export function attestedTraits(
   const isHarmless =
     isMutator(review) && keepsBehaviour(sides, (match) => reachesAny(mutableEntries(cluster, policies), [match]));
   return {
-    ...traits,
+    ...(traits.secretType === HELM_RELEASE && namesOtherRelease(review, sides[1]) ? {} : traits),
     ...(isStatusReport(review, sides) && { trait: 'status-report' }),
     ...(isHarmless && { trait: 'harmless-mutator' }),
     ...(review.hasUserUid && accountOf(review.user) && { credential: 'token' }),
   };
+}
+
+/** Helm finds revisions by this label, but policies and grants go by name. Without its type, such a Secret needs votes. */
+function namesOtherRelease({ name }: Target, secret: JsonObject | null | undefined): boolean {
+  return !['', helmReleaseIn(name)].includes(textAt(secret ?? undefined, 'metadata', 'labels', 'name'));
 }
 
 function traitsOf(target: Target, sides: readonly (JsonObject | null)[]): Traits {

@@ -16,6 +16,8 @@ export function dependsOnReplacement(policies: readonly Policy[], eviction: Chan
 export const askingForDrain = (policies: readonly Policy[], eviction: ChangeAttributes): readonly Policy[] =>
   policies.filter((policy) => dependsOnReplacement([policy], { ...eviction, trait: 'replaced-pod' }));
 
+export const ONLY_DRAINS = 'it is free only for those who may cordon Nodes, and for exempt controllers';
+
 const STATUS_REPORT = { operation: 'UPDATE', group: '*', resource: '*', subresource: 'status' } as const;
 
 /** Whether anybody may evict every replaced Pod of these namespaces. */

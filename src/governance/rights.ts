@@ -7,6 +7,9 @@ export type Right = (typeof RIGHTS)[number];
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 export const TOKEN_SECRET = 'kubernetes.io/service-account-token';
 export const HELM_RELEASE = 'helm.sh/release.v1';
+/** The release of which a Secret of that type holds a revision. */
+export const helmReleaseIn = (secretName: string): string | undefined =>
+  /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(secretName)?.[1];
 
 type Request = Pick<
   ChangeAttributes,

@@ -1,5 +1,6 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { ChangeState, Proposal, ProposalState } from '../modules/proposals/types.ts';
+import type { HelmTerms } from '../types/grant.ts';
 import { understaffedRequirement } from './approvers.ts';
 import { isSamePerson, isSupported, isUnclaimedAutomatic, type Person } from './author.ts';
 
@@ -66,6 +67,12 @@ export function isLive(proposal: Counted): boolean {
 /** True while none of the approvals is in use, spent or lost: only then may votes still change them. */
 export function isUntouched(proposal: Counted): boolean {
   return unusedCount(proposal) === proposal.changeCount && (proposal.unused === 'OPEN' || proposal.unused === 'READY');
+}
+
+/** Whether a new proposal for this Helm release may repeat the changes of an earlier one. Split over both, the release could lapse half-way. */
+export function repeatsHelmRelease(helm: HelmTerms | undefined, earlier: Proposal | undefined): boolean {
+  const other = earlier?.grants?.helm;
+  return helm !== undefined && other?.namespace === helm.namespace && other.name === helm.name;
 }
 
 /** True while the digest of this change must not get another proposal. */

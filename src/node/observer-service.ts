@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import { deriveClusterKeys, type AttestContext, type ControllerPrecondition } from '../change/index.ts';
 import { readKubeconfig, readServiceAccount, type ClusterConfig } from '../kube/kubeconfig.ts';
 import { DetectorHealth } from '../observer/health.ts';
+import { ONLY_DRAINS } from '../governance/free-writes.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { observerKey } from '../modules/admission/state-keys.ts';
 import { OBSERVER_HEARTBEAT_MS, type ObserverDocument } from '../modules/admission/observation.ts';
@@ -147,9 +148,12 @@ export class ObserverService {
     return (await this.#observer?.isForged(precondition, of)) ?? false;
   }
 
-  /** A node without an observer knows of none, so that its attestation pairs with those of the others. Observers check the eviction afterwards. */
-  readonly evictionObstacle: RunningObserver['evictionObstacle'] = async (eviction, facts) =>
-    this.#observer?.evictionObstacle(eviction, facts);
+  /** A node without an observer knows only the route, so that its attestation pairs with those of the others. Observers check the eviction afterwards. */
+  readonly evictionObstacle: RunningObserver['evictionObstacle'] = async (eviction, facts) => {
+    if (this.#observer !== undefined) return this.#observer.evictionObstacle(eviction, facts);
+    const hasZones = this.#deps.host.app.cluster(eviction.cluster)?.failClosed === 'governed';
+    return facts.mustShowDrain && hasZones ? ONLY_DRAINS : undefined;
+  };
 
   /** Null if this node does not observe: without a kubeconfig, or because the chain does not name it as an observer. */
   status(): ObserverStatus | null {

@@ -1,6 +1,6 @@
 /** Whether a Pod would come back after its eviction. The admission request of an eviction shows only a name, so the webhook asks this node's observer. */
 import { at, customOwnerOf, isList, textAt, isTerminating } from '../change/index.ts';
-import { dependsOnReplacement, EVICTION } from '../governance/free-writes.ts';
+import { dependsOnReplacement, EVICTION, ONLY_DRAINS } from '../governance/free-writes.ts';
 import { matchedPolicies } from '../governance/match.ts';
 import type { Policy } from '../governance/policy.ts';
 import { unknownChange } from '../governance/possible-policy.ts';
@@ -42,8 +42,7 @@ export async function evictionObstacle(
   { setsGracePeriod, mustShowDrain }: EvictionFacts,
 ): Promise<string | undefined> {
   // A drain would have come through the open entry.
-  if (mustShowDrain && !deps.failsClosed({ ...eviction, trait: 'drain' }))
-    return 'it is free only for those who may cordon Nodes, and for exempt controllers';
+  if (mustShowDrain && !deps.failsClosed({ ...eviction, trait: 'drain' })) return ONLY_DRAINS;
   const pod = await deps.live(PODS, eviction);
   if (pod === undefined || hasFinished(pod)) return undefined;
   if (setsGracePeriod && !(await isOnDrainedNode(deps, pod)))

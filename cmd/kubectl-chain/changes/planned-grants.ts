@@ -6,6 +6,7 @@ import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
+import { PHASES } from '../prediction/helm-aftermath.ts';
 import { grantLines, grantsText } from '../proposals/grant-lines.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
@@ -17,5 +18,10 @@ export async function plannedGrants(session: Session, plan: ProposalPlan): Promi
   const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
   const [caller] = plan.fresh.map(({ change }) => callerOf(change.attributes));
   const grants = { ...grantsOf(details, nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
-  return `\n${grantsText(grantLines({ ...deadlines, grants }, details))}`;
+  const { executionMs, rollbackMs = executionMs } = deadlines;
+  const warning =
+    grants.release && (grants.helm?.finishMs ?? 0) / PHASES >= rollbackMs
+      ? "warning: the time for a rollback can end while Helm still waits; lower Helm's --timeout, or raise deadlines.rollback in the policy\n"
+      : '';
+  return `\n${grantsText(grantLines({ ...deadlines, grants }, details))}${warning}`;
 }

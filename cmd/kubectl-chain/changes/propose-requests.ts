@@ -1,5 +1,6 @@
 import type { Policy } from '../../../src/governance/policy.ts';
 import { currentDigest } from '../../../src/governance/requirement.ts';
+import { repeatsHelmRelease } from '../../../src/governance/transitions.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { digestsOf } from '../../../src/modules/proposals/details.ts';
@@ -52,6 +53,7 @@ interface ClusterChanges {
   readonly admitted: readonly PredictedAdmission['admitted'][];
   /** Those that a baseline admits. */
   readonly adopted?: readonly ShownChange[];
+  readonly helm?: Terms['helm'];
   /** Adds the grants for Helm to a new proposal. */
   readonly complete?: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
@@ -83,7 +85,7 @@ export async function proposeTogether(
     const record = await clusterOf(one.session);
     const found = await changesToVoteOn(one.session, identity, record, one.requests, options);
     const part = await partOf(one.session, identity, record.name, found, options);
-    matched.push({ ...part, complete: (plan) => withHelmGrants(one, identity, found, plan) });
+    matched.push({ ...part, helm: one.helm?.terms, complete: (plan) => withHelmGrants(one, identity, found, plan) });
   }
   const holders = await proposeParts(session, identity, matched, await earlierReleases(wanted), options);
   const needsNoVote = matched.every(({ admitted }) => !admitted.includes(undefined));
@@ -142,7 +144,7 @@ async function proposeParts(
     parts,
     earlier.map(({ proposal }) => proposal),
     earlier.length === 0 ? [] : await policiesInForce(session),
-  );
+  ).concat(parts.flatMap((part, i) => repeatedHelmReleases(terminal, part, matched[i]?.helm)));
   const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
   for (const plan of plans) checkPlannedTerms(plan, terminal.nowMs());
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
@@ -235,6 +237,16 @@ function replacedBy(
   return earlier.flatMap(({ id, requirements }) =>
     requirements.every(({ policyDigest }) => stated.has(currentDigest(inForce, policyDigest))) ? [id] : [],
   );
+}
+
+/** The live proposals for the same Helm release whose changes a new one repeats. None if nothing is new. */
+function repeatedHelmReleases(terminal: Terminal, part: ClusterChanges, helm: Terms['helm']): readonly number[] {
+  const ids = new Set(
+    part.existing.flatMap((one) => (one && repeatsHelmRelease(helm, one.proposal) ? [one.proposal.id] : [])),
+  );
+  if (ids.size === 0 || planProposal(part, []).fresh.length === 0) return [];
+  for (const id of ids) terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);
+  return [...ids];
 }
 
 async function partOf(

@@ -56,7 +56,7 @@ export interface LaterStep extends ObjectWithLive {
 
 const DEFAULT_TIMEOUT_MS = 300_000;
 /** Helm's timeout applies separately to the hooks before, the objects, and the hooks after. */
-const PHASES = 3;
+export const PHASES = 3;
 
 export const helmTermsOf = ({ release, storage }: HelmRelease, timeoutMs = DEFAULT_TIMEOUT_MS): HelmTerms => ({
   namespace: storage,

@@ -55,7 +55,7 @@ export function grantLines(proposal: Granting, details: ProposalDetails): readon
         ? 'while the changes may be applied, and then until its next release'
         : whenOf(period, proposal),
     ];
-    const more = name === 'apply' ? timeToFinish(grants) : name === 'keep' ? unchangedReplicas(grants, details) : '';
+    const more = name === 'apply' ? timeToFinish(proposal) : name === 'keep' ? unchangedReplicas(grants, details) : '';
     return [{ name, objects, text: parts.join(', ') + more }];
   });
 }
@@ -109,8 +109,11 @@ function whenOf(period: GrantRule['period'], { grants, executionMs, rollbackMs =
   }
 }
 
-const timeToFinish = ({ helm }: GrantList): string =>
-  helm === undefined ? '' : `; a Helm command that begins in time gets up to ${exactDuration(helm.finishMs)} to finish`;
+function timeToFinish({ grants: { helm }, executionMs, rollbackMs = 0 }: Granting): string {
+  if (helm === undefined) return '';
+  const longestMs = Math.min(helm.finishMs, Math.max(executionMs, rollbackMs));
+  return `; a Helm command that begins in time gets up to ${exactDuration(longestMs)} to finish`;
+}
 
 /** No diff shows these numbers. */
 function unchangedReplicas({ groups }: GrantList, details: ProposalDetails): string {

@@ -11,6 +11,7 @@ import {
   checkProposalTransition,
   holdsDigest,
   isLive,
+  repeatsHelmRelease,
   unusedCount,
 } from '../../governance/transitions.ts';
 import { termsHashOf } from './terms.ts';
@@ -169,7 +170,8 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
   if (digests.length > 0) x.docs.put(proposalDigestsKey(id), { digests });
   scoped.forEach((digest, index) => {
     // Until a release is approved, the same change of an earlier one can be applied.
-    if (draft.release?.replaces.includes(heldDigest(x.docs, cluster, digest)?.proposal.id ?? 0)) return;
+    const earlier = heldDigest(x.docs, cluster, digest)?.proposal;
+    if (draft.release?.replaces.includes(earlier?.id ?? 0) || repeatsHelmRelease(draft.grants?.helm, earlier)) return;
     holdDigest(x, cluster, digest, { proposal: id, instance, index });
   });
   x.docs.put(LIVE_PROPOSALS_KEY, [...liveProposalIds(x.docs), id]);

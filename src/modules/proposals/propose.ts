@@ -3,7 +3,7 @@ import type { ResultParts } from '../../types/change.ts';
 import type { Release, ProposalPayload } from './types.ts';
 import { resultDigest } from '../../codec/change-digest.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isReplaceableBy } from '../../governance/transitions.ts';
+import { isReplaceableBy, repeatsHelmRelease } from '../../governance/transitions.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { configurationRequirement, deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
@@ -161,6 +161,7 @@ function supersedeOrRefuse(
   const held = holderOf(x, payload, digest);
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
+  if (repeatsHelmRelease(payload.grants?.helm, other)) return;
   if (isReplaceableBy(other, payload, held.failed)) {
     // A member's proposal keeps its other changes, or each of them could be used to end all of it.
     if (other.origin === 'refusal' || other.changeCount === 1)

@@ -1,11 +1,11 @@
 import { currentDigest } from '../../governance/requirement.ts';
 import type { Proposal, Release, ProposalPayload } from './types.ts';
-import { isLive } from '../../governance/transitions.ts';
+import { isLive, repeatsHelmRelease } from '../../governance/transitions.ts';
 import { RELEASED_MAX } from '../../schema/limits.ts';
 import { activePolicies, metaOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { proposalById, readProposal, takeDigests } from './proposals.ts';
+import { digestsOfProposal, liveProposalIds, proposalById, readProposal, takeDigests } from './proposals.ts';
 import { endOutdated } from './reconcile.ts';
 import { noteTask } from '../tasks/task.ts';
 import { RELEASES_KEY } from './state-keys.ts';
@@ -65,4 +65,18 @@ export function replaceEarlier(x: Execution, { release }: Proposal): void {
     if (earlier !== undefined && isLive(earlier)) endOutdated(x, earlier, 'GOVERNANCE_RELEASE_REPLACED');
   }
   for (const id of release.proposals) takeDigests(x, proposalById(x, id));
+}
+
+/** Call this when a proposal is approved. Earlier ones that share changes with this Helm release end, because they could no longer be applied whole. */
+export function replaceEarlierHelmRelease(x: Execution, approved: Proposal): void {
+  const { id, cluster, grants } = approved;
+  if (grants?.helm === undefined) return;
+  const digests = new Set(digestsOfProposal(x.docs, id));
+  for (const other of liveProposalIds(x.docs).filter((one) => one < id)) {
+    const earlier = proposalById(x, other);
+    const isSame = earlier.cluster === cluster && repeatsHelmRelease(grants.helm, earlier);
+    if (isSame && digestsOfProposal(x.docs, other).some((digest) => digests.has(digest)))
+      endOutdated(x, earlier, 'GOVERNANCE_RELEASE_REPLACED');
+  }
+  takeDigests(x, approved);
 }

@@ -20,7 +20,7 @@ import { epochOf, postpone } from '../receipts/epoch.ts';
 import { attempt, type Execution } from '../../execution/execution.ts';
 import { closeProposal, dueId, othersOfRelease, proposalById, saveProposal, withUnused } from './proposals.ts';
 import { closeExempted, reconcileProposals } from './reconcile.ts';
-import { replaceEarlier } from './release.ts';
+import { replaceEarlier, replaceEarlierHelmRelease } from './release.ts';
 import { revoke } from './revoke.ts';
 import { updateSignatures } from './signatures.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
@@ -56,6 +56,7 @@ export function settle(x: Execution, proposal: Proposal): Proposal {
       for (const other of others) approve(x, other);
       const approved = approve(x, proposal);
       replaceEarlier(x, approved);
+      replaceEarlierHelmRelease(x, approved);
       return approved;
     }
     case 'rejected':

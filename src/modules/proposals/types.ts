@@ -263,10 +263,10 @@ export interface Proposal {
   readonly bodyHeldBy: readonly OrgId[];
   readonly votingMs: number;
   readonly executionMs: number;
-  /** Absent: as `executionMs`. From app version 9 on, as is `finishing`. */
+  /** Absent: as `executionMs`. From app version 9 on, as is `beginByMs`. */
   readonly rollbackMs?: number;
-  /** Its deadline has moved for a Helm command that began in time. */
-  readonly finishing?: true;
+  /** Its deadline before that moved for a Helm command that began in time. */
+  readonly beginByMs?: number;
   /** Null until the vote starts (change), or set at the beginning (configuration). */
   readonly deadlineVotingMs: number | null;
   readonly deadlineExecutionMs: number | null;

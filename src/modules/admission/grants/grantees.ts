@@ -15,7 +15,7 @@ export interface Grantees extends Pick<GrantList, 'applier' | 'deployer'> {
 /**
  * - `applier`: the user whom the terms name, or else anybody;
  * - `named-deployer`: the deployer of the proposal, or one of its policies;
- * - `deployer`: also the user who alone applied it. Whoever is only quicker with one object does not count.
+ * - `deployer`: without a named applier, also the user who alone applied it. Whoever is only quicker with one object does not count.
  */
 export function isGrantee(
   wanted: GrantRule['user'],
@@ -27,26 +27,28 @@ export function isGrantee(
   if (wanted === 'anybody' || isObservedOnly(request.group)) return true;
   if (wanted === 'applier') return (applier ?? request.user) === request.user;
   if (isUser(deployer, request) || matched.every((policy) => namesDeployer(policy, request))) return true;
-  return wanted === 'deployer' && appliedBy?.user === request.user && appliedBy.credential === request.credential;
+  return (
+    wanted === 'deployer' &&
+    applier === undefined &&
+    appliedBy?.user === request.user &&
+    appliedBy.credential === request.credential
+  );
 }
 
 /** The role `edit` may impersonate ServiceAccounts. */
 export const isUser = (name: string, { user, credential }: ChangeAttributes): boolean =>
   user === name && (credential === 'token' || !user.startsWith(ACCOUNT_PREFIX));
 
-/** The deployers of a policy are those for whom it frees Helm's Secrets by name. */
+/** The deployers of a policy are those for whom it frees, by name, every write of every release Secret. */
 function namesDeployer({ spec }: Policy, request: ChangeAttributes): boolean {
-  const exclude = spec.exclude.flatMap(({ secretTypes, users, groups, credentials, namespaces }) =>
-    secretTypes?.includes(HELM_RELEASE) === true && (users ?? groups) !== undefined
-      ? [
-          {
-            ...(users && { users }),
-            ...(groups && { groups }),
-            ...(credentials && { credentials }),
-            ...(namespaces && { namespaces }),
-          },
-        ]
-      : [],
+  const exclude = spec.exclude.filter(
+    ({ secretTypes, users, groups, operations, paths }) => secretTypes && (users ?? groups) && !operations && !paths,
   );
-  return !isAbout({ clusters: ['*'], match: [{}], exclude }, request);
+  const { owner: _owner, trait: _trait, ...sent } = request;
+  // A `*` is matched as a character, which only another `*` covers.
+  const secret = { group: '', resource: 'secrets', name: 'sh.helm.release.v1.*', secretType: HELM_RELEASE };
+  return !isAbout(
+    { clusters: ['*'], match: [{}], exclude },
+    { ...sent, ...secret, operation: 'CREATE', subresource: '' },
+  );
 }

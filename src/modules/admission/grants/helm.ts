@@ -2,10 +2,10 @@ import { boundDigest } from '../../../codec/change-digest.ts';
 import type { Expiring } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
-import { HELM_RELEASE } from '../../../governance/rights.ts';
+import { HELM_RELEASE, helmReleaseIn } from '../../../governance/rights.ts';
 import { unusedCount } from '../../../governance/transitions.ts';
 import type { ChangeAttributes } from '../../../types/change.ts';
-import type { FollowUp, GrantList, GrantName, HelmTerms } from '../../../types/grant.ts';
+import type { FollowUp, GrantList, GrantName, HelmTerms, Terms } from '../../../types/grant.ts';
 import { liveProposalIds, readProposal } from '../../proposals/proposals.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
 import type { Proposal } from '../../proposals/types.ts';
@@ -32,7 +32,7 @@ type ReleaseName = Pick<HelmTerms, 'namespace' | 'name'>;
 
 /** The release whose Secret a request writes. */
 export function storedRelease({ namespace, name, secretType }: ChangeAttributes): ReleaseName | undefined {
-  const release = secretType === HELM_RELEASE ? /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1] : undefined;
+  const release = secretType === HELM_RELEASE ? helmReleaseIn(name) : undefined;
   return release === undefined ? undefined : { namespace, name: release };
 }
 
@@ -101,7 +101,7 @@ export function followUpGrant(request: Request, results: ValidResults): Standing
   const rollout = used && rolloutOf(docs, used.proposal);
   if (used === undefined || rollout?.helm === undefined) return undefined;
   const isCurrent =
-    docs.get<ReleaseDocument>(helmReleaseKey(sha256, attributes.cluster, rollout.helm))?.id === used.proposal &&
+    !hasLaterRelease(request, used.proposal, rollout) &&
     !isOutdated(results, { id: used.proposal }, { leaf: rollout.openedLeaf, isUsed: false }) &&
     matched.every((policy) => isMet(policy, rollout.requirements));
   const found = rollout.followUps?.find((one) => {
@@ -116,6 +116,13 @@ export function followUpGrant(request: Request, results: ValidResults): Standing
   return isCurrent && found !== undefined ? standing(used.proposal, found.name) : undefined;
 }
 
+export function hasLaterRelease({ docs, sha256, change }: Request, proposal: number, { helm }: Terms): boolean {
+  return (
+    helm !== undefined &&
+    docs.get<ReleaseDocument>(helmReleaseKey(sha256, change.attributes.cluster, helm))?.id !== proposal
+  );
+}
+
 export function countFollowUp(x: Execution, request: ChangeAttributes): void {
   const key = followUpKey(objectHash(x.chain.sha256, request));
   const used = x.docs.get<FollowUpDocument>(key);
@@ -123,11 +130,18 @@ export function countFollowUp(x: Execution, request: ChangeAttributes): void {
 }
 
 /** Call this at the first use of a proposal, by whomever: a quicker bystander must not lock Helm out. The grants of the release before it end. */
-export function beginRelease(x: Execution, { id, cluster, requirements }: Proposal, grants: GrantList): void {
+export function beginRelease(
+  x: Execution,
+  { id, cluster, requirements, executionMs }: Proposal,
+  grants: GrantList,
+): void {
   const { helm, deployer, followUps = [] } = grants;
   const key = helm && helmReleaseKey(x.chain.sha256, cluster, helm);
   if (key === undefined) return;
-  x.docs.put(key, { id, requirements, deployer } satisfies ReleaseDocument);
+  const last: ReleaseDocument = { id, requirements, deployer };
+  // After an uninstallation, no unchanged upgrade needs the Secrets.
+  if (grants.release) x.docs.put(key, last);
+  else putExpiring(x, key, { ...last, untilMs: x.timeMs + executionMs });
   const unused: FollowUpDocument = { untilMs: x.timeMs + MONTH_MS, proposal: id, uses: 0 };
   for (const { object } of followUps) putExpiring(x, followUpKey(object), unused);
 }

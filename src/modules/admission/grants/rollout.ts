@@ -20,6 +20,8 @@ export interface Rollout
   readonly forwardMs: number;
   /** A Helm command that began in a period may finish until then. */
   readonly finishByMs: { readonly retry?: number; readonly rollback?: number };
+  /** The grant `revert` has ended the approval of one of its objects. */
+  readonly isReverted?: true;
 }
 
 export const rolloutOf = (docs: ReadDocuments, proposal: number): Rollout | undefined =>
@@ -58,6 +60,7 @@ export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList
   const { groups: _groups, ...terms } = grants;
   const before = rolloutOf(x.docs, id);
   putRollout(x, id, {
+    ...before,
     ...terms,
     requirements,
     openedLeaf,
@@ -66,7 +69,7 @@ export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList
     appliedBy: soleApplier(before?.appliedBy, request),
     usedMs: x.timeMs,
     forwardMs: x.timeMs,
-    finishByMs: proposal.finishing ? { retry: deadlineExecutionMs ?? 0 } : {},
+    finishByMs: proposal.beginByMs === undefined ? {} : { retry: deadlineExecutionMs ?? 0 },
     untilMs: before?.untilMs ?? 0,
   });
 }
@@ -87,11 +90,12 @@ export function noteLaterUse(x: Execution, { proposal, name }: UsedGrant, reques
   if (rollout === undefined || (period !== 'retry' && period !== 'rollback')) return;
   const { helm, executionMs, rollbackMs, finishByMs } = rollout;
   const isHelmInTime = helm !== undefined && x.timeMs <= endOf(x.docs, period, rollout, request);
-  if (!isHelmInTime && name !== 'reapply') return;
+  if (helm === undefined && name !== 'reapply') return;
   const finishMs = Math.min(helm?.finishMs ?? 0, period === 'retry' ? executionMs : rollbackMs);
   putRollout(x, proposal, {
     ...rollout,
     ...(name === 'reapply' && { forwardMs: x.timeMs }),
+    ...(name === 'revert' && { isReverted: true }),
     ...(isHelmInTime && { finishByMs: { ...finishByMs, [period]: x.timeMs + finishMs } }),
   });
 }

@@ -28,7 +28,7 @@ export interface GrantRule {
 /** Nobody may save an approved migration for next year. */
 export const MONTH_MS = 30 * 86_400_000;
 const RUNS = 10;
-const ROLLBACKS = 5;
+export const ROLLBACKS = 5;
 const WRITE = ['CREATE', 'UPDATE', 'DELETE'] as const;
 const HOOK = ['RUN', 'DELETE'] as const;
 

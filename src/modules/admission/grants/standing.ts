@@ -1,14 +1,16 @@
 import { isOrphaning } from '../../../codec/change-digest.ts';
+import { unusedCount } from '../../../governance/transitions.ts';
 import type { ChangeGrant } from '../../../types/grant.ts';
-import { useOf } from '../../proposals/proposals.ts';
+import { readProposal, useOf } from '../../proposals/proposals.ts';
 import type { Request, Standing } from '../request.ts';
 import { REPORTED_MS, storedResult, type ApprovedResult, type Granted } from '../results/history.ts';
 import type { ObjectState } from '../results/reviewed-base.ts';
 import { holdsFor, isMet, leadsTo } from '../results/valid-result.ts';
 import { absentAt } from '../results/witnessed.ts';
 import { isGrantee } from './grantees.ts';
-import { isOpen, rolloutOf } from './rollout.ts';
-import { actionOf, goesBack, GRANTS } from './rules.ts';
+import { hasLaterRelease } from './helm.ts';
+import { isOpen, rolloutOf, type Rollout } from './rollout.ts';
+import { actionOf, goesBack, GRANTS, ROLLBACKS } from './rules.ts';
 
 /** The first grant of the object's last approved change that covers a request. `granted` is that of `state`. */
 export function standingGrant(request: Request, state: ObjectState, granted: Granted): Standing | undefined {
@@ -38,11 +40,19 @@ function isAvailable(request: Request, state: ObjectState, granted: Granted, nam
   // These outlast the rollout.
   if (user === 'anybody' && period === 'lasting') return true;
   const rollout = rolloutOf(docs, granted.proposal);
+  if (rollout === undefined || (name === 'reapply' && !canReturnWhole(request, granted, rollout))) return false;
+  // The later release may use these objects, although it did not change them.
+  if (period === 'rollback' && hasLaterRelease(request, granted.proposal, rollout)) return false;
   return (
-    rollout !== undefined &&
-    isOpen(docs, period, rollout, change.attributes, timeMs) &&
-    isGrantee(user, rollout, change.attributes, matched)
+    isOpen(docs, period, rollout, change.attributes, timeMs) && isGrantee(user, rollout, change.attributes, matched)
   );
+}
+
+/** A retry that could neither finish nor roll back would leave the release half done. */
+function canReturnWhole({ docs }: Request, { proposal, rollbacks }: Granted, { isReverted }: Rollout): boolean {
+  const approved = readProposal(docs, proposal);
+  const hasLostChanges = approved !== undefined && approved.unused !== 'READY' && unusedCount(approved) > 0;
+  return rollbacks < ROLLBACKS && !hasLostChanges && !isReverted;
 }
 
 function usesOf({ change }: Request, { results }: ObjectState, granted: Granted, name: ChangeGrant): number {

@@ -25,13 +25,13 @@ export function obstacleTo({ grants }: Proposal, request: ChangeAttributes, time
   return timeMs < (grants.notBeforeMs ?? 0) ? 'GOVERNANCE_WINDOW_NOT_OPEN' : undefined;
 }
 
-/** Moves the deadline, once, for a Helm command that would otherwise be stopped half-way. */
+/** Moves the deadline for a Helm command that would otherwise be stopped half-way. */
 export function withTimeToFinish(x: Execution, proposal: Proposal): Proposal {
-  const { id, grants, executionMs, deadlineExecutionMs, finishing, unused } = proposal;
-  if (grants?.helm === undefined || finishing || unused !== 'READY' || !isLive(proposal)) return proposal;
+  const { id, grants, executionMs, deadlineExecutionMs, beginByMs = deadlineExecutionMs ?? 0, unused } = proposal;
+  if (grants?.helm === undefined || x.timeMs > beginByMs || unused !== 'READY' || !isLive(proposal)) return proposal;
   const dueMs = x.timeMs + Math.min(grants.helm.finishMs, executionMs);
   if (dueMs <= (deadlineExecutionMs ?? 0)) return proposal;
   removeDue(x, new Set([dueId(id, 'execution')]));
   addDue(x, { dueMs, id: dueId(id, 'execution') });
-  return saveProposal(x, proposal, { ...proposal, deadlineExecutionMs: dueMs, finishing: true });
+  return saveProposal(x, proposal, { ...proposal, deadlineExecutionMs: dueMs, beginByMs });
 }

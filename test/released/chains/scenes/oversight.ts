@@ -115,7 +115,7 @@ function baseline(chain: Recorder): void {
   chain.must(chain.carry(adoption.proposal), 'EXECUTED');
   const release = [web.change(old, next), pruned.change(old, null)];
   chain.send(...OBSERVERS.map((org) => baselineReport(chain, org, release.map(baseOf), adoption)));
-  chain.must(chain.propose('alpha', release));
+  chain.must(chain.propose('alpha', release, { body: { terms: { release: true } } }));
   chain.approve(chain.newest);
   for (const change of [...release, pruned.change(null, old), web.change(next, old)]) chain.request(change, 'ADMITTED');
   const replaces = chain.policies().find(({ name }) => name === policy)?.digest as Hash;

@@ -126,12 +126,12 @@ describe('P1 the way back', () => {
       expect([shop.ask(...step, EDITOR), shop.ask(...step)]).toEqual([NEEDS_VOTES, 'reapply']);
   });
 
-  test('five times', () => {
+  test('five times, and no attempt follows that could not be rolled back', () => {
     const shop = running();
     shop.release([[shop.web, V2]]);
-    for (let turn = 0; turn < 5; turn++)
+    for (let turn = 0; turn < 4; turn++)
       expect([shop.ask(shop.web, V1), shop.ask(shop.web, V2)]).toEqual(['restore', 'reapply']);
-    expect(shop.ask(shop.web, V1)).toBe(NEEDS_VOTES);
+    expect([shop.ask(shop.web, V1), shop.ask(shop.web, V2)]).toEqual(['restore', NEEDS_VOTES]);
   });
 
   test.each([

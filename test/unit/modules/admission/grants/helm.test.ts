@@ -128,3 +128,68 @@ describe('a Helm command that begins in time gets time to finish, once', () => {
     expect(shop.ask(shop.settings, null)).toBe(NEEDS_VOTES);
   });
 });
+
+describe('no release is left half done', () => {
+  test('a corrected release repeats the unused changes of the failed one, and outlasts it', () => {
+    const shop = running();
+    const failed = shop.approve(
+      [
+        [shop.web, V2],
+        [shop.migration, HOOK],
+      ],
+      HELM,
+    );
+    expect([shop.ask(shop.web, V2), shop.ask(shop.web, V1)]).toEqual(['apply', 'restore']);
+    shop.pass(50 * MINUTE_MS);
+    const corrected = shop.approve(
+      [
+        [shop.web, { image: 'v3' }],
+        [shop.migration, HOOK],
+      ],
+      HELM,
+    );
+    expect(shop.chain.proposal(failed).unused).toBe('REVOKED');
+    shop.pass(30 * MINUTE_MS);
+    expect(shop.migration.request(HOOK)).toMatchObject({ isAdmitted: true, proposal: corrected });
+  });
+
+  test('no retry begins after a part of the release has lapsed', () => {
+    const shop = running();
+    shop.approve(
+      [
+        [shop.web, V2],
+        [shop.migration, HOOK],
+      ],
+      HELM,
+    );
+    shop.pass(30 * MINUTE_MS);
+    expect([shop.ask(shop.web, V2), shop.ask(shop.web, V1)]).toEqual(['apply', 'restore']);
+    shop.pass(40 * MINUTE_MS);
+    expect(shop.ask(shop.web, V2)).toBe(NEEDS_VOTES);
+  });
+
+  test('P1 the next release ends the rollback of this one', () => {
+    const shop = running();
+    shop.release([[shop.database, V1]], HELM);
+    shop.release([[shop.web, V2]], HELM);
+    expect([shop.ask(shop.database, null), shop.ask(shop.web, V1)]).toEqual([NEEDS_VOTES, 'restore']);
+  });
+});
+
+test.each([
+  [{}, 'remove-data'],
+  [{ names: ['sh.helm.release.v1.blog.*'] }, NEEDS_VOTES],
+  [{ operations: ['CREATE'] }, NEEDS_VOTES],
+])("P1 only whoever may write all of Helm's Secrets is a deployer of the policy: %j", (narrowing, outcome) => {
+  const shop = running({ spec: { exclude: [{ users: ['ci'], secretTypes: ['helm.sh/release.v1'], ...narrowing }] } });
+  shop.release([[shop.database, V1]], HELM);
+  expect(shop.ask(shop.database, null, CI)).toBe(outcome);
+});
+
+test('P1 whoever impersonates the named applier gets no rollback', () => {
+  const shop = running();
+  const user = 'system:serviceaccount:prod-web:deployer';
+  shop.release([[shop.firewall, V1]], { ...HELM, applier: user });
+  expect(shop.ask(shop.firewall, null, { user })).toBe(NEEDS_VOTES);
+  expect(shop.ask(shop.firewall, null, { user, hasToken: true })).toBe('remove');
+});
