@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ProposalJson } from '../../../cmd/kubectl-chain/proposals/proposal-json.ts';
 import { proposalIds } from '../../../cmd/kubectl-chain/proposals/proposal.ts';
@@ -5,9 +7,10 @@ import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { UNBOUND_USER } from '../../../tools/playground/organisations.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { allFindings } from '../harness/findings.ts';
-import { Pipeline, TIMEOUT_MS } from '../harness/pipeline.ts';
+import { manifest, Pipeline, poolDefinition, TIMEOUT_MS } from '../harness/pipeline.ts';
 import { withCompany } from '../harness/with-playground.ts';
 import { CLAIM, COMMON, configMap, KEPT, STUCK, tests, unrestorable, web, writeChart } from './chart.ts';
+import { serveChart } from './registry.ts';
 
 const PASSWORD = 'open-sesame';
 const WAIT = { timeout: 90_000, interval: 500 };
@@ -32,7 +35,7 @@ class Release extends Pipeline {
       `kubectl chain propose change --yes --helm -- ${this.upgrade(flags)}`,
     );
     expect(code, shown).toBe(0);
-    for (const text of [PASSWORD, btoa(PASSWORD), 'warning']) expect(shown).not.toContain(text);
+    for (const text of [PASSWORD, btoa(PASSWORD), 'may need another vote']) expect(shown).not.toContain(text);
     const id = proposalIn(stdout);
     await world.committee.approve(id, ['alice', this.person]);
     return JSON.parse(
@@ -161,9 +164,9 @@ describe.concurrent.each([
     step,
     async () => {
       const same = [...COMMON, configMap('settings-1'), ...unrestorable(nodePort), configMap('left')];
-      writeChart(release, ...same, web('web:3', STUCK));
+      writeChart(release, ...same, web('web:3'), CLAIM);
       await release.approved();
-      await release.failsUnrefused(release.upgrade('--wait --timeout 1s'));
+      await release.failsUnrefused(release.upgrade('--wait --timeout 3s'));
       writeChart(release, ...same, web('web:4'), configMap('new'));
       const proposal = await release.approved();
       expect(followUpsOf(proposal).filter((one) => one.startsWith('revert'))).toEqual([
@@ -182,21 +185,39 @@ describe.concurrent.each([
           'denied the request',
         );
 
-      await release.passes(release.helm('rollback', '4 --wait'));
+      await release.passes(release.helm('rollback', '4 --wait --timeout 60s'));
       expect(await release.running()).toBe('web:1 1');
       expect(await release.objects('configmaps')).toEqual(['capable', 'farewell', 'kept', 'settings-1', 'undo']);
     },
   );
 });
 
-test("for Flux, the chart's version has the digest of its OCIRepository", { timeout: TIMEOUT_MS }, async () => {
-  const release = new Release(world, 'alice', { helm: programs.helm4 });
-  writeChart(release, ...COMMON, configMap('version', '{{ .Chart.Version }}'));
-  const flux = `--applied-by helmrelease/flux-system/alice --oci-digest sha256:${'0123456789abcdef'.repeat(4)}`;
-  const shown = await release.passes(`kubectl chain propose change --dry-run ${flux} --helm -- ${release.upgrade()}`);
-  for (const text of [/1\.0\.0\+0123456789ab\b/, 'alice-capable', 'Helm release flux-system/alice'])
-    expect(shown).toMatch(text);
-});
+test.each(['helm', 'helm4'] as const)(
+  "%s renders an OCI chart, also with its own kinds and Flux's digest",
+  { timeout: TIMEOUT_MS },
+  async (tool) => {
+    const pipeline = new Pipeline(world, 'alice', { helm: programs[tool] });
+    const pool = JSON.stringify(manifest('example.org/v1', 'Pool', { name: 'main' }));
+    writeChart(
+      pipeline,
+      ...COMMON,
+      configMap('version', '{{ .Chart.Version }}'),
+      `{{ if .Capabilities.APIVersions.Has "example.org/v1/Pool" }}\n${pool}\n{{ end }}`,
+    );
+    pipeline.write('chart/crds/pools.yaml', poolDefinition('example.org', { v1: {} }));
+    await pipeline.passes('helm package chart');
+    const { chart, digest } = await serveChart(readFileSync(join(pipeline.dir, 'web-1.0.0.tgz')));
+    const propose = (ours: string, helms: string) =>
+      pipeline.passes(`kubectl chain propose change --dry-run ${ours} --helm -- install web ${chart} -n shop ${helms}`);
+
+    const plain = await propose('', '--skip-crds');
+    expect([plain.includes('shop/web-capable'), plain.includes('pools')], plain).toEqual([true, false]);
+    const forFlux = await propose(`--applied-by helmrelease/flux-system/web --oci-digest ${digest}`, '');
+    expect(forFlux).toMatch(new RegExp(`1\\.0\\.0\\+${digest.slice('sha256:'.length).slice(0, 12)}\\b`));
+    for (const text of ['shop/web-capable', 'shop/main', 'Helm release flux-system/web'])
+      expect(forFlux).toContain(text);
+  },
+);
 
 test('only the bystander was refused, and there is no finding', async () => {
   const refused = (await allProposals()).filter(({ origin }) => origin === 'refusal');

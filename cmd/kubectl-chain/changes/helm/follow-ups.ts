@@ -66,6 +66,8 @@ async function followUpsOf(
 
   const followUps: ShownFollowUp[] = [];
   const warnings = unknown === undefined ? [] : [`a rollback may need another vote: ${unknown}`];
+  if (forward.values().some(({ change }) => change.binding !== 'result' && change.commitment.result !== undefined))
+    warnings.push('a rollback may need another vote: only a policy with `binding: result` covers all of it');
   for (const [grant, what, command] of BY_PRIORITY) {
     const warn = (why: string): void => void warnings.push(`${command} may need another vote: ${why}`);
     const fits = (count: number): boolean => {
