@@ -49,6 +49,8 @@ function helmRelease(chain: Recorder): void {
   use('revert', [settings, { image: 'v0' }]);
   use('remove', [firewall, null]);
   use('remove-data', [database, null]);
+  const { digest } = chain.policies().find((policy) => policy.name === name)!;
+  chain.decide({ type: 'policy-delete', name, replaces: digest });
 }
 
 export const GRANTS: readonly Scene[] = [
