@@ -7,7 +7,7 @@ import { auditKey } from '../../../src/schema/audit-keys.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import { clusterNameOf } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
-import type { ClusterRequests } from '../prediction/canonical.ts';
+import type { ClusterRequests } from '../prediction/cluster-requests.ts';
 import { loadProposals } from '../proposals/proposal.ts';
 
 interface Earlier {

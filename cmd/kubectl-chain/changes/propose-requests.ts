@@ -33,7 +33,7 @@ import { humanDuration } from '../output/age.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import type { PagerOptions } from '../output/pager.ts';
-import type { ClusterRequests } from '../prediction/canonical.ts';
+import type { ClusterRequests } from '../prediction/cluster-requests.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { confirm } from '../terminal/confirm.ts';

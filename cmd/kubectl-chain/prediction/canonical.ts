@@ -21,7 +21,6 @@ import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { AttestRules } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
-import type { HelmPrediction } from './helm-aftermath.ts';
 
 const { sha256, hmacSha256 } = nativeBackend;
 const LOCAL_KEY = randomBytes(CLUSTER_KEY_BYTES);
@@ -50,13 +49,6 @@ export interface PredictedRequest {
   readonly warning?: string;
   /** Paths whose values differ each time the source is rendered. */
   readonly randomPaths?: readonly string[];
-}
-
-/** The requests that somebody wants to make in one cluster. */
-export interface ClusterRequests {
-  readonly session: Session;
-  readonly requests: readonly PredictedRequest[];
-  readonly helm?: HelmPrediction;
 }
 
 /** The `request` of the AdmissionReview that the API server would send. */

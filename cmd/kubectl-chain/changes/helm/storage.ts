@@ -8,7 +8,8 @@ import { approvalStatus } from '../../../../src/modules/admission/approval-statu
 import { attestRulesInForce } from '../../chain/policies-in-force.ts';
 import { clusterOf } from '../../chain/session.ts';
 import { evaluateOnState } from '../../chain/state-documents.ts';
-import { canonicaliseWithoutKey, reviewRequest, type ClusterRequests } from '../../prediction/canonical.ts';
+import { canonicaliseWithoutKey, reviewRequest } from '../../prediction/canonical.ts';
+import type { ClusterRequests } from '../../prediction/cluster-requests.ts';
 import { writeRequest } from '../../prediction/predict-request.ts';
 
 const SECRETS = { group: '', version: 'v1', resource: 'secrets', kind: 'Secret', isNamespaced: true };

@@ -1,0 +1,10 @@
+import type { Session } from '../chain/session.ts';
+import type { PredictedRequest } from './canonical.ts';
+import type { HelmPrediction } from './helm-aftermath.ts';
+
+/** The requests that somebody wants to make in one cluster. */
+export interface ClusterRequests {
+  readonly session: Session;
+  readonly requests: readonly PredictedRequest[];
+  readonly helm?: HelmPrediction;
+}
