@@ -239,6 +239,6 @@ function withVersionOf(other: JsonObject | null, object: JsonObject): JsonObject
 
 /** Today's Service stands in for the dry run. */
 function asCreatedAgain({ object, old }: LaterStep): JsonObject {
-  const { finalizers: _finalizers, ...metadata } = old?.['metadata'] as JsonObject;
+  const { finalizers: _finalizers, ...metadata } = (old?.['metadata'] ?? {}) as JsonObject;
   return { ...old, metadata: { ...metadata, ...(object['metadata'] as JsonObject) }, status: { loadBalancer: {} } };
 }
