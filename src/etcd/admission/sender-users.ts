@@ -83,6 +83,8 @@ function isPersonal(
   const { user } = GRANTS[name];
   const grantees = stateDocument<Grantees>(main, rolloutKey(proposal)) ?? main.proposal(proposal)?.grants;
   if (grantees === undefined) return user !== 'anybody';
+  // What any API server may apply, it may roll back, or a release behind a load balancer would stay half done.
+  if (user === 'deployer' && grantees.applier === undefined) return false;
   const stranger = { ...request, user: 'system:anonymous', groups: [] };
   return !isGrantee(user, grantees, byToken ?? stranger, matchedPolicies(policies, request));
 }

@@ -174,13 +174,13 @@ describe('propose --apply', () => {
 
   test('P1 an approval serves only its applier, and only once its window is open', LONG, async () => {
     const { playground, committee } = world;
-    const applier = (await playground.kubectl('bob', ['auth', 'whoami', '-o=jsonpath={.status.userInfo.username}']))
+    const applier = (await playground.kubectl('alice', ['auth', 'whoami', '-o=jsonpath={.status.userInfo.username}']))
       .stdout;
     const send = (person: string, ...args: string[]) => playground.kubectl(person, ['apply', '-n', NS, ...args]);
     const scheduled = async (name: string, inMs: number) => {
       const [file, opens] = [fileOf(name, settings(name, '1')), new Date(Date.now() + inMs).toISOString()];
       const id = proposalIn(
-        (await propose('alice', 'change', file, `--not-before=${opens}`, `--applier=${applier}`)).stdout,
+        (await propose('dave', 'change', file, `--not-before=${opens}`, `--applier=${applier}`)).stdout,
       );
       await committee.approve(id, ['bob', 'carol']);
       return { file, opens, id };
@@ -188,10 +188,10 @@ describe('propose --apply', () => {
     const soon = await scheduled('soon', 30_000);
     const later = await scheduled('later', 3_600_000);
     for (const mode of ['--dry-run=server', '--dry-run=none']) {
-      expect((await send('bob', later.file, mode)).stderr).toContain(
+      expect((await send('alice', later.file, mode)).stderr).toContain(
         `not before ${later.opens} (GOVERNANCE_WINDOW_NOT_OPEN)`,
       );
-      expect((await send('alice', soon.file, mode)).stderr).toContain(
+      expect((await send('bob', soon.file, mode)).stderr).toContain(
         `only for user ${applier} (GOVERNANCE_OTHER_APPLIER)`,
       );
     }
@@ -199,7 +199,7 @@ describe('propose --apply', () => {
       timeoutMs: LONG.timeout,
     });
     expect(waited.code, waited.shown).toBe(0);
-    expect(await send('bob', soon.file)).toMatchObject({ code: 0 });
+    expect(await send('alice', soon.file)).toMatchObject({ code: 0 });
     expect(Math.max(...(await committee.liveProposals()))).toBe(later.id);
     await plugin('bob', ['reject', String(later.id), '-m', 'another day', '--yes']);
     await committee.until(later.id, ({ unused }) => unused !== 'READY');

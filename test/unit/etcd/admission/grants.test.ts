@@ -31,10 +31,19 @@ test.each([
   expect(await signer.verdict(MAP, map, FROM_ALPHA)).toBe('recorded');
 });
 
-test("a rollback and Helm's Secret count only for the deployer's organisation", async () => {
+test('a release that names no applier rolls back through any API server', async () => {
+  const signer = await start();
+  approve(signer, signer.change('configmaps', null, map), { release: true });
+  await signer.review('configmaps', null, map);
+  signer.has(MAP, map).has('namespaces/shop', objectOf('v1', 'Namespace', 'shop'));
+  expect(await signer.review('configmaps', map, null)).toBe('ADMITTED');
+  expect(await signer.verdict(MAP, null)).toBe('recorded');
+});
+
+test("with an applier, a rollback and Helm's Secret count only for the deployer's organisation", async () => {
   const signer = await start({ exclude: [{ secretTypes: ['helm.sh/release.v1'], groups: ['deployers'] }] });
   const helm = { namespace: 'shop', name: 'web', finishMs: 60_000 };
-  approve(signer, signer.change('configmaps', null, map), { release: true, helm });
+  approve(signer, signer.change('configmaps', null, map), { release: true, helm, applier: 'ann@alpha' });
   const place = 'shop/sh.helm.release.v1.web.v1';
   const secret = objectOf('v1', 'Secret', place, { type: 'helm.sh/release.v1' });
   expect(await signer.review('secrets', null, secret)).toBe('ADMITTED');
