@@ -1,10 +1,12 @@
+import { DAY_MS, type Condition } from '../notify/conditions.ts';
+import { expiry } from '../notify/expiry.ts';
 import { earliestExpiryMs } from '../pki/read-certificate.ts';
 import type { NodeMetrics } from '../replica/metrics.ts';
 import type { ServerFiles } from './tls-reload.ts';
 
-const dayMs = 86_400_000;
+const MANUAL_PAGE = 'docs/operate/certificates.md';
 /** A committee needs this time to replace an authority. The alert of the chart uses the same. */
-const noticeDays = 28;
+const NOTICE_DAYS = 28;
 const checkIntervalMs = 60_000;
 
 interface Deps {
@@ -22,7 +24,7 @@ const names = {
   'hook-ca': 'a CA certificate in the webhook configuration',
 } as const;
 
-/** Warns before a certificate expires: in the metrics, the log and the status of the node. Without the webhook's certificates, every change is refused. */
+/** Warns before a certificate expires: in the metrics, the log, the status and the notifications of the node. Without the webhook's certificates, every change is refused. */
 export class CertificateExpiry {
   readonly #deps: Deps;
   #lastWarnings = '';
@@ -52,13 +54,24 @@ export class CertificateExpiry {
   }
 
   warnings(): readonly string[] {
+    return this.#expiring().map(({ text }) => `${text}: replace it, see ${MANUAL_PAGE}`);
+  }
+
+  conditions(org: string): readonly Condition[] {
+    return this.#expiring().map(({ certificate, endMs, text }) => ({
+      subject: `certificate/${certificate}`,
+      ...expiry(endMs, this.#deps.now()),
+      text: `the node of ${org}: ${text}`,
+      remedy: `Replace it, see ${MANUAL_PAGE}`,
+    }));
+  }
+
+  #expiring(): readonly { readonly certificate: string; readonly endMs: number; readonly text: string }[] {
     return this.ends().flatMap(([certificate, endMs]) => {
-      const days = Math.ceil((endMs - this.#deps.now()) / dayMs);
-      if (days > noticeDays) return [];
+      const days = Math.ceil((endMs - this.#deps.now()) / DAY_MS);
+      if (days > NOTICE_DAYS) return [];
       const when = days > 0 ? `expires in ${days} ${days === 1 ? 'day' : 'days'}` : 'has expired';
-      return [
-        `${names[certificate]} ${when} (${new Date(endMs).toISOString()}): replace it, see docs/operate/certificates.md`,
-      ];
+      return [{ certificate, endMs, text: `${names[certificate]} ${when} (${new Date(endMs).toISOString()})` }];
     });
   }
 

@@ -26,6 +26,8 @@ import { listening } from '../config/listen.ts';
 import { addressOf } from '../config/receiver.ts';
 import { createMetrics, type NodeMetrics } from '../replica/metrics.ts';
 import { serveMetrics } from './metrics-server.ts';
+import { Conditions, type ConditionCheck } from '../notify/conditions.ts';
+import { expiringTickets } from '../notify/expiry.ts';
 import { Notifier } from '../notify/notifier.ts';
 import { registerMetering } from './metering-metrics.ts';
 import { registerObserverGauges } from './observer-gauges.ts';
@@ -222,6 +224,11 @@ export class ChainNode {
       now,
       warn,
     });
+    const checks: readonly ConditionCheck[] = [
+      () => this.#expiry.conditions(self.org),
+      () => expiringTickets(app, self.org, now()),
+    ];
+    const conditions = new Conditions(checks, warn);
     const notifiers = config.notify.map(
       (receiver) =>
         new Notifier({
@@ -232,6 +239,7 @@ export class ChainNode {
           local: store.local,
           isCurrent: () => this.#readiness.of().ready,
           quorum: () => host.quorum,
+          conditions: () => conditions.current,
           nowMs: now,
           posted: (outcome) => metrics.notifications.inc({ outcome }),
           info,
@@ -239,7 +247,16 @@ export class ChainNode {
         }),
     );
     const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
-    this.#tasks = [...this.#validator.all, this.#tls, this.#expiry, retention, clusterKeys, ...notifiers, ...backups];
+    this.#tasks = [
+      ...this.#validator.all,
+      this.#tls,
+      this.#expiry,
+      retention,
+      clusterKeys,
+      conditions,
+      ...notifiers,
+      ...backups,
+    ];
   }
 
   /**

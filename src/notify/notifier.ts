@@ -4,9 +4,11 @@ import { toHex, utf8Encode } from '../codec/index.ts';
 import { isChainError } from '../errors/chain-error.ts';
 import type { Store } from '../db/index.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
+import { ConditionNotices } from './condition-notices.ts';
+import type { Condition } from './conditions.ts';
 import { emergenciesOf, endOfEmergency } from './emergencies.ts';
-import { listsOf, noticeOf, type Message, type NoticeReader } from './notices.ts';
-import { payloadOf } from './payload.ts';
+import { listsOf, noticeOf, type NoticeReader } from './notices.ts';
+import { payloadOf, type Event } from './payload.ts';
 import { post } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
 
@@ -23,6 +25,7 @@ interface Deps {
   /** False while the state is old. */
   readonly isCurrent: () => boolean;
   readonly quorum: () => Quorum;
+  readonly conditions: () => readonly Condition[];
   readonly nowMs: () => number;
   readonly posted: (outcome: 'accepted' | 'failed') => void;
   readonly info: (message: string, details: object) => void;
@@ -45,6 +48,7 @@ export class Notifier {
   readonly #upTo = new Map<string, number>();
   readonly #delivered = new Map<string, readonly string[]>();
   readonly #quorum: QuorumNotices;
+  readonly #conditions: ConditionNotices;
   #timer: NodeJS.Timeout | undefined;
   #retryMs = retryAfterMs;
   #problem: string | undefined;
@@ -56,6 +60,7 @@ export class Notifier {
     const id = toHex(nativeBackend.sha256(utf8Encode(`${format} ${urlFile ?? url}`)));
     this.#name = `notified/${id.slice(0, 16)}`;
     this.#quorum = new QuorumNotices(deps.org, deps.local, `${this.#name}/quorum`);
+    this.#conditions = new ConditionNotices(deps.local, `${this.#name}/conditions`);
   }
 
   start(): void {
@@ -68,9 +73,9 @@ export class Notifier {
   }
 
   async #run(): Promise<void> {
-    const ofQuorum = await this.#deliverQuorum().catch(reasonOf);
+    const ofLocal = await this.#deliverLocal().catch(reasonOf);
     if (this.#stopped.signal.aborted) return;
-    const problem = (await this.#deliver().catch(reasonOf)) ?? ofQuorum;
+    const problem = (await this.#deliver().catch(reasonOf)) ?? ofLocal;
     if (this.#stopped.signal.aborted) return;
     const { format } = this.#deps.receiver;
     if (problem !== undefined && problem !== this.#problem)
@@ -82,15 +87,19 @@ export class Notifier {
     this.#retryMs = problem === undefined ? retryAfterMs : Math.min(2 * this.#retryMs, retryAfterMaxMs);
   }
 
-  /** Also while the state is old: without a quorum, a node may be unable to catch up. */
-  async #deliverQuorum(): Promise<string | undefined> {
-    const notice = this.#quorum.check(this.#deps.quorum(), this.#deps.nowMs());
-    if (notice === undefined) return undefined;
-    const problem = await this.#post(notice.key, notice.eventType, () => notice).catch(reasonOf);
-    if (this.#stopped.signal.aborted) return undefined;
-    this.#deps.posted(problem === undefined ? 'accepted' : 'failed');
-    if (problem === undefined) notice.accepted();
-    return problem;
+  /** Also while the state is old: without a quorum, a node may be unable to catch up. Returns the reason of the first failure. */
+  async #deliverLocal(): Promise<string | undefined> {
+    const { quorum, conditions, nowMs } = this.#deps;
+    const events = [this.#quorum.check(quorum(), nowMs()) ?? [], this.#conditions.check(conditions(), nowMs())].flat();
+    let firstProblem: string | undefined;
+    for (const event of events) {
+      const problem = await this.#post(() => event).catch(reasonOf);
+      if (this.#stopped.signal.aborted) return undefined;
+      this.#deps.posted(problem === undefined ? 'accepted' : 'failed');
+      if (problem === undefined) event.accepted();
+      firstProblem ??= problem;
+    }
+    return firstProblem;
   }
 
   /** Posts everything that is new, up to the first failure, and returns its reason. */
@@ -102,7 +111,8 @@ export class Notifier {
     for (const [key, delivered] of this.#delivered) {
       const notice = emergencies.get(key) ?? endOfEmergency(key) ?? noticeOf(reader, key, org, nowMs());
       if (notice?.eventType !== undefined && !delivered.includes(notice.eventType)) {
-        const problem = await this.#post(key, notice.eventType, notice.message).catch(reasonOf);
+        const { eventType, message } = notice;
+        const problem = await this.#post(() => ({ key, eventType, ...message() })).catch(reasonOf);
         if (this.#stopped.signal.aborted) return undefined;
         this.#deps.posted(problem === undefined ? 'accepted' : 'failed');
         if (problem !== undefined) {
@@ -111,7 +121,7 @@ export class Notifier {
           this.#delivered.set(key, delivered);
           return problem;
         }
-        this.#delivered.set(key, [...delivered, notice.eventType]);
+        this.#delivered.set(key, [...delivered, eventType]);
         if (notice.isLast) this.#delivered.delete(key);
         this.#save();
         this.#retryMs = retryAfterMs;
@@ -150,10 +160,9 @@ export class Notifier {
   }
 
   /** Rejects if the message or the address of the receiver cannot be made. */
-  async #post(key: string, eventType: string, message: () => Message): Promise<string | undefined> {
-    const { text, data } = message();
+  async #post(event: () => Event): Promise<string | undefined> {
     const { receiver, chain, org } = this.#deps;
-    const payload = payloadOf(receiver.format, { chain, org, key, eventType, text, data });
+    const payload = payloadOf(receiver.format, { chain, org, ...event() });
     return post({ ...addressOf(receiver), ...payload }, this.#stopped.signal);
   }
 }

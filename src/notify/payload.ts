@@ -2,11 +2,22 @@ import type { Receiver } from '../config/receiver.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Message } from './notices.ts';
 
-interface Event extends Message {
-  readonly chain: Hash;
-  readonly org: OrgId;
+export interface Event extends Message {
   readonly key: string;
   readonly eventType: string;
+  /** Tells a reminder from the event that it repeats, which receivers would drop as a duplicate. */
+  readonly occurrence?: string;
+}
+
+/** What a node finds out by itself, and is not in the state. */
+export interface LocalEvent extends Event {
+  /** Called once the receiver has accepted it. */
+  readonly accepted: () => void;
+}
+
+interface Source {
+  readonly chain: Hash;
+  readonly org: OrgId;
 }
 
 export interface Payload {
@@ -14,7 +25,7 @@ export interface Payload {
   readonly body: string;
 }
 
-export function payloadOf(format: Receiver['format'], event: Event): Payload {
+export function payloadOf(format: Receiver['format'], event: Event & Source): Payload {
   switch (format) {
     case 'cloudevents':
       return { ...json(cloudEvent(event)), contentType: 'application/cloudevents+json' };
@@ -31,10 +42,10 @@ function json(value: object): Payload {
   return { contentType: 'application/json', body: JSON.stringify(value) };
 }
 
-function cloudEvent({ chain, org, key, eventType, text, data }: Event): object {
+function cloudEvent({ chain, org, key, eventType, occurrence, text, data }: Event & Source): object {
   return {
     specversion: '1.0',
-    id: `${chain.slice(0, 16)}/${org}/${key}/${eventType}`,
+    id: `${chain.slice(0, 16)}/${org}/${key}/${eventType}${occurrence === undefined ? '' : `/${occurrence}`}`,
     source: `kubectl-chain/${chain.slice(0, 16)}/${org}`,
     type: `dev.kubectl-chain.${key.split('/', 1)[0]}.${eventType}`,
     subject: key,

@@ -1,6 +1,6 @@
 import type { Store } from '../db/index.ts';
 import type { OrgId } from '../types/brand.ts';
-import type { Message } from './notices.ts';
+import type { LocalEvent } from './payload.ts';
 
 /** Connections take a moment after a start, and a short interruption is no news. */
 const steadyMs = 10_000;
@@ -15,12 +15,6 @@ export interface Quorum {
 interface Outage {
   readonly sinceMs: number;
   readonly isHeard: boolean;
-}
-
-interface QuorumEvent extends Message {
-  readonly key: string;
-  readonly eventType: 'lost' | 'restored';
-  readonly accepted: () => void;
 }
 
 /** What one receiver has not heard about the quorum. The chain cannot record that it has none, so this is the view of one node. */
@@ -38,7 +32,7 @@ export class QuorumNotices {
     this.#outage = local.json<Outage | null>(name) ?? null;
   }
 
-  check({ needed, connected }: Quorum, nowMs: number): QuorumEvent | undefined {
+  check({ needed, connected }: Quorum, nowMs: number): LocalEvent | undefined {
     const isLost = connected < needed;
     if (this.#seen?.isLost !== isLost) this.#seen = { isLost, sinceMs: nowMs };
     if (nowMs - this.#seen.sinceMs < steadyMs) return undefined;

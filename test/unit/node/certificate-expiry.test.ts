@@ -30,6 +30,10 @@ test('a node warns four weeks before a certificate expires: in its status, each 
     'its webhook certificate expires in 1 day',
     'a CA certificate in the webhook configuration has expired',
   ]);
+  expect(ends.conditions('acme')).toMatchObject([
+    { subject: 'certificate/webhook', state: 'expiring', remindMs: dayMs },
+    { subject: 'certificate/hook-ca', state: 'expired', data: { expires: '2030-01-31T00:00:00.000Z' } },
+  ]);
   expect(log).toHaveLength(3);
   expect(log[0]).toContain('(2030-01-31T00:00:00.000Z): replace it, see docs/operate/certificates.md');
   const shown = await metrics.registry.metrics();

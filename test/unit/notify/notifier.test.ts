@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Receiver } from '../../../src/config/receiver.ts';
+import type { Condition } from '../../../src/notify/conditions.ts';
 import { Notifier } from '../../../src/notify/notifier.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import { findingBy } from '../modules/findings/findings.ts';
@@ -19,6 +20,7 @@ let local: Map<string, string | Uint8Array>;
 let logged: string[];
 let isCurrent: boolean;
 let connected: number;
+let conditions: Condition[];
 let running: Notifier[];
 
 beforeEach(async () => {
@@ -26,6 +28,7 @@ beforeEach(async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   chain = alone().ready();
   server = await new ReceiverServer().start();
+  conditions = [];
   [local, logged, isCurrent, connected, running] = [new Map(), [], true, 4, []];
 });
 
@@ -49,6 +52,7 @@ function start(receiver: Partial<Receiver> = {}): Notifier {
     },
     isCurrent: () => isCurrent,
     quorum: () => ({ needed: 3, connected }),
+    conditions: () => conditions,
     nowMs: () => chain.nowMs,
     posted: () => undefined,
     info: log,
@@ -483,4 +487,54 @@ test('a comment is sent once, as text, also on a proposal that has ended', async
       text: `proposal/1 has a new comment. Run: kubectl chain show proposal/1. beta/ann wrote: "Wär's 'so'? ?!channel? ?all ?see??https[:]//evil[.]example? пример[.]рф"`,
     },
   });
+});
+
+test('a condition is told once, also across a restart; then each day, when it gets worse, and when it has ended', async () => {
+  const low = { subject: 'volume/data', state: 'low', text: 'the volume is nearly full', remedy: 'Enlarge it' };
+  const types = (): string[] => server.received.map(({ body }) => body.type.replace('dev.kubectl-chain.', ''));
+  conditions = [low];
+  const first = start();
+  await until(() => server.received.length === 1);
+  expect(server.received[0]?.body).toMatchObject({
+    subject: 'volume/data',
+    data: { text: 'the volume is nearly full. Enlarge it', remedy: 'Enlarge it' },
+  });
+  await quiet();
+  first.stop();
+  // Just after a start, no check has answered.
+  conditions = [];
+  start();
+  await quiet();
+  conditions = [{ ...low, text: 'the volume is fuller' }];
+  chain.advance(23 * HOUR_MS);
+  await quiet();
+  expect(types()).toEqual(['volume.low']);
+  chain.advance(HOUR_MS);
+  await until(() => server.received.length === 2);
+  conditions = [{ ...low, state: 'full' }];
+  await until(() => server.received.length === 3);
+  conditions = [low];
+  await quiet();
+  conditions = [];
+  await quiet();
+  chain.advance(HOUR_MS);
+  await until(() => server.received.length === 4);
+  await quiet();
+  expect(types()).toEqual(['volume.low', 'volume.low', 'volume.full', 'volume.resolved']);
+  expect(new Set(server.heard).size).toBe(4);
+});
+
+test('a condition that the receiver refused comes again with the same id, and a wrong clock does not silence it', async () => {
+  conditions = [{ subject: 'backup/last', state: 'old', text: 'no recent backup', remedy: 'Make one' }];
+  const { answer } = server;
+  server.answer = (response) => response.writeHead(503).end();
+  chain.advance(1_000 * HOUR_MS);
+  start();
+  await until(() => server.received.length === 1);
+  server.answer = answer;
+  await until(() => server.received.length === 2);
+  await quiet();
+  expect(server.heard).toEqual([server.heard[0], server.heard[0]]);
+  chain.advance(-1_000 * HOUR_MS);
+  await until(() => server.received.length === 3);
 });
