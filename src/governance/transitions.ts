@@ -69,6 +69,9 @@ export function isUntouched(proposal: Counted): boolean {
   return unusedCount(proposal) === proposal.changeCount && (proposal.unused === 'OPEN' || proposal.unused === 'READY');
 }
 
+export const isUnusedApproval = (proposal: Counted): boolean =>
+  proposal.state === 'APPROVED' && proposal.kind === 'change' && isUntouched(proposal);
+
 /** Whether a new proposal for this Helm release may repeat the changes of an earlier one. Split over both, the release could lapse half-way. */
 export function repeatsHelmRelease(helm: HelmTerms | undefined, earlier: Proposal | undefined): boolean {
   const other = earlier?.grants?.helm;
@@ -92,7 +95,9 @@ export function isReplaceableBy(proposal: Proposal, person: Person, failed: read
   if (proposal.state !== 'OPEN') return false;
   // Otherwise a request in the name of a team's only member would hold the change until the deadline.
   if (understaffedRequirement(proposal) !== undefined) return true;
-  if (proposal.repeated === true && !hasFailed) return !isSupported(proposal);
+  // With a source, it can be withdrawn whoever has approved it, so approvals do not protect it either.
+  if (proposal.repeated === true && !hasFailed)
+    return proposal.source === undefined ? !isSupported(proposal) : !isSamePerson(proposal.requester, person);
   if (!isUnclaimedAutomatic(proposal)) return false;
   // Its votes would be lost. Before app version 7, that only matters if it may list other changes.
   const keepsVotes =

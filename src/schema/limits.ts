@@ -42,6 +42,7 @@ export const OPTIONS_MAX = 4_096;
 /** A reason is read by people in a terminal. */
 export const REASON_MAX = 2_000;
 export const COMMENT_MAX = 2_000;
+export const SOURCE_URL_MAX = 500;
 export const NONCE_MAX = 64;
 /** Observations of one transaction, changes and bodies of one proposal. */
 export const RESULTS_MAX = 500;

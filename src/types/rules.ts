@@ -74,4 +74,6 @@ export const SINCE_VERSION = {
   addOns: 9,
   /** An approval admits what its list of grants says. */
   grants: 9,
+  /** A proposal can name its source, and its proposer can give up an unused approval. */
+  pullRequests: 9,
 } as const;

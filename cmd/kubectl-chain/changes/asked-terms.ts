@@ -7,11 +7,12 @@ import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
 import type { Session } from '../chain/session.ts';
 import { zonedTime } from '../output/zoned-time.ts';
+import { askedSource, type SourceFlags } from '../proposals/source.ts';
 import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { printable } from '../terminal/printable.ts';
 import type { ProposalPlan } from './submit-proposal.ts';
 
-export interface TermFlags {
+export interface TermFlags extends SourceFlags {
   readonly notBefore?: string;
   readonly notAfter?: string;
   readonly applier?: string;
@@ -50,7 +51,14 @@ function checkFuture(flag: string, ms: number | undefined, nowMs: number): void 
 }
 
 /** Throws CLI_USAGE. */
-export async function checkRulesHaveTerms({ reader }: Session, terms: Terms | undefined): Promise<void> {
+export async function checkRulesHaveTerms(
+  { reader }: Session,
+  { terms, ...flags }: SourceFlags & { readonly terms?: Terms },
+): Promise<void> {
+  if (askedSource(flags) !== undefined && (await appVersionInForce(reader)) < SINCE_VERSION.pullRequests)
+    throw usage(
+      `--source needs version ${SINCE_VERSION.pullRequests} of the rules: run \`kubectl chain propose upgrade\` first`,
+    );
   if (isRestricted(terms) && (await appVersionInForce(reader)) < SINCE_VERSION.grants)
     throw usage(
       `--not-before, --not-after and --applier need version ${SINCE_VERSION.grants} of the rules: run \`kubectl chain propose upgrade\` first`,

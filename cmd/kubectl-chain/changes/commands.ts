@@ -15,7 +15,9 @@ function termFlags(command: Command): Command {
       '--not-after <time>',
       "the approval is valid until this time (default: for the policy's deadlines.execution)",
     )
-    .option('--applier <user>', 'only this Kubernetes user may apply the changes');
+    .option('--applier <user>', 'only this Kubernetes user may apply the changes')
+    .option('--source <url>', 'where the changes come from, such as a pull request; shown as your statement')
+    .option('--commit <hash>', 'with --source: the commit');
 }
 
 async function withTerms<T extends TermFlags>(terminal: Terminal, options: T): Promise<T> {

@@ -38,7 +38,7 @@ export async function proposeAgain(
 ): Promise<void> {
   const id = Number(proposalNumber(word));
   await withSession(terminal, options, async (session) => {
-    await checkRulesHaveTerms(session, options.terms);
+    await checkRulesHaveTerms(session, options);
     const identity = await identityOf(session, options);
     const { proposal, details, uses } = await loadProposal(session.reader, id);
     if (proposal.kind !== 'change') throw refused(proposal, 'it changes the configuration of the chain');

@@ -35,6 +35,7 @@ import { printOutcome } from '../output/outcome.ts';
 import type { PagerOptions } from '../output/pager.ts';
 import type { ClusterRequests } from '../prediction/cluster-requests.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
+import { askedSource, type SourceFlags } from '../proposals/source.ts';
 import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
@@ -58,7 +59,7 @@ interface ClusterChanges {
   readonly complete?: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
 
-export interface ProposeOptions extends SigningOptions, PagerOptions {
+export interface ProposeOptions extends SigningOptions, PagerOptions, SourceFlags {
   readonly full?: boolean;
   readonly isTask?: true;
   readonly terms?: Terms;
@@ -182,7 +183,14 @@ async function proposeParts(
   const afterwards = options.apply === true ? ', add your vote where it counts, and apply once approved' : '';
   await confirm(terminal, options, `propose ${what} as ${org}/${member}${afterwards}`);
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
-  const { record, ids } = await submitProposals(session, identity, fresh, options.reason ?? '', release);
+  const { record, ids } = await submitProposals(
+    session,
+    identity,
+    fresh,
+    options.reason ?? '',
+    release,
+    askedSource(options),
+  );
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);

@@ -14,6 +14,7 @@ import type {
   Proposal,
   ProposalDetails,
   ProposalPayload,
+  ProposalSource,
   ReleasePart,
   Review,
 } from '../../../src/modules/proposals/types.ts';
@@ -82,6 +83,7 @@ export async function submitProposals(
   parts: readonly ProposalPlan[],
   reason: string,
   release: Omit<NonNullable<ProposalPayload['release']>, 'also'> | undefined,
+  source?: ProposalSource,
 ): Promise<{ readonly record: number; readonly ids: readonly number[] }> {
   const contents: StatedPart[] = [];
   const appVersion = await appVersionInForce(session.reader);
@@ -93,6 +95,7 @@ export async function submitProposals(
     kind: 'proposal',
     nonce: freshNonce(),
     reason,
+    ...(source && { source }),
     ...(first as ReleasePart),
     config: [],
     ...(caller !== undefined && appVersion >= SINCE_VERSION.boundCallers && { caller }),

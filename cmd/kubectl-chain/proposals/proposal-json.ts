@@ -13,7 +13,7 @@ import { strictest } from '../../../src/governance/requirement.ts';
 import { countRequirement } from '../../../src/governance/tally.ts';
 import { unusedCount } from '../../../src/governance/transitions.ts';
 import { changesOf, digestsOf } from '../../../src/modules/proposals/details.ts';
-import type { Proposal, Requirement } from '../../../src/modules/proposals/types.ts';
+import type { Proposal, ProposalSource, Requirement } from '../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { FollowUpGrant } from '../../../src/types/grant.ts';
 import type { Progress } from '../../../src/types/progress.ts';
@@ -42,6 +42,8 @@ export interface ProposalJson {
   /** Members who signed as authors, with a key that still counts. */
   readonly claimedBy: readonly string[];
   readonly reason: string;
+  /** Only the proposer says that the changes come from there. */
+  readonly source?: ProposalSource;
   readonly binding: string;
   /** The first change as text, and the number of changes. */
   readonly title: string;
@@ -181,6 +183,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     authorSignature: signatureOf(proposal),
     claimedBy: signedAuthors(proposal).map(({ org, member }) => `${org}/${member}`),
     reason: proposal.reason,
+    ...(proposal.source && { source: proposal.source }),
     binding: strictest(details?.changes.map(({ binding }) => binding) ?? requirements.map(({ binding }) => binding)),
     title: proposal.title,
     changeCount: proposal.changeCount,

@@ -7,6 +7,7 @@ import { grantsText } from './grant-lines.ts';
 import type { FollowUpJson, ProposalJson } from './proposal-json.ts';
 import { recreationLine } from './recreation-steps.ts';
 import { rollbackNote } from './rollback-notes.ts';
+import { sourceText } from './source.ts';
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 import { rejectionLines } from './rejections.ts';
@@ -46,6 +47,7 @@ export function proposalReview(
     ['Requested by', `${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`],
     ['Claimed by', proposal.claimedBy.join(', ')],
     ['Reason', proposal.reason],
+    ['Source', sourceText(proposal.source)],
     ...rejectionFields(proposal),
     ['Cluster', proposal.cluster],
     ['Release', proposal.release.length > 1 ? `approved together: ${proposalNames(proposal.release)}` : ''],

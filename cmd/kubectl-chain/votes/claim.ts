@@ -1,10 +1,11 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { isUnusedApproval } from '../../../src/governance/transitions.ts';
 import { identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { withSession, type Session } from '../chain/session.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
-import { describeProposal } from '../proposals/proposal-json.ts';
+import { describeProposal, executionOf } from '../proposals/proposal-json.ts';
 import { proposalReview } from '../proposals/proposal-review.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../proposals/proposal.ts';
 import { confirm } from '../terminal/confirm.ts';
@@ -88,9 +89,15 @@ export async function withdraw(terminal: Terminal, word: string, options: Signin
       return closeAccess(session, identity, id, options);
     // The chain would refuse a second withdrawal only as a repeated transaction, which does not explain the problem.
     // The owner of a key that is not lost can still end the vote that replaces it.
-    const mayEnd = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.kind === 'configuration');
+    const mayEnd =
+      proposal.state === 'OPEN' ||
+      isUnusedApproval(proposal) ||
+      (proposal.state === 'APPROVED' && proposal.kind === 'configuration');
     if (!mayEnd)
-      throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason: `it is ${proposal.state}` });
+      throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {
+        proposal: id,
+        reason: proposal.state === 'APPROVED' ? `its changes are ${executionOf(proposal)}` : `it is ${proposal.state}`,
+      });
     const { org, member } = identity;
     if (options.dryRun === true)
       return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);

@@ -57,7 +57,7 @@ export const voteCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'withdraw <proposal>',
-    description: 'withdraw your proposal, or close the access that a proposal granted',
+    description: 'withdraw your proposal or its unused approval, or close the access that a proposal granted',
     examples: [['Withdraw your own proposal 7', 'withdraw 7']],
     flags: signingFlags,
     run: async (terminal, [word = ''], options) => (await import('./claim.ts')).withdraw(terminal, word, options),

@@ -223,7 +223,7 @@ export const cliErrors = {
   CLI_OTHER_TERMS: entry<{ proposal: number; terms: string }>(
     409,
     (p) => `proposal/${p.proposal} already contains one of these changes, under other terms: ${p.terms}`,
-    'End that proposal, and run the command again. While it is open, its proposer runs kubectl chain withdraw ID; otherwise its voters run kubectl chain vote ID --reject.',
+    'End that proposal, and run the command again. Its proposer runs kubectl chain withdraw ID, or its voters run kubectl chain vote ID --reject.',
   ),
   CLI_OTHER_APPLIER: entry<{ applier: string; user: string }>(
     403,

@@ -62,7 +62,7 @@ export const proposalsErrors = {
   GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE: entry<{ proposal: number; reason: string }>(
     403,
     (p) => `cannot withdraw proposal ${p.proposal}: ${p.reason}`,
-    'Only its author can withdraw a proposal, while it is open.',
+    'Only its author can withdraw a proposal: while it is open, or from rules 9 on while its approval is unused.',
   ),
   GOVERNANCE_POLICY_NOT_IN_FORCE: entry<{ digest: string }>(
     409,

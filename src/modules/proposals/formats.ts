@@ -27,6 +27,7 @@ import { ofMember, ofNode } from '../../schema/payload-base.ts';
 import { resultPartsSchema } from '../../schema/change.ts';
 import { grantListSchema } from '../../schema/grant.ts';
 import { clusterId, count, hash, positive, text } from '../../schema/scalars.ts';
+import { sourceSchema } from '../../schema/source.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import { noIndexes, type TransactionFormats } from '../../schema/format.ts';
 
@@ -74,6 +75,7 @@ const proposal = (configChange: z.ZodType<ConfigChange>): z.ZodType<ProposalPayl
       ...ofMember('proposal'),
       nonce: z.string().min(1).max(NONCE_MAX),
       reason: text(REASON_MAX),
+      source: z.exactOptional(sourceSchema),
       cluster: z.union([clusterId, z.literal('')]),
       details: z.union([hash, z.literal('')]),
       title: text(TITLE_MAX),

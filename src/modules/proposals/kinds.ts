@@ -95,6 +95,7 @@ function firstVersionOfProposal(payload: ProposalPayload, configKinds: ConfigKin
     hasReviews ? SINCE_VERSION.reviewedBases : 1,
     parts.some(({ targets }) => targets !== undefined) ? SINCE_VERSION.deadProposals : 1,
     parts.some(({ grants }) => grants !== undefined) ? SINCE_VERSION.grants : 1,
+    payload.source === undefined ? 1 : SINCE_VERSION.pullRequests,
     payload.caller === undefined ? 1 : SINCE_VERSION.boundCallers,
     ...config.map((change) => {
       const { since } = configKindOf(configKinds, change);

@@ -65,6 +65,7 @@ export type Draft = Pick<
   | 'cluster'
   | 'nonce'
   | 'reason'
+  | 'source'
   | 'requester'
   | 'claims'
   | 'requirements'
@@ -188,8 +189,8 @@ function holdDigest(x: Execution, cluster: string, digest: Hash, place: DigestDo
 function failedWith(x: Execution, cluster: string, digest: Hash): readonly string[] {
   const latest = x.docs.get<DigestDocument>(digestKey(cluster, digest));
   if (latest === undefined || x.appVersion < SINCE_VERSION.signedAuthors) return [];
-  const { state, origin, requester } = proposalById(x, latest.proposal);
-  if (state === 'APPROVED') return [];
+  const { state, origin, requester, endCode } = proposalById(x, latest.proposal);
+  if (state === 'APPROVED' && endCode !== 'GOVERNANCE_WITHDRAWN') return [];
   const { failed = [] } = latest;
   const isFailure = origin === 'propose' && state !== 'OPEN' && state !== 'SUPERSEDED';
   return isFailure ? [...new Set([...failed, requester.user])] : failed;

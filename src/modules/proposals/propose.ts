@@ -137,8 +137,15 @@ function personal({
   member,
   nonce,
   reason,
-}: ProposalPayload): Pick<Draft, 'origin' | 'nonce' | 'reason' | 'requester'> {
-  return { origin: 'propose', nonce, reason, requester: { user: `${org}/${member}`, org, member } };
+  source,
+}: ProposalPayload): Pick<Draft, 'origin' | 'nonce' | 'reason' | 'source' | 'requester'> {
+  return {
+    origin: 'propose',
+    nonce,
+    reason,
+    ...(source && { source }),
+    requester: { user: `${org}/${member}`, org, member },
+  };
 }
 
 function checkDistinct(digests: readonly Hash[]): void {

@@ -41,6 +41,7 @@ export function termsHashOf(sha256: Sha256, chain: Hash, proposal: Terms, digest
     openedHeight: proposal.openedHeight,
     nonce: proposal.nonce,
     reason: proposal.reason,
+    ...(proposal.source && { source: proposal.source }),
     requester: proposal.requester,
     requirements: proposal.requirements,
     electors: proposal.electors,

@@ -42,11 +42,18 @@ export interface ReviewsPayload extends MemberPayload {
   readonly reviews: readonly Review[];
 }
 
+/** Where a proposal comes from, such as a pull request. Only its proposer says so. From app version 9 on. */
+export interface ProposalSource {
+  readonly url: string;
+  readonly commit?: string;
+}
+
 /** Created by `kubectl chain propose`; signed by the key of a member. Natural key (org, member, nonce). */
 export interface ProposalPayload extends MemberPayload {
   readonly kind: 'proposal';
   readonly nonce: string;
   readonly reason: string;
+  readonly source?: ProposalSource;
   /** 1 to 500 changes of one cluster, or configuration changes that are executed together. Exactly one of `digests` and `config` is non-empty. */
   readonly cluster: ClusterId | '';
   /** Hash of the body that describes the changes (details.ts). Empty for a configuration, like title, digests and policies. */
@@ -214,6 +221,7 @@ export interface Proposal {
   readonly openedLeaf: LeafIndex;
   readonly nonce: string;
   readonly reason: string;
+  readonly source?: ProposalSource;
   /** Who requested it: the Kubernetes user of the refused request, or the proposing member. */
   readonly requester: { readonly user: string; readonly org: OrgId | null; readonly member: string | null };
   /** Current claims. */

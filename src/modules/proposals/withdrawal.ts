@@ -4,14 +4,16 @@ import type { ConfigChange } from '../../types/config-change.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { isSupported } from '../../governance/author.ts';
+import { isUnusedApproval } from '../../governance/transitions.ts';
 import { checkRole } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
 import { keepsKey } from '../committee/member-keys.ts';
 import { closeProposal, proposalById, readProposal } from './proposals.ts';
+import { revoke } from './revoke.ts';
 import { removesFromTeam } from '../committee/teams.ts';
 
 /**
- * The proposer withdraws an open proposal. One that a refusal opened cannot be withdrawn, but a claim on it can. A member
+ * The proposer withdraws an open proposal, or gives up an unused approval. One that a refusal opened cannot be withdrawn, but a claim on it can. A member
  * whose key would be replaced as lost can end the proposal too.
  */
 export function executeWithdrawal(x: Execution, { org, member, proposal: id }: WithdrawalPayload): Outcome {
@@ -27,9 +29,12 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
     new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', { proposal: id, reason });
   if (proposal.origin !== 'propose') throw refuse('a refusal opened it; withdraw your claim instead');
   if (proposal.requester.org !== org || proposal.requester.member !== member) throw refuse('somebody else proposed it');
-  if (proposal.state !== 'OPEN') throw refuse(`it is ${proposal.state}`);
+  const isGivenUp = x.appVersion >= SINCE_VERSION.pullRequests && isUnusedApproval(proposal);
+  if (proposal.state !== 'OPEN' && !isGivenUp) throw refuse(`it is ${proposal.state}`);
   if (x.appVersion >= SINCE_VERSION.signedAuthors && isSupported(proposal)) {
-    if (proposal.repeated === true) throw refuse('you have proposed this change before, and others have approved it');
+    // Each push repeats most changes of a pull request. Such a proposal gives way instead: see `isReplaceableBy`.
+    if (proposal.repeated === true && proposal.source === undefined)
+      throw refuse('you have proposed this change before, and others have approved it');
     if (
       proposal.config.some(
         (change) => isAbout(change, org, member) || removesFromTeam(x.docs, change, `${org}/${member}`),
@@ -37,7 +42,8 @@ export function executeWithdrawal(x: Execution, { org, member, proposal: id }: W
     )
       throw refuse('it is about you or your organisation, and others have approved it');
   }
-  closeProposal(x, proposal, 'WITHDRAWN', 'GOVERNANCE_WITHDRAWN');
+  if (isGivenUp) revoke(x, proposal, 'GOVERNANCE_WITHDRAWN');
+  else closeProposal(x, proposal, 'WITHDRAWN', 'GOVERNANCE_WITHDRAWN');
   return done(id);
 }
 

@@ -9,6 +9,7 @@ import { CHANGES } from './scenes/changes.ts';
 import { COMMITTEE } from './scenes/committee.ts';
 import { ENGINE } from './scenes/engine.ts';
 import { GRANTS } from './scenes/grants.ts';
+import { PULL_REQUESTS } from './scenes/pull-requests.ts';
 import { METERING } from './scenes/metering.ts';
 import { OVERSIGHT } from './scenes/oversight.ts';
 import { SAMPLES } from './scenes/samples.ts';
@@ -18,6 +19,7 @@ const SCENES = [
   ...CHANGES,
   ...ADD_ONS,
   ...GRANTS,
+  ...PULL_REQUESTS,
   ...COMMITTEE,
   ...OVERSIGHT,
   ...METERING,

@@ -355,6 +355,7 @@ export class TestChain {
       policies?: readonly Hash[];
       digests?: readonly Hash[];
       caller?: string;
+      source?: Proposal['source'];
       targets?: ReturnType<typeof targetsOf>;
       body?: Pick<ProposalDetails, 'terms' | 'followUps'>;
     } = {},
@@ -377,6 +378,7 @@ export class TestChain {
       policies: more.policies ?? policiesOf(details, this.policies(), sha256),
       ...(reviews.length > 0 && { reviews }),
       ...(appVersion >= SINCE_VERSION.deadProposals && { targets: more.targets ?? targetsOf(details, sha256) }),
+      ...(more.source && { source: more.source }),
       ...(appVersion >= SINCE_VERSION.grants && { grants: grantsOf(details, sha256) }),
       ...(more.caller !== undefined && { caller: more.caller }),
       config: [],

@@ -46,7 +46,7 @@ export async function proposeSource(
   source: Source,
   options: ApplyOptions,
 ): Promise<void> {
-  await checkRulesHaveTerms(sessions[0] as Session, options.terms);
+  await checkRulesHaveTerms(sessions[0] as Session, options);
   const targets: Target[] = [];
   for (const given of sessions) {
     const session = options.apply === true ? await pinned(given) : given;
