@@ -1,6 +1,5 @@
 import { ChainError } from '../errors/chain-error.ts';
 import type { ChangeState, Proposal, ProposalState } from '../modules/proposals/types.ts';
-import type { HelmTerms } from '../types/grant.ts';
 import { understaffedRequirement } from './approvers.ts';
 import { isSamePerson, isSupported, isUnclaimedAutomatic, type Person } from './author.ts';
 
@@ -71,12 +70,6 @@ export function isUntouched(proposal: Counted): boolean {
 
 export const isUnusedApproval = (proposal: Counted): boolean =>
   proposal.state === 'APPROVED' && proposal.kind === 'change' && isUntouched(proposal);
-
-/** Whether a new proposal for this Helm release may repeat the changes of an earlier one. Split over both, the release could lapse half-way. */
-export function repeatsHelmRelease(helm: HelmTerms | undefined, earlier: Proposal | undefined): boolean {
-  const other = earlier?.grants?.helm;
-  return helm !== undefined && other?.namespace === helm.namespace && other.name === helm.name;
-}
 
 /** True while the digest of this change must not get another proposal. */
 export function holdsDigest(proposal: Pick<Proposal, 'state'>, change: ChangeState): boolean {

@@ -1,6 +1,4 @@
-import type { Policy } from '../../../src/governance/policy.ts';
-import { currentDigest } from '../../../src/governance/requirement.ts';
-import { repeatsHelmRelease } from '../../../src/governance/transitions.ts';
+import { mayEnd, repeatsHelmRelease, type Successor } from '../../../src/modules/proposals/succession.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { digestsOf } from '../../../src/modules/proposals/details.ts';
@@ -141,11 +139,16 @@ async function proposeParts(
     await printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
     return [];
   }
-  const replaces = replacedBy(
-    parts,
-    earlier.map(({ proposal }) => proposal),
-    earlier.length === 0 ? [] : await policiesInForce(session),
-  ).concat(parts.flatMap((part, i) => repeatedHelmReleases(terminal, part, matched[i]?.helm)));
+  const policies = parts.flatMap(({ found }) => found.flatMap((one) => one.policies));
+  const successor = { policies, inForce: await policiesInForce(session) };
+  const replaces = [
+    ...replacedBy(
+      parts,
+      earlier.map(({ proposal }) => proposal),
+      successor,
+    ),
+    ...parts.flatMap((part, i) => repeatedHelmReleases(terminal, part, { ...successor, helm: matched[i]?.helm })),
+  ];
   const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
   for (const plan of plans) checkPlannedTerms(plan, terminal.nowMs());
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
@@ -238,19 +241,16 @@ function checkRecreations(found: readonly ShownChange[], elsewhere: ProposalPlan
 function replacedBy(
   parts: readonly ClusterChanges[],
   earlier: readonly Proposal[],
-  inForce: readonly Policy[],
+  successor: Successor,
 ): readonly number[] {
   if (parts.every((part) => planProposal(part, []).fresh.length === 0)) return [];
-  const stated = new Set(parts.flatMap(({ found }) => found.flatMap(({ policies }) => policies)));
-  return earlier.flatMap(({ id, requirements }) =>
-    requirements.every(({ policyDigest }) => stated.has(currentDigest(inForce, policyDigest))) ? [id] : [],
-  );
+  return earlier.filter((one) => mayEnd(successor, one)).map(({ id }) => id);
 }
 
 /** The live proposals for the same Helm release whose changes a new one repeats. None if nothing is new. */
-function repeatedHelmReleases(terminal: Terminal, part: ClusterChanges, helm: Terms['helm']): readonly number[] {
+function repeatedHelmReleases(terminal: Terminal, part: ClusterChanges, successor: Successor): readonly number[] {
   const ids = new Set(
-    part.existing.flatMap((one) => (one && repeatsHelmRelease(helm, one.proposal) ? [one.proposal.id] : [])),
+    part.existing.flatMap((one) => (one && repeatsHelmRelease(successor, one.proposal) ? [one.proposal.id] : [])),
   );
   if (ids.size === 0 || planProposal(part, []).fresh.length === 0) return [];
   for (const id of ids) terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);

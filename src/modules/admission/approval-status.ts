@@ -9,10 +9,11 @@ import { awaitsClaim } from '../../governance/author.ts';
 import { bindingOf } from '../../governance/match.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { coversPolicies } from '../../governance/requirement.ts';
+import { unusedCount } from '../../governance/transitions.ts';
 import type { PolicyDocument } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { isGrantee } from './grants/grantees.ts';
-import { followUpGrant, storageGrant, waitingReleases } from './grants/helm.ts';
+import { followUpGrant, liveReleases, storageGrant } from './grants/helm.ts';
 import { standingGrant } from './grants/standing.ts';
 import { obstacleTo } from './grants/window.ts';
 import type { Request, Standing } from './request.ts';
@@ -171,7 +172,7 @@ function unproposedStatus(
 /** A Helm command that comes too early, or from another user, must not open proposals for its Secret and its hooks. */
 function earlyForHelm(request: Request): ApprovalStatus | undefined {
   const { change, matched, binding, timeMs } = request;
-  const [proposal] = waitingReleases(request);
+  const proposal = liveReleases(request).find((one) => unusedCount(one) > 0);
   if (proposal === undefined) return undefined;
   const isDeployer = proposal.grants && isGrantee('named-deployer', proposal.grants, change.attributes, matched);
   const obstacle = isDeployer ? obstacleTo(proposal, change.attributes, timeMs) : 'GOVERNANCE_OTHER_APPLIER';

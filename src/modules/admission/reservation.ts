@@ -4,6 +4,7 @@ import type { ChangeUse, Proposal } from '../proposals/types.ts';
 import { isEviction } from '../../change/index.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
+import { noteStoredRelease } from './grants/helm.ts';
 import { decisionKey, reservationKey } from './state-keys.ts';
 import { dropUse, leaseId, proposalById, putUse, saveProposal, useOf } from '../proposals/proposals.ts';
 
@@ -47,6 +48,7 @@ export function reserve(
   if (consumesAtAdmission(attributes)) {
     const used: ChangeUse = { ...base, state: 'EXECUTED', leaseMs: null, reusable: false };
     saveProposal(x, proposal, putUse(x, proposal, index, used));
+    noteStoredRelease(x, proposal, leaf);
     return;
   }
   const leaseMs = x.timeMs + LEASE_MS;
@@ -80,6 +82,7 @@ export function endReservation(
   if (left.length > 0) x.docs.put(use.reservation, left);
   else x.docs.delete(use.reservation);
   removeDue(x, new Set([leaseId(proposal.id, index)]));
+  if (to !== 'free') noteStoredRelease(x, proposal, use.decision);
   const ended =
     to === 'free' ? dropUse(x, proposal, index) : putUse(x, proposal, index, { ...use, state: to, leaseMs: null });
   return saveProposal(x, proposal, ended);

@@ -39,8 +39,9 @@ export function helmReleaseKey(
   sha256: Sha256,
   cluster: string,
   release: Pick<ObjectPlace, 'namespace' | 'name'>,
+  policy: string,
 ): string {
-  return stateKey(sha256, 'helm', cluster, release.namespace, release.name);
+  return stateKey(sha256, 'helm', cluster, release.namespace, release.name, policy);
 }
 
 /** See `recreation.ts`. */

@@ -11,11 +11,11 @@ import {
   checkProposalTransition,
   holdsDigest,
   isLive,
-  repeatsHelmRelease,
   unusedCount,
 } from '../../governance/transitions.ts';
+import { repeatsHelmRelease, successorOf } from './succession.ts';
 import { termsHashOf } from './terms.ts';
-import { metaOf, organisations } from '../../execution/active-config.ts';
+import { activePolicies, metaOf, organisations } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { addDue, removeDue } from '../../execution/due.ts';
 import type { Execution } from '../../execution/execution.ts';
@@ -169,10 +169,13 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
   };
   const { cluster, instance } = opened;
   if (digests.length > 0) x.docs.put(proposalDigestsKey(id), { digests });
+  const replaces = (earlier: Proposal): boolean =>
+    draft.release?.replaces.includes(earlier.id) === true ||
+    repeatsHelmRelease(successorOf(draft, activePolicies(x)), earlier);
   scoped.forEach((digest, index) => {
     // Until a release is approved, the same change of an earlier one can be applied.
     const earlier = heldDigest(x.docs, cluster, digest)?.proposal;
-    if (draft.release?.replaces.includes(earlier?.id ?? 0) || repeatsHelmRelease(draft.grants?.helm, earlier)) return;
+    if (earlier !== undefined && replaces(earlier)) return;
     holdDigest(x, cluster, digest, { proposal: id, instance, index });
   });
   x.docs.put(LIVE_PROPOSALS_KEY, [...liveProposalIds(x.docs), id]);

@@ -3,14 +3,22 @@ import type { ResultParts } from '../../types/change.ts';
 import type { Release, ProposalPayload } from './types.ts';
 import { resultDigest } from '../../codec/change-digest.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { isReplaceableBy, repeatsHelmRelease } from '../../governance/transitions.ts';
+import { repeatsHelmRelease } from './succession.ts';
+import { isReplaceableBy } from '../../governance/transitions.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { configurationRequirement, deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { hashOfReviews } from './review-hashes.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
 import { invalidConfig } from '../../execution/config-refusal.ts';
-import { checkRole, clusterByName, configPolicy, organisations, readPolicies } from '../../execution/active-config.ts';
+import {
+  activePolicies,
+  checkRole,
+  clusterByName,
+  configPolicy,
+  organisations,
+  readPolicies,
+} from '../../execution/active-config.ts';
 import { claimOf } from './claim.ts';
 import { delayOf, tryConfiguration } from './configuration.ts';
 import { done, type Execution, type Outcome, configKindOf } from '../../execution/execution.ts';
@@ -168,7 +176,8 @@ function supersedeOrRefuse(
   const held = holderOf(x, payload, digest);
   if (held === undefined || release?.replaces.includes(held.proposal.id)) return;
   const { proposal: other, index } = held;
-  if (repeatsHelmRelease(payload.grants?.helm, other)) return;
+  const successor = { policies: payload.policies, inForce: activePolicies(x), helm: payload.grants?.helm };
+  if (repeatsHelmRelease(successor, other)) return;
   if (isReplaceableBy(other, payload, held.failed)) {
     // A member's proposal keeps its other changes, or each of them could be used to end all of it.
     if (other.origin === 'refusal' || other.changeCount === 1)

@@ -1,6 +1,6 @@
-import { currentDigest } from '../../governance/requirement.ts';
+import { mayEnd, repeatsHelmRelease, successorOf } from './succession.ts';
 import type { Proposal, Release, ProposalPayload } from './types.ts';
-import { isLive, repeatsHelmRelease } from '../../governance/transitions.ts';
+import { isLive } from '../../governance/transitions.ts';
 import { RELEASED_MAX } from '../../schema/limits.ts';
 import { activePolicies, metaOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
@@ -34,14 +34,11 @@ export function noteRelease(x: Execution, payload: ProposalPayload): Release | u
   const added = parts.map(({ cluster }, i): Released => ({ proposal: next + i, cluster }));
   if (payload.release.task) noteTask(x, payload, added, parts.flatMap(({ digests }) => digests).length);
   else x.docs.put(RELEASES_KEY, evictOldest(x.docs, [...releasedParts(x.docs), ...added]));
-  // Otherwise the votes for a development cluster could take approvals from production.
-  const stated = new Set(parts.flatMap(({ policies }) => policies));
-  const mayEnd = (earlier: Proposal | undefined): boolean =>
-    earlier?.release !== undefined &&
-    earlier.requirements.every(({ policyDigest }) => stated.has(currentDigest(activePolicies(x), policyDigest)));
+  const successor = { policies: parts.flatMap(({ policies }) => policies), inForce: activePolicies(x) };
+  const ends = (earlier: Proposal | undefined): boolean => earlier?.release !== undefined && mayEnd(successor, earlier);
   return {
     proposals: added.map(({ proposal }) => proposal),
-    replaces: payload.release.replaces.filter((id) => mayEnd(readProposal(x.docs, id))),
+    replaces: payload.release.replaces.filter((id) => ends(readProposal(x.docs, id))),
   };
 }
 
@@ -71,10 +68,11 @@ export function replaceEarlier(x: Execution, { release }: Proposal): void {
 export function replaceEarlierHelmRelease(x: Execution, approved: Proposal): void {
   const { id, cluster, grants } = approved;
   if (grants?.helm === undefined) return;
+  const successor = successorOf(approved, activePolicies(x));
   const digests = new Set(digestsOfProposal(x.docs, id));
   for (const other of liveProposalIds(x.docs).filter((one) => one < id)) {
     const earlier = proposalById(x, other);
-    const isSame = earlier.cluster === cluster && repeatsHelmRelease(grants.helm, earlier);
+    const isSame = earlier.cluster === cluster && repeatsHelmRelease(successor, earlier);
     if (isSame && digestsOfProposal(x.docs, other).some((digest) => digests.has(digest)))
       endOutdated(x, earlier, 'GOVERNANCE_RELEASE_REPLACED');
   }

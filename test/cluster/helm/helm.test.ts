@@ -190,6 +190,18 @@ describe.concurrent.each([
       expect(await release.objects('configmaps')).toEqual(['capable', 'farewell', 'kept', 'settings-1', 'undo']);
     },
   );
+
+  test('a corrected release takes the shared changes, and ends the first approval', step, async () => {
+    const same = [...COMMON, configMap('settings-1'), ...unrestorable(nodePort), configMap('shared')];
+    writeChart(release, ...same, web('web:typo'));
+    const first = await release.approved();
+    writeChart(release, ...same, web('web:5'));
+    const corrected = await release.approved();
+    expect(corrected.changes?.map(({ name }) => name)).toContain(`${person}-shared`);
+    expect((await world.committee.proposal(first.id)).unused).toBe('REVOKED');
+    await release.passes(release.upgrade('--wait --timeout 60s'));
+    expect(await release.running()).toBe('web:5 1');
+  });
 });
 
 test.each(['helm', 'helm4'] as const)(

@@ -3,16 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { ONLY_DRAINS } from '../../../src/governance/free-writes.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
 import { registerObserverGauges } from '../../../src/node/observer-gauges.ts';
 import { ObserverService } from '../../../src/node/observer-service.ts';
 import { realPorts } from '../../../src/node/ports.ts';
+import { changeOf } from '../state-machine/test-chain.ts';
 
 const kubeconfig = (server: string): string =>
   `{apiVersion: v1, kind: Config, current-context: c, clusters: [{name: c, cluster: {server: "${server}"}}], users: [{name: u, user: {}}], contexts: [{name: c, context: {cluster: c, user: u}}]}`;
 
 let folder = '';
 let observers: readonly string[] = [];
+let failClosed: 'all' | 'governed' = 'all';
 let metrics = createMetrics();
 let service: ObserverService;
 /** Documents of the state, by key. */
@@ -25,7 +28,7 @@ beforeEach(() => {
   observers = ['alpha'];
   metrics = createMetrics();
   const app = {
-    cluster: () => ({ name: 'main', hooks: [], observers }),
+    cluster: () => ({ name: 'main', hooks: [], observers, failClosed }),
     info: () => ({ state: { logSize: 0 } }),
     liveProposals: () => [],
     stateGet: (key: string) => (state[key] === undefined ? undefined : Buffer.from(JSON.stringify(state[key]))),
@@ -82,6 +85,19 @@ test('a node that the chain does not name as an observer need not observe', asyn
   await service.start();
   expect(service.status()).toBeNull();
 });
+
+test.each([
+  ['governed', true, ONLY_DRAINS],
+  ['governed', false, undefined],
+  ['all', true, undefined],
+] as const)(
+  'P1 without an observer, the route tells a drain: failClosed %s, closed route %s',
+  async (zones, mustShowDrain, obstacle) => {
+    failClosed = zones;
+    const { attributes } = changeOf('eviction', { resource: 'pods', subresource: 'eviction' });
+    expect(await service.evictionObstacle(attributes, { setsGracePeriod: false, mustShowDrain })).toBe(obstacle);
+  },
+);
 
 test('while the cluster has a release, the log says whether this observer sees it', async () => {
   const createdMs = performance.now();

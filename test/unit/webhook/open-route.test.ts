@@ -4,7 +4,7 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import type { OpenZoneLedger } from '../../../src/ports/admission-ledger.ts';
 import type { WebhookOptions } from '../../../webhook/index.ts';
 import { configMapUpdate, review, type Loose } from '../change/reviews.ts';
-import { makeCertificates, send, start, type Certificates, type Running } from './fixture.ts';
+import { ADMITTED, makeCertificates, send, start, type Certificates, type Running } from './fixture.ts';
 
 const CHANGE = configMapUpdate({ key: 'a' }, { key: 'b' });
 const openZone: OpenZoneLedger = {
@@ -71,6 +71,27 @@ test('P1 an oversized review gets a refusal too', async () => {
   const body = { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request };
   expect(await ask('/admit/open', body)).toMatchObject({ uid: request.uid, allowed: false, status: { code: 413 } });
   expect(await ask()).toMatchObject({ allowed: true });
+});
+
+test('P6 without room for its body, only an eviction is refused; other writes get the HTTP error that lets them pass', async () => {
+  await startWithoutQuorum({ limits: { bodyBytesMax: 50_000, bodiesBytesMax: 60_000 } });
+  const [asked, decided] = [Promise.withResolvers<void>(), Promise.withResolvers<typeof ADMITTED>()];
+  running.ledger.outcome = () => {
+    asked.resolve();
+    return decided.promise;
+  };
+  const padding = 'x'.repeat(40_000);
+  const large = (resource: Parameters<typeof review>[1]): object => {
+    const { request } = review('CREATE', resource, { object: { padding } }) as Loose;
+    return { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request };
+  };
+  const first = post('/admit', configMapUpdate({ a: '' }, { a: padding }));
+  await asked.promise;
+  const eviction = await ask('/admit/open', large({ resource: 'pods', kind: 'Eviction', sub: 'eviction' }));
+  const other = await post('/admit/open', large({ resource: 'configmaps', kind: 'ConfigMap' }));
+  decided.resolve(ADMITTED);
+  await first;
+  expect([eviction, other]).toMatchObject([{ allowed: false, status: { code: 429 } }, { status: 429 }]);
 });
 
 test('each route refuses only its own canary, and needs the secret', async () => {

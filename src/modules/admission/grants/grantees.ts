@@ -7,7 +7,7 @@ import type { ChangeAttributes } from '../../../types/change.ts';
 import type { GrantList } from '../../../types/grant.ts';
 import type { GrantRule } from './rules.ts';
 
-export interface Grantees extends Pick<GrantList, 'applier' | 'deployer'> {
+export interface Grantees extends Pick<GrantList, 'applier' | 'deployer' | 'helm'> {
   /** Who made all first uses so far; null if there were several users. */
   readonly appliedBy?: Pick<ChangeAttributes, 'user' | 'credential'> | null | undefined;
 }
@@ -15,18 +15,21 @@ export interface Grantees extends Pick<GrantList, 'applier' | 'deployer'> {
 /**
  * - `applier`: the user whom the terms name, or else anybody;
  * - `named-deployer`: the deployer of the proposal, or one of its policies;
- * - `deployer`: without a named applier, also the user who alone applied it. Whoever is only quicker with one object does not count.
+ * - `deployer`: without a named applier, also the user who made all first uses so far, until another user makes one.
  */
 export function isGrantee(
   wanted: GrantRule['user'],
-  { applier, deployer, appliedBy }: Grantees,
+  { applier, deployer, appliedBy, helm }: Grantees,
   request: ChangeAttributes,
   matched: readonly Policy[],
 ): boolean {
   // Observers attest these kinds afterwards, and cannot know who wrote them.
   if (wanted === 'anybody' || isObservedOnly(request.group)) return true;
   if (wanted === 'applier') return (applier ?? request.user) === request.user;
-  if (isUser(deployer, request) || matched.every((policy) => namesDeployer(policy, request))) return true;
+  if (isUser(deployer, request)) return true;
+  // A cluster-scoped object belongs to the namespace of its release.
+  const inNamespace = { ...request, namespace: request.namespace || (helm?.namespace ?? '') };
+  if (matched.length > 0 && matched.every((policy) => namesDeployer(policy, inNamespace))) return true;
   return (
     wanted === 'deployer' &&
     applier === undefined &&

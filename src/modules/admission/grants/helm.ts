@@ -3,9 +3,8 @@ import type { Expiring } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
 import { HELM_RELEASE, helmReleaseIn } from '../../../governance/rights.ts';
-import { unusedCount } from '../../../governance/transitions.ts';
 import type { ChangeAttributes } from '../../../types/change.ts';
-import type { FollowUp, GrantList, GrantName, HelmTerms, Terms } from '../../../types/grant.ts';
+import type { FollowUp, GrantList, GrantName, HelmTerms } from '../../../types/grant.ts';
 import { liveProposalIds, readProposal } from '../../proposals/proposals.ts';
 import { objectHash } from '../../proposals/review-hashes.ts';
 import type { Proposal } from '../../proposals/types.ts';
@@ -14,19 +13,34 @@ import { isOutdated, type ValidResults } from '../results/history.ts';
 import { isMet } from '../results/valid-result.ts';
 import { followUpKey, helmReleaseKey } from '../state-keys.ts';
 import { isGrantee, isUser } from './grantees.ts';
-import { isOpen, rolloutOf } from './rollout.ts';
+import { isOpen, rolloutOf, type Rollout } from './rollout.ts';
 import { actionOf, GRANTS, MONTH_MS } from './rules.ts';
 
 // The grants of a Helm release that belong to none of its changes.
 
-/** Stored under `helm/<release>`: the proposal that was applied last. */
-interface ReleaseDocument extends Pick<Proposal, 'id' | 'requirements'>, Pick<GrantList, 'deployer'> {}
+/**
+ * Stored under `helm/<release, policy>`: the last proposal with a stored change. The proposer states the name of the release, so a proposal speaks for it only
+ * under the policies that voted: votes for a development namespace end no grant in production.
+ */
+interface ReleaseDocument extends Pick<Proposal, 'id' | 'requirements'>, Pick<GrantList, 'deployer'> {
+  /** The admission of that change. */
+  readonly leaf: number;
+  /** After an uninstallation, no unchanged upgrade needs the Secrets. */
+  readonly storageEndMs?: number;
+}
 
-/** Stored under `follow-up/<object>`. */
+/** Stored under `follow-up/<object>`: the proposals that list the object, newest first. */
 interface FollowUpDocument extends Expiring {
+  readonly listed: readonly Listed[];
+}
+
+interface Listed {
   readonly proposal: number;
   readonly uses: number;
 }
+
+/** The release that runs, and those that began since without a stored change. */
+const LISTED_MAX = 4;
 
 type ReleaseName = Pick<HelmTerms, 'namespace' | 'name'>;
 
@@ -46,39 +60,42 @@ const standing = (proposal: number, name: GrantName): Standing => ({
 
 /** Helm trusts what its Secrets say, so whoever writes them steers the next Helm command of anybody. */
 export function storageGrant(request: Request): Standing | undefined {
-  const { docs, sha256, change, matched, timeMs } = request;
-  const { attributes } = change;
-  const release = storedRelease(attributes);
+  const { change, matched, timeMs } = request;
+  const release = storedRelease(change.attributes);
   if (release === undefined) return undefined;
-  // Helm writes its Secret before any object.
-  const approved = waitingReleases(request).flatMap(({ grants, ...proposal }) =>
-    grants !== undefined && proposal.unused === 'READY' && timeMs >= (grants.notBeforeMs ?? 0)
-      ? [{ ...proposal, deployer: grants.deployer }]
+  // Helm writes its Secret before any object, and again before observers have confirmed the last one.
+  const underWay = liveReleases(request).flatMap(({ id, requirements, grants, unused, reserved }) =>
+    grants !== undefined && (reserved.length > 0 || (unused === 'READY' && timeMs >= (grants.notBeforeMs ?? 0)))
+      ? [{ id, requirements, deployer: grants.deployer }]
       : [],
   );
-  const last = docs.get<ReleaseDocument>(helmReleaseKey(sha256, attributes.cluster, release));
-  const found = [...approved, ...(last ? [last] : [])].find(
+  const stored = storedReleases(request, release).filter(({ storageEndMs = Infinity }) => timeMs <= storageEndMs);
+  const found = [...underWay, ...stored].find(
     ({ deployer, requirements }) =>
-      isUser(deployer, attributes) && matched.every((policy) => isMet(policy, requirements)),
+      isUser(deployer, change.attributes) && matched.every((policy) => isMet(policy, requirements)),
   );
   return found && standing(found.id, 'helm-storage');
 }
 
+const storedReleases = ({ docs, sha256, change, matched }: Request, release: ReleaseName): ReleaseDocument[] =>
+  matched.flatMap(
+    ({ name }) => docs.get<ReleaseDocument>(helmReleaseKey(sha256, change.attributes.cluster, release, name)) ?? [],
+  );
+
 /** The live proposals, newest first, for which Helm sends this request besides their changes. */
-export function waitingReleases(request: Request): readonly Proposal[] {
+export function liveReleases(request: Request): readonly Proposal[] {
   const { docs, change } = request;
   const release = storedRelease(change.attributes);
   if (release === undefined && !change.commitment.passing) return [];
-  const isWaiting = (proposal: Proposal): boolean => {
-    const { helm, followUps = [] } = proposal.grants ?? {};
-    if (helm === undefined || proposal.cluster !== change.attributes.cluster || unusedCount(proposal) === 0)
-      return false;
+  const sendsRequest = ({ cluster, grants }: Proposal): boolean => {
+    const { helm, followUps = [] } = grants ?? {};
+    if (helm === undefined || cluster !== change.attributes.cluster) return false;
     if (release === undefined) return followUps.some((one) => isFollowUp(request, one));
     return helm.namespace === release.namespace && helm.name === release.name;
   };
   return liveProposalIds(docs)
     .flatMap((id) => readProposal(docs, id) ?? [])
-    .filter(isWaiting)
+    .filter(sendsRequest)
     .toReversed();
 }
 
@@ -95,53 +112,64 @@ export function isFollowUp(
 
 /** A test, or a step of a rollback, that the voters of the release read. A later vote on the object or the release ends it. */
 export function followUpGrant(request: Request, results: ValidResults): Standing | undefined {
-  const { docs, sha256, change, matched, timeMs } = request;
+  const { docs, sha256, change } = request;
+  const { listed = [] } = docs.get<FollowUpDocument>(followUpKey(objectHash(sha256, change.attributes))) ?? {};
+  return listed.flatMap((one) => listedGrant(request, results, one) ?? [])[0];
+}
+
+function listedGrant(request: Request, results: ValidResults, { proposal, uses }: Listed): Standing | undefined {
+  const { docs, change, matched, timeMs } = request;
   const { attributes } = change;
-  const used = docs.get<FollowUpDocument>(followUpKey(objectHash(sha256, attributes)));
-  const rollout = used && rolloutOf(docs, used.proposal);
-  if (used === undefined || rollout?.helm === undefined) return undefined;
+  const rollout = rolloutOf(docs, proposal);
+  if (rollout === undefined) return undefined;
   const isCurrent =
-    !hasLaterRelease(request, used.proposal, rollout) &&
-    !isOutdated(results, { id: used.proposal }, { leaf: rollout.openedLeaf, isUsed: false }) &&
+    !hasLaterRelease(request, proposal, rollout) &&
+    !isOutdated(results, { id: proposal }, { leaf: rollout.openedLeaf, isUsed: false }) &&
     matched.every((policy) => isMet(policy, rollout.requirements));
   const found = rollout.followUps?.find((one) => {
     const { user, period, times = Infinity } = GRANTS[one.name];
     return (
       isFollowUp(request, one) &&
-      (attributes.operation === 'DELETE' || used.uses < times) &&
+      (attributes.operation === 'DELETE' || uses < times) &&
       isOpen(docs, period, rollout, attributes, timeMs) &&
       isGrantee(user, rollout, attributes, matched)
     );
   });
-  return isCurrent && found !== undefined ? standing(used.proposal, found.name) : undefined;
+  return isCurrent && found !== undefined ? standing(proposal, found.name) : undefined;
 }
 
-export function hasLaterRelease({ docs, sha256, change }: Request, proposal: number, { helm }: Terms): boolean {
-  return (
-    helm !== undefined &&
-    docs.get<ReleaseDocument>(helmReleaseKey(sha256, change.attributes.cluster, helm))?.id !== proposal
-  );
+export const hasLaterRelease = (request: Request, proposal: number, { helm, usedLeaf }: Rollout): boolean =>
+  helm !== undefined && storedReleases(request, helm).some(({ id, leaf }) => id !== proposal && leaf > usedLeaf);
+
+/** Call this at the first use of a proposal. */
+export function listFollowUps(x: Execution, proposal: number, { followUps = [] }: GrantList): void {
+  for (const key of new Set(followUps.map(({ object }) => followUpKey(object)))) {
+    const earlier = x.docs.get<FollowUpDocument>(key)?.listed ?? [];
+    const listed = [{ proposal, uses: 0 }, ...earlier].slice(0, LISTED_MAX);
+    const document: FollowUpDocument = { untilMs: x.timeMs + MONTH_MS, listed };
+    putExpiring(x, key, document);
+  }
 }
 
-export function countFollowUp(x: Execution, request: ChangeAttributes): void {
+export function countFollowUp(x: Execution, proposal: number, request: ChangeAttributes): void {
   const key = followUpKey(objectHash(x.chain.sha256, request));
-  const used = x.docs.get<FollowUpDocument>(key);
-  if (used !== undefined && request.operation !== 'DELETE') x.docs.put(key, { ...used, uses: used.uses + 1 });
+  const document = x.docs.get<FollowUpDocument>(key);
+  if (document === undefined || request.operation === 'DELETE') return;
+  const listed = document.listed.map((one) => (one.proposal === proposal ? { proposal, uses: one.uses + 1 } : one));
+  x.docs.put(key, { ...document, listed });
 }
 
-/** Call this at the first use of a proposal, by whomever: a quicker bystander must not lock Helm out. The grants of the release before it end. */
-export function beginRelease(
-  x: Execution,
-  { id, cluster, requirements, executionMs }: Proposal,
-  grants: GrantList,
-): void {
-  const { helm, deployer, followUps = [] } = grants;
-  const key = helm && helmReleaseKey(x.chain.sha256, cluster, helm);
-  if (key === undefined) return;
-  const last: ReleaseDocument = { id, requirements, deployer };
-  // After an uninstallation, no unchanged upgrade needs the Secrets.
-  if (grants.release) x.docs.put(key, last);
-  else putExpiring(x, key, { ...last, untilMs: x.timeMs + executionMs });
-  const unused: FollowUpDocument = { untilMs: x.timeMs + MONTH_MS, proposal: id, uses: 0 };
-  for (const { object } of followUps) putExpiring(x, followUpKey(object), unused);
+/**
+ * Call this when the approval of a change is spent, by whomever. The grants of the release before it end. An admission is not enough: any editor can send a
+ * request that is never stored.
+ */
+export function noteStoredRelease(x: Execution, proposal: Proposal, leaf: number): void {
+  const { id, cluster, requirements, executionMs, grants } = proposal;
+  if (grants?.helm === undefined) return;
+  const end = grants.release ? {} : { storageEndMs: x.timeMs + executionMs };
+  for (const { policy } of requirements) {
+    const key = helmReleaseKey(x.chain.sha256, cluster, grants.helm, policy);
+    if (leaf > (x.docs.get<ReleaseDocument>(key)?.leaf ?? -1))
+      x.docs.put(key, { id, requirements, deployer: grants.deployer, leaf, ...end } satisfies ReleaseDocument);
+  }
 }

@@ -192,7 +192,7 @@ describe('P1 the way back', () => {
     expect([shop.ask(shop.web, V1, CI), shop.ask(shop.database, null, CI)]).toEqual(['restore', NEEDS_VOTES]);
   });
 
-  test('whoever was only quicker with one object is not the sole applier', () => {
+  test('whoever was quicker with one object is not the sole applier once another user applies', () => {
     const shop = running();
     shop.approve(
       [

@@ -1,4 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { alone } from '../../../state-machine/test-chain.ts';
+import { GovernedObject } from '../results/governed-object.ts';
+import { SPEC } from '../results/results.ts';
 import { CI, DAY_MS, EDITOR, HELM, HOOK, HOUR_MS, MINUTE_MS, NEEDS_VOTES, running, type Shop, V1, V2 } from './shop.ts';
 
 describe("P1 Helm's Secrets", () => {
@@ -39,6 +42,22 @@ describe("P1 Helm's Secrets", () => {
     shop.approve([[shop.web, V2]], HELM);
     expect(shop.ask(shop.web, V2, EDITOR)).toBe('apply');
     expect([shop.store(EDITOR), shop.store()]).toEqual([NEEDS_VOTES, 'helm-storage']);
+  });
+
+  test('are still granted between the last change and its confirmation', () => {
+    const shop = running();
+    shop.approve([[shop.web, V2]], HELM);
+    expect([shop.ask(shop.web, V2, { isStored: false }), shop.store()]).toEqual(['apply', 'helm-storage']);
+  });
+
+  test('are granted only for the retry period after an uninstallation, which also ends the tests', () => {
+    const shop = running();
+    shop.release([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+    shop.release([[shop.web, null]], { helm: HELM.helm });
+    shop.pass(59 * MINUTE_MS);
+    expect(shop.store()).toBe('helm-storage');
+    shop.pass(2 * MINUTE_MS);
+    expect([shop.store(), shop.ask(shop.probe, HOOK)]).toEqual([NEEDS_VOTES, NEEDS_VOTES]);
   });
 
   test('need the token of a ServiceAccount', () => {
@@ -168,12 +187,77 @@ describe('no release is left half done', () => {
     expect(shop.ask(shop.web, V2)).toBe(NEEDS_VOTES);
   });
 
+  test('no retry begins after a step of the reviewed way back', () => {
+    const shop = running();
+    const older = { image: 'v0' };
+    shop.release([[shop.web, V2]], HELM, { revert: [shop.settings, older] });
+    expect([shop.ask(shop.web, V1), shop.ask(shop.settings, older)]).toEqual(['restore', 'revert']);
+    expect(shop.ask(shop.web, V2)).toBe(NEEDS_VOTES);
+  });
+
   test('P1 the next release ends the rollback of this one', () => {
     const shop = running();
     shop.release([[shop.database, V1]], HELM);
     shop.release([[shop.web, V2]], HELM);
     expect([shop.ask(shop.database, null), shop.ask(shop.web, V1)]).toEqual([NEEDS_VOTES, 'restore']);
   });
+});
+
+describe('P1 a release keeps its grants', () => {
+  const remaining = (shop: Shop) => [shop.store(), shop.ask(shop.probe, HOOK), shop.ask(shop.database, null)];
+
+  /** The release runs in production, and another policy governs the namespace of `sandbox`. */
+  function withDevelopment(): { readonly shop: Shop; readonly sandbox: GovernedObject } {
+    const development = { ...SPEC, match: [{ ...SPEC.match[0], namespaces: ['dev'] }] };
+    const policies = [
+      { name: 'development', spec: development },
+      { name: 'production', spec: SPEC },
+    ];
+    const chain = alone({ appVersion: 9, policies }).ready();
+    return { shop: running({ chain }), sandbox: new GovernedObject({ chain, namespace: 'dev' }) };
+  }
+
+  test("when a bystander's request for the next one is never stored", () => {
+    const shop = running();
+    shop.release([[shop.database, V1]], HELM, { test: [shop.probe, HOOK] });
+    const next = { ...HELM, notAfterMs: shop.chain.nowMs + MINUTE_MS };
+    shop.approve([[shop.web, V2]], next, { test: [shop.probe, { ...HOOK, image: 'next' }] });
+    expect(shop.ask(shop.web, V2, { ...EDITOR, isStored: false })).toBe('apply');
+    shop.pass(20 * MINUTE_MS);
+    expect(remaining(shop)).toEqual(['helm-storage', 'test', 'remove-data']);
+  });
+
+  test('when a proposal under another policy states its name', () => {
+    const { shop, sandbox } = withDevelopment();
+    shop.release([[shop.database, V1]], HELM, { test: [shop.probe, HOOK] });
+    shop.release([[sandbox, V1]], { ...HELM, applier: 'ci' });
+    expect(shop.store(CI)).toBe(NEEDS_VOTES);
+    expect(remaining(shop)).toEqual(['helm-storage', 'test', 'remove-data']);
+  });
+
+  test('and its approval, when a proposal with only some of its policies repeats a change', () => {
+    const { shop, sandbox } = withDevelopment();
+    shop.approve(
+      [
+        [shop.web, V2],
+        [sandbox, V1],
+      ],
+      HELM,
+    );
+    expect(shop.propose([[sandbox, V1]], HELM)).toContain('GOVERNANCE_PROPOSAL_EXISTS');
+  });
+});
+
+test.each([
+  ['prod-web', 'remove-data'],
+  ['prod-blog', NEEDS_VOTES],
+])('P1 a cluster-scoped object of the release is rolled back by a deployer of %s: %s', (namespace, outcome) => {
+  const match = [{ resources: SPEC.match[0]?.resources }];
+  const exclude = [{ users: ['ci'], secretTypes: ['helm.sh/release.v1'], namespaces: [namespace] }];
+  const shop = running({ spec: { match, exclude } });
+  const pool = new GovernedObject({ chain: shop.chain, namespace: '' });
+  shop.release([[pool, V1]], HELM);
+  expect(shop.ask(pool, null, CI)).toBe(outcome);
 });
 
 test.each([

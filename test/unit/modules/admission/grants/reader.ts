@@ -169,8 +169,7 @@ export class Reader {
     if (deed === APPLY) {
       const unreported = this.#unreported.filter((one) => one.name === name).map(({ wanted }) => wanted);
       previous.set(name, [...(this.#stored.get(name) ?? []), ...unreported, request.old]);
-      const isFirst = uses.every((use) => use.deed !== APPLY);
-      if (isFirst && lines.some(({ text }) => text.includes('Helm release'))) this.#helmRelease = approval;
+      if (isStored && lines.some(({ text }) => text.includes('Helm release'))) this.#helmRelease = approval;
     }
     uses.push({ ...request, deed });
     if (leadsTo === undefined) return;

@@ -44,14 +44,20 @@ export const STAMP = '/metadata/annotations/edited-at';
 const given = (key: string, values: object): object =>
   Object.values(values).some((value) => value !== undefined) ? { [key]: values } : {};
 
-function objectOf(apiVersion: string, name: string, content: Content, uid: string, version: number): JsonObject {
+function objectOf(
+  apiVersion: string,
+  { name, namespace }: GovernedObject,
+  content: Content,
+  uid: string,
+  version: number,
+): JsonObject {
   const { image, team, privileged, hash, hook, stamp, finalizer, restartedAt, status, replicas } = content;
   const annotations = given('annotations', { 'kubectl.kubernetes.io/restartedAt': restartedAt });
   const object = {
     apiVersion,
     kind: 'App',
     metadata: {
-      ...{ name, namespace: 'prod-web', uid, resourceVersion: String(version) },
+      ...{ name, namespace: namespace || undefined, uid, resourceVersion: String(version) },
       ...given('labels', { team }),
       ...given('annotations', { hash, 'helm.sh/hook': hook, 'edited-at': stamp }),
       finalizers: finalizer && [finalizer],
@@ -83,6 +89,8 @@ export interface Answer {
 interface Options {
   readonly kind?: Kind;
   readonly name?: string;
+  /** Empty for a cluster-scoped object. */
+  readonly namespace?: string;
   /** Several objects can share one. Default: a new one with this `spec` and `appVersion`. */
   readonly chain?: TestChain;
   readonly spec?: object;
@@ -93,6 +101,7 @@ interface Options {
 export class GovernedObject {
   readonly chain: TestChain;
   readonly name: string;
+  readonly namespace: string;
   live: Content | null = null;
   uid = '';
   /** The served version of the next requests. */
@@ -102,8 +111,16 @@ export class GovernedObject {
   #unreported: number[] = [];
   readonly #kind: Kind;
 
-  constructor({ spec = SPEC, kind = CUSTOM, chain, name = 'web', appVersion = 7 }: Options = {}) {
+  constructor({
+    spec = SPEC,
+    kind = CUSTOM,
+    chain,
+    name = 'web',
+    namespace = 'prod-web',
+    appVersion = 7,
+  }: Options = {}) {
     this.name = name;
+    this.namespace = namespace;
     this.chain = chain ?? alone({ appVersion, policies: [{ name: 'production', spec }] as never }).ready();
     this.#kind = kind;
   }
@@ -122,13 +139,13 @@ export class GovernedObject {
     const { group, resource } = this.#kind;
     const version = this.servedVersion;
     const request = {
-      ...{ uid: 'review', name: this.name, namespace: 'prod-web', dryRun: false, options: null },
+      ...{ uid: 'review', name: this.name, namespace: this.namespace, dryRun: false, options: null },
       kind: { group, version, kind: 'App' },
       resource: { group, version, resource },
       operation: old === null ? 'CREATE' : wanted === null ? 'DELETE' : 'UPDATE',
       userInfo: { username: user, groups: [], ...(hasToken && { uid: 'account' }) },
-      object: wanted && objectOf(`${group}/${version}`, this.name, wanted, uid, this.#version),
-      oldObject: old && objectOf(`${group}/${version}`, this.name, old, uid, this.#version),
+      object: wanted && objectOf(`${group}/${version}`, this, wanted, uid, this.#version),
+      oldObject: old && objectOf(`${group}/${version}`, this, old, uid, this.#version),
     };
     const { appVersion } = this.chain.app.info();
     const context = { cluster: CLUSTER, keys, sha256, hmacSha256, appVersion, policies: this.chain.policies() };
