@@ -5,10 +5,17 @@ import { parseArgs } from 'node:util';
 import { print, quantile } from '../figure.ts';
 import { enableCounters } from './node-usage.ts';
 import { createConfigMaps, scenarios, type Scenario, type Values } from './scenarios.ts';
-import { startGate, startPeer, startWithoutWebhook, type Subject } from './subjects.ts';
+import { startGate, startPeer, startWithoutWebhook, type Gate, type Subject } from './subjects.ts';
 import { addedTimes, webhookTimes } from './webhook-metrics.ts';
 
 const WARM_UP_CLIENTS = 16;
+const GATES: readonly Omit<Gate, 'commit'>[] = [
+  { profile: 'default', receipts: true },
+  { profile: 'witnessed', receipts: true },
+  { profile: 'witnessed', receipts: false },
+  { profile: 'single', receipts: true },
+  { profile: 'single', receipts: false },
+];
 
 /** What changes cost through a real API server: without a webhook, with one that does nothing (the peer), and through the gate. */
 export async function benchAdmission(args: readonly string[]): Promise<void> {
@@ -16,7 +23,7 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
     args: [...args],
     options: {
       scenario: { type: 'string', multiple: true, default: Object.keys(scenarios) },
-      profile: { type: 'string', multiple: true, default: ['witnessed', 'single', 'none'] },
+      profile: { type: 'string', multiple: true, default: ['default', 'witnessed', 'single', 'none'] },
       commit: { type: 'string', multiple: true, default: [] },
       rounds: { type: 'string' },
       'warm-up': { type: 'string', default: '2000' },
@@ -26,16 +33,13 @@ export async function benchAdmission(args: readonly string[]): Promise<void> {
   const root = mkdtempSync(join(tmpdir(), 'kubectl-chain-bench-'));
   if (values.counts) enableCounters(root);
   // The commits of one gate run side by side.
-  const groups = (['witnessed', 'single'] as const)
-    .filter((profile) => values.profile.includes(profile))
-    .flatMap((profile) => [true, false].map((receipts) => ({ profile, receipts })))
-    .map((gate) =>
-      [...values.commit, undefined].map(
-        (commit): typeof startPeer =>
-          (dir, controlPlane) =>
-            startGate(dir, controlPlane, { ...gate, commit }),
-      ),
-    );
+  const groups = GATES.filter(({ profile }) => values.profile.includes(profile)).map((gate) =>
+    [...values.commit, undefined].map(
+      (commit): typeof startPeer =>
+        (dir, controlPlane) =>
+          startGate(dir, controlPlane, { ...gate, commit }),
+    ),
+  );
   if (values.profile.includes('none')) groups.push([startWithoutWebhook]);
 
   for (const controlPlane of ['api', 'full'] as const) {

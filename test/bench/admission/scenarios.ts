@@ -6,6 +6,7 @@ import type { Cluster } from '../../../tools/control-plane/cluster.ts';
 import { runKubectl } from '../../../tools/control-plane/kubectl.ts';
 import { closedLoop, type LoopResult } from '../closed-loop.ts';
 import { quantile } from '../figure.ts';
+import { cpuMs } from '../process-usage.ts';
 import { usageOf, usagePerCreate } from './node-usage.ts';
 import type { Subject } from './subjects.ts';
 
@@ -28,6 +29,8 @@ const creates = (clients: number, calls: number, rounds: number): Scenario => ({
   rounds,
   run: async ({ cluster, playground }, tag) => {
     const before = playground && (await usageOf(playground));
+    const apiServer = cluster.processes.filter(({ name }) => name.includes('apiserver')).map(({ pid }) => pid);
+    const apiServerBeforeMs = cpuMs(apiServer);
     const { latenciesMs, perSecond } = await createConfigMaps(cluster, tag, clients, calls);
     // The last receipted changes still need their block. That work belongs to this run, and must not slow down the peer's.
     const after = playground && (await sleep(batchDelayMs + 200).then(() => usageOf(playground)));
@@ -35,6 +38,10 @@ const creates = (clients: number, calls: number, rounds: number): Scenario => ({
       p50: { value: quantile(latenciesMs, 0.5), unit: 'ms' },
       p99: { value: quantile(latenciesMs, 0.99), unit: 'ms' },
       rate: { value: perSecond, unit: '1/s' },
+      'CPU time of the API server for each create': {
+        value: (cpuMs(apiServer) - apiServerBeforeMs) / calls,
+        unit: 'ms',
+      },
       ...(before && after && usagePerCreate(before, after, calls)),
     };
   },

@@ -19,8 +19,9 @@ export interface Subject {
   readonly stop: () => Promise<void>;
 }
 
-interface Gate {
-  readonly profile: Profile;
+export interface Gate {
+  /** `default`: the README's installation, which has one node and receipts. */
+  readonly profile: Profile | 'default';
   readonly receipts: boolean;
   /** Undefined: the working tree. */
   readonly commit: string | undefined;
@@ -44,12 +45,15 @@ export async function startPeer(dir: string, controlPlane: ControlPlane): Promis
 
 export async function startGate(dir: string, controlPlane: ControlPlane, gate: Gate): Promise<Subject> {
   const { profile, receipts, commit } = gate;
-  const name = `${profile} ${receipts ? 'with' : 'without'} receipts`;
+  const name = profile === 'default' ? profile : `${profile} ${receipts ? 'with' : 'without'} receipts`;
   if (commit !== undefined) {
-    const flags = [`--profile=${profile}`, `--control-plane=${controlPlane}`, ...(receipts ? ['--receipts'] : [])];
+    const layout =
+      profile === 'default' ? ['--company'] : [`--profile=${profile}`, ...(receipts ? ['--receipts'] : [])];
+    const flags = [...layout, `--control-plane=${controlPlane}`];
     return { name: `${name} at ${commit}`, ...(await startCommit(dir, commit, flags)) };
   }
-  const playground = await startPlayground({ dir, profile, receipts, controlPlane });
+  const layout = profile === 'default' ? { company: {} } : { profile, receipts };
+  const playground = await startPlayground({ dir, controlPlane, ...layout });
   return { name, cluster: playground.cluster, playground, stop: playground.stop };
 }
 
