@@ -5,6 +5,7 @@ export {
   openStoreForReading,
   repairCompleteMarker,
   repairFolder,
+  restoreMarker,
 } from './open-store.ts';
 export { databaseFolder, Store, type CommittedBlock } from './store.ts';
 export { LocalValues } from './lmdb/local.ts';

@@ -59,30 +59,33 @@ export interface LedgerFunctions {
   decodeCertificate(bytes: Uint8Array): { readonly height: number; readonly blockId: Hash };
 }
 
+type OnProgress = (step: string, done: number, total: number) => void;
+
 /**
  * Checks everything in a database and returns the problems as data. It does not change the database. It reads the file once and takes about as long as
  * reading and hashing it. The database must be open for reading only, so that the node can keep running. Records that are missing because of a known
  * history gap are not problems.
  */
-export function* checkStore(store: Store, ledger: LedgerFunctions): Generator<Problem> {
-  yield* checkHeights(store, ledger);
+export function* checkStore(store: Store, ledger: LedgerFunctions, progress?: OnProgress): Generator<Problem> {
+  yield* checkHeights(store, ledger, progress);
   const last = stateAt(store, store.lastHeight());
   const size = typeof last === 'object' ? last.logSize : 0;
-  yield* checkLeaves(store, ledger, size);
+  yield* checkLeaves(store, ledger, size, progress);
   yield* checkNodes(store, ledger, size);
   yield* checkState(store, ledger, typeof last === 'object' ? last : undefined);
   yield* checkIndexes(store, size);
-  yield* checkBodies(store);
+  yield* checkBodies(store, progress);
   yield* checkNumbers(store);
 }
 
-function* checkHeights(store: Store, ledger: LedgerFunctions): Generator<Problem> {
+function* checkHeights(store: Store, ledger: LedgerFunctions, progress?: OnProgress): Generator<Problem> {
   const last = store.lastHeight();
   if (last < 0) return;
   const first = stateAt(store, 0) === undefined ? 1 : 0;
   let sizeBefore = 0;
   for (let height = first; height <= last; height++) {
     if (store.gap !== null && height === store.gap.through + 1) height = store.gap.from;
+    progress?.('checking blocks', height, last);
     const where = `height ${height}`;
     const state = stateAt(store, height);
     if (state === undefined) {
@@ -151,7 +154,7 @@ function* checkCertificate(store: Store, ledger: LedgerFunctions, height: number
   }
 }
 
-function* checkLeaves(store: Store, ledger: LedgerFunctions, size: number): Generator<Problem> {
+function* checkLeaves(store: Store, ledger: LedgerFunctions, size: number, progress?: OnProgress): Generator<Problem> {
   let next = 0;
   for (const [key] of entriesOf(store, 'leaf')) {
     const index = leafOf(key);
@@ -159,6 +162,7 @@ function* checkLeaves(store: Store, ledger: LedgerFunctions, size: number): Gene
       yield { code: 'LEAF_BEYOND_LOG', where: `leaf ${index}`, detail: `the log has ${size} leaves` };
       continue;
     }
+    progress?.('checking records', index, size);
     yield* missingLeaves(store, next, index);
     next = index + 1;
     const { value: bytes, failure } = attempt(() => store.readLeaf(index));
@@ -277,8 +281,10 @@ function* checkIndexes(store: Store, size: number): Generator<Problem> {
   }
 }
 
-function* checkBodies(store: Store): Generator<Problem> {
+function* checkBodies(store: Store, progress?: OnProgress): Generator<Problem> {
   for (const [key] of entriesOf(store, 'body')) {
+    // Hashes are spread evenly, so a key tells how far this is.
+    progress?.('checking contents', key.readUInt16BE(1), 2 ** 16);
     const hash = key.subarray(1).toString('hex') as Hash;
     const bytes = store.getBody(hash);
     const found = bytes === undefined ? null : digest('sha256', bytes, 'hex');

@@ -19,6 +19,8 @@ import type { Hash } from '../types/brand.ts';
  */
 export const repairFolder = 'repairing';
 export const repairCompleteMarker = 'complete';
+/** Exists in a data directory from before a restore deletes the old database until the new one is in place. */
+export const restoreMarker = 'restore-unfinished';
 /** Exists in a data directory while its database is being opened. If it is there at the start, the process before ended while opening. */
 const openingMarker = 'opening';
 /** LMDB crashes the process if it cannot write even its first pages. */
@@ -126,6 +128,7 @@ function prepareFolder(dataDir: string): void {
     if (!statSync(dataDir).isDirectory()) throw new ChainError('STORE_NOT_A_FOLDER', { path: dataDir });
     if (existsSync(join(dataDir, repairFolder, repairCompleteMarker)))
       throw new ChainError('STORE_REPAIR_UNFINISHED', { dir: dataDir });
+    if (existsSync(join(dataDir, restoreMarker))) throw new ChainError('STORE_RESTORE_UNFINISHED', { dir: dataDir });
     accessSync(dataDir, constants.R_OK | constants.W_OK | constants.X_OK);
     // LMDB's own message does not name the file that it may not write.
     for (const name of ['data.mdb', 'lock.mdb']) {

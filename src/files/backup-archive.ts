@@ -69,7 +69,7 @@ export async function writeBackupArchive(summary: BackupSummary, files: BackupFi
 export async function readBackupArchive(
   file: string,
   input: Readable,
-  take: (name: string, content: AsyncIterable<Buffer>) => Promise<void>,
+  take: (name: string, content: AsyncIterable<Buffer>, bytes: number) => Promise<void>,
 ): Promise<BackupManifest> {
   const archive = extract();
   const unpack = async (): Promise<BackupManifest> => {
@@ -86,6 +86,7 @@ export async function readBackupArchive(
         await take(
           name,
           hashed(content, (hash) => found.set(name, hash)),
+          size,
         );
       else throw new Error(`it has the unexpected entry ${JSON.stringify(name)}`);
     }

@@ -15,6 +15,7 @@ import { checkStore, lackedHeights, openStoreForReading, type Store } from '../d
 import type { Hash } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { readNodeConfig } from '../config/config.ts';
+import type { Progress } from './backup/progress.ts';
 import { readGenesis } from './genesis-command.ts';
 import { checkStoreFolder } from './store-folder.ts';
 import { ledgerFunctions } from '../replica/blocks/ledger-functions.ts';
@@ -78,10 +79,14 @@ export async function runFsck(options: FsckOptions): Promise<number> {
 }
 
 /** The same checks, up to the first problem. Throws the errors of `openStoreForReading`. */
-export async function firstProblemIn(dataDir: string, genesis: LoadedGenesis): Promise<string | undefined> {
+export async function firstProblemIn(
+  dataDir: string,
+  genesis: LoadedGenesis,
+  progress: Progress,
+): Promise<string | undefined> {
   const store = await openStoreForReading(dataDir, { chain: genesis.hash, whole: true });
   try {
-    const [inChain] = problemsOf(store, genesis);
+    const [inChain] = problemsOf(store, genesis, progress);
     const problem = inChain ?? (await checkStoreFolder(dataDir)).problems[0];
     return problem && `${problem.where}: ${problem.detail}`;
   } finally {
@@ -98,15 +103,15 @@ function pathsOf({ config, dataDir, genesis }: FsckOptions): { dataDir: string; 
   return { dataDir, genesisFile: genesis ?? join(dirname(dataDir), 'genesis.json') };
 }
 
-function* problemsOf(store: Store, genesis: LoadedGenesis): Generator<FsckProblem> {
+function* problemsOf(store: Store, genesis: LoadedGenesis, progress?: Progress): Generator<FsckProblem> {
   let isSound = true;
-  for (const problem of checkStore(store, ledgerFunctions)) {
+  for (const problem of checkStore(store, ledgerFunctions, progress)) {
     isSound = false;
     yield problem;
   }
-  yield* badCertificates(store, genesis);
+  yield* badCertificates(store, genesis, progress);
   // If hashes are wrong, executing the blocks would find nothing more.
-  if (isSound) yield* badExecution(store, genesis);
+  if (isSound) yield* badExecution(store, genesis, progress);
 }
 
 /** Every validator set that the state names, by its hash, and always that of the genesis. */
@@ -115,9 +120,10 @@ function setsIn(store: Store, genesis: LoadedGenesis['genesis']): ReadonlyMap<Ha
   return new Map(sets.map((validators) => [validatorsHashOf(validators, sha256), validators]));
 }
 
-function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis): Generator<FsckProblem> {
+function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis, progress?: Progress): Generator<FsckProblem> {
   const sets = setsIn(store, genesis);
   for (let height = 1; height <= store.lastHeight(); height += 1) {
+    progress?.('verifying signatures', height, store.lastHeight());
     const bytes = store.certificate(height);
     if (bytes === undefined) continue;
     try {
@@ -136,10 +142,11 @@ function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis): Gener
 }
 
 /** Executes every block, beginning with an empty state; stops at the first block with another result. */
-function* badExecution(store: Store, { genesis }: LoadedGenesis): Generator<FsckProblem> {
+function* badExecution(store: Store, { genesis }: LoadedGenesis, progress?: Progress): Generator<FsckProblem> {
   const tree = new ReplayedTree(store);
   const app = createApplication({ genesis, backend: nativeBackend, source: tree, precommitBytes: signBytes });
   for (let height = 1; height <= store.lastHeight(); height += 1) {
+    progress?.('replaying blocks', height, store.lastHeight());
     const bytes = store.block(height);
     // The block is corrupt, or in the gap of a database that began with a snapshot: later blocks cannot be executed.
     if (bytes === undefined) return;

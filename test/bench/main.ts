@@ -8,6 +8,7 @@ const benches: Readonly<Record<string, () => Promise<(args: readonly string[]) =
   report: async () => (await import('./report.ts')).benchReport,
   disk: async () => (await import('./disk.ts')).benchDisk,
   recovery: async () => (await import('./recovery.ts')).benchRecovery,
+  restore: async () => (await import('./restore.ts')).benchRestore,
   metering: async () => (await import('./metering/metering.ts')).benchMetering,
   store: async () => (await import('./store/store.ts')).benchStore,
   release: async () => (await import('./release.ts')).benchRelease,

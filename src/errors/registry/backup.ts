@@ -17,6 +17,11 @@ export const backupErrors = {
       `the backup ends at height ${p.height} (${p.time}), and no other node has the later blocks${p.seen}. All later records are lost, and later votes, uses of approvals and key freezes are undone`,
     'Nothing was replaced. If there is no newer backup, no validator has joined since, and the old node will never run again, add --accept-data-loss REASON. The log then shows the loss to members and auditors.',
   ),
+  BACKUP_NO_SPACE: entry<{ needed: string; room: string }>(
+    507,
+    (p) => `a copy of the database needs ${p.needed}, but there is room for only ${p.room}`,
+    'Nothing was replaced. Grow the volume; for a pod: kubectl chain node set --volume-size SIZE. Or see "Space" in docs/operate/backup.md.',
+  ),
   BACKUP_UNSAFE: entry<{ reason: string }>(
     409,
     (p) => `this restore could fork or halt the chain: ${p.reason}`,

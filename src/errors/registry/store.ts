@@ -18,6 +18,11 @@ export const storeErrors = {
     (p) => `a repair of the data directory ${p.dir} was interrupted before its last step`,
     'Run chain-node repair again: only the last step remains.',
   ),
+  STORE_RESTORE_UNFINISHED: entry<{ dir: string }>(
+    500,
+    (p) => `a restore of the data directory ${p.dir} was interrupted after it had deleted the old database`,
+    'Run the restore again, with the same backup.',
+  ),
   STORE_PERMISSION: entry<{ path: string; operation: string }>(
     500,
     (p) => `no permission to ${p.operation} ${p.path}`,

@@ -1,17 +1,19 @@
-import { createWriteStream, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { createWriteStream, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { describeBackup, HOLDS_KEYS, writeBackupArchive, type BackupSummary } from '../../files/backup-archive.ts';
+import { fileBytes } from '../../files/disk-space.ts';
 import { renameDurably } from '../../files/durable-file.ts';
+import { noteBackup } from '../../files/last-backup.ts';
 import { copyStore } from '../../db/index.ts';
 import { version } from '../../version.ts';
 import { readGenesis } from '../genesis-command.ts';
 import { backUpStoreFolder } from '../store-folder.ts';
 import { accessFiles, DATABASES, dataKeysIn, filesIn, identityFiles } from './node-files.ts';
+import { scratchForBackup } from './scratch.ts';
 import { storedHead } from './stored-head.ts';
 
 export interface ArchiveOptions {
@@ -29,15 +31,17 @@ export async function backUpDatabase(configFile: string, out: string): Promise<v
   if (await backUpStoreFolder(config.dataDir, out))
     console.log('copied the store; its values are encrypted with the key in cluster-keys, which is not in the backup');
   const { height, validators } = await storedHead(out, genesis);
+  noteBackup(config.dataDir, Date.now());
   console.log(`copied the chain up to height ${height} to ${out}`);
   if (validators === 1) console.log('The only node also needs its keys and cluster-keys: --archive includes them.');
 }
 
-/** Writes all that a new machine needs into one file, or with `-` to standard output. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND. */
+/** Writes all that a new machine needs into one file, or with `-` to standard output. Throws NODE_FILE_EXISTS, STORE_NOT_FOUND, BACKUP_NO_SPACE. */
 export async function backUpNode(file: string, options: ArchiveOptions): Promise<void> {
   const config = readNodeConfig(options.config);
   if (file === '-') {
     await archive(config, options, process.stdout);
+    noteBackup(config.dataDir, Date.now());
     return console.error(HOLDS_KEYS);
   }
   if (existsSync(file)) throw new ChainError('NODE_FILE_EXISTS', { file });
@@ -46,6 +50,7 @@ export async function backUpNode(file: string, options: ArchiveOptions): Promise
   try {
     const summary = await archive(config, options, out);
     renameDurably(partial, file);
+    noteBackup(config.dataDir, Date.now());
     console.log(`backed up ${describeBackup(summary)} to ${file}\n${HOLDS_KEYS}`);
   } finally {
     rmSync(partial, { force: true });
@@ -56,7 +61,10 @@ async function archive(config: NodeConfig, options: ArchiveOptions, out: Writabl
   const { dataDir, org, backup } = config;
   const { include = backup?.include ?? [] } = options;
   const genesis = await readGenesis(config.genesisFile);
-  const copy = mkdtempSync(join(tmpdir(), 'chain-node-backup-'));
+  const copy = scratchForBackup(
+    dataDir,
+    DATABASES.reduce((sum, name) => sum + fileBytes(join(dataDir, name)), 0),
+  );
   try {
     await copyStore(dataDir, copy);
     await backUpStoreFolder(dataDir, copy);

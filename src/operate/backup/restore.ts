@@ -1,7 +1,9 @@
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
 import { ChainError } from '../../errors/chain-error.ts';
+import { noteBackup } from '../../files/last-backup.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
 import { abandonReceipts } from '../../replica/receipts/completeness.ts';
@@ -17,6 +19,9 @@ import { forkKey } from '../../replica/signing/stored-fork.ts';
 import { openStore, ProcessLock } from '../../db/index.ts';
 import { readGenesis } from '../genesis-command.ts';
 import { fenceStoreFolder } from '../store-folder.ts';
+import { Overflow } from './overflow.ts';
+import { printedProgress } from './progress.ts';
+import { removeAbandonedScratch } from './scratch.ts';
 import { adopt, setAside, stage } from './staging.ts';
 import { storedHead, type StoredHead } from './stored-head.ts';
 
@@ -94,20 +99,27 @@ async function restoreFrom(
 ): Promise<Plan> {
   const { dataDir, org } = config;
   const staged = join(dataDir, 'restoring');
+  const [overflow, progress] = [new Overflow(dataDir, join(staged, 'data')), printedProgress()];
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   const lock = await ProcessLock.take(dataDir);
   try {
     rmSync(staged, { recursive: true, force: true });
-    await stage(from, staged, org, genesis);
+    for (const parent of [dataDir, tmpdir()]) removeAbandonedScratch(parent);
+    await stage(from, { staged, overflow, progress }, org, genesis);
     // The present database may be damaged in any way.
     const present = await storedHead(dataDir, genesis).catch(() => undefined);
-    const plan = planOf(await storedHead(join(staged, 'data'), genesis), present, options);
+    const head = await storedHead(join(staged, 'data'), genesis);
+    const plan = planOf(head, present, options);
     await fence(join(staged, 'data'), genesis, plan);
+    await overflow.moveToVolume(progress);
     if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);
     adopt(staged, kept, config);
+    overflow.finish();
+    noteBackup(dataDir, head.timeMs);
     return plan;
   } finally {
     rmSync(staged, { recursive: true, force: true });
+    overflow.removeScratch();
     lock.release();
   }
 }

@@ -5,25 +5,44 @@ import { dirname, join } from 'node:path';
 import type { NodeConfig } from '../../config/config.ts';
 import { ChainError, isChainError } from '../../errors/chain-error.ts';
 import { readBackupArchive, requireBackupOf } from '../../files/backup-archive.ts';
+import { fileBytes } from '../../files/disk-space.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../files/durable-file.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
 import { firstProblemIn } from '../fsck.ts';
 import { accessFiles, DATABASES, dataKeysIn, identityFiles } from './node-files.ts';
+import type { Overflow } from './overflow.ts';
+import { counted, type Progress } from './progress.ts';
 
-/** `from`: an archive, `-` for one on standard input, or a directory of `backup --out`. Throws BACKUP_DAMAGED, BACKUP_FOREIGN. */
-export async function stage(from: string, staged: string, org: string, genesis: LoadedGenesis): Promise<void> {
-  const write = (name: string, content: AsyncIterable<Buffer>): Promise<void> =>
-    writeFile(withParent(join(staged, name)), content, { mode: 0o600, flush: true });
+interface Staging {
+  readonly staged: string;
+  readonly overflow: Overflow;
+  readonly progress: Progress;
+}
+
+/** `from`: an archive, `-` for one on standard input, or a directory of `backup --out`. Throws BACKUP_DAMAGED, BACKUP_FOREIGN, BACKUP_NO_SPACE. */
+export async function stage(
+  from: string,
+  { staged, overflow, progress }: Staging,
+  org: string,
+  genesis: LoadedGenesis,
+): Promise<void> {
+  const write = async (name: string, content: AsyncIterable<Buffer>, bytes: number): Promise<void> => {
+    const database = DATABASES.find((one) => name === `data/${one}`);
+    if (database !== undefined) overflow.makeRoom(database, bytes);
+    const chunks = database === undefined ? content : counted(content, `unpacking ${database}`, bytes, progress);
+    await writeFile(withParent(join(staged, name)), chunks, { mode: 0o600, flush: true });
+  };
   const file = from === '-' ? 'on standard input' : from;
   if (statSync(from, { throwIfNoEntry: false })?.isDirectory() === true) {
     for (const name of [...DATABASES, ...dataKeysIn(from)])
-      if (existsSync(join(from, name))) await write(`data/${name}`, createReadStream(join(from, name)));
+      if (existsSync(join(from, name)))
+        await write(`data/${name}`, createReadStream(join(from, name)), fileBytes(join(from, name)));
   } else {
     const manifest = await readBackupArchive(file, from === '-' ? process.stdin : createReadStream(from), write);
     requireBackupOf(file, manifest, { org, chain: genesis.hash });
   }
-  const reason = await firstProblemIn(join(staged, 'data'), genesis).catch((error: unknown) => {
+  const reason = await firstProblemIn(join(staged, 'data'), genesis, progress).catch((error: unknown) => {
     if (isChainError(error, 'STORE_NOT_FOUND')) return 'it has no database';
     if (isChainError(error, 'STORE_DAMAGED')) return error.message;
     if (!isChainError(error, 'STORE_OTHER_CHAIN')) throw error;
