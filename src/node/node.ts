@@ -41,6 +41,7 @@ import { nodeStatus } from './status.ts';
 import { CertificateExpiry } from './certificate-expiry.ts';
 import { TlsReload } from './tls-reload.ts';
 import { validatorDuties, type ValidatorDuties } from './validator-duties.ts';
+import { VolumeWatch } from './volume-watch.ts';
 import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
 
 /** Maximum number of validator sets in one answer to a peer. */
@@ -161,6 +162,13 @@ export class ChainNode {
     registerObserverGauges(metrics, this.#observers);
     registerMetering(metrics, app);
     registerFreeSpace(metrics, config.dataDir);
+    const volume = new VolumeWatch({
+      config,
+      store,
+      chain: () => ({ logSize: app.info().state.logSize, validators: app.info().validators.length }),
+      now,
+      warn,
+    });
     this.#hook = new HookService({
       ...cluster,
       commandLines,
@@ -192,6 +200,7 @@ export class ChainNode {
           clusterKeys,
           ends: this.#expiry,
           store: this.#store?.status() ?? null,
+          volume: volume.status(),
         }),
       notReadyReason: () => host.notReadyReason(),
       readBarrier: (limitMs) => host.readBarrier(limitMs),
@@ -227,6 +236,7 @@ export class ChainNode {
     const checks: readonly ConditionCheck[] = [
       () => this.#expiry.conditions(self.org),
       () => expiringTickets(app, self.org, now()),
+      () => volume.conditions(),
     ];
     const conditions = new Conditions(checks, warn);
     const notifiers = config.notify.map(
@@ -253,6 +263,7 @@ export class ChainNode {
       this.#expiry,
       retention,
       clusterKeys,
+      volume,
       conditions,
       ...notifiers,
       ...backups,

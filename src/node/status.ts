@@ -24,6 +24,7 @@ interface StatusSources {
   readonly clusterKeys: ClusterKeys;
   readonly ends: CertificateExpiry;
   readonly store: NodeStatus['store'];
+  readonly volume: NodeStatus['volume'];
 }
 
 /** The status that a node reports about itself. */
@@ -37,6 +38,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
     notReady: [...reasons, ...warnings.filter((reason) => reason !== '')],
     cluster: clusterStatus(sources),
     store: sources.store,
+    volume: sources.volume,
     observes: sources.config.observe.map(({ name }, i) => ({
       name,
       observing: sources.observers[i + 1]?.status() ?? null,
@@ -95,7 +97,7 @@ function hostStatus({
   host,
   self,
   genesis: { genesis, hash },
-}: StatusSources): Omit<NodeStatus, 'ready' | 'notReady' | 'cluster' | 'observes' | 'store'> {
+}: StatusSources): Omit<NodeStatus, 'ready' | 'notReady' | 'cluster' | 'observes' | 'store' | 'volume'> {
   const { quorum } = host;
   const { gap } = host.store;
   const info = host.app.info();

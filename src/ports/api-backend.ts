@@ -99,6 +99,23 @@ export interface NodeStatus {
   readonly observes: readonly { readonly name: string; readonly observing: ObserverStatus | null }[];
   /** Null if the node is not configured for the store. */
   readonly store: StoreStatus | null;
+  /** Null if the file system does not answer. */
+  readonly volume: VolumeStatus | null;
+}
+
+/** The file system of the data directory. Growth and writers are those of the last week, or of the time since the node first started. */
+export interface VolumeStatus {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  /** The growth of the databases; null during the first seconds. */
+  readonly bytesPerDay: number | null;
+  /** Null without growth. */
+  readonly fullInMs: number | null;
+  /** The Kubernetes users with the most writes, from a sample of the records. */
+  readonly writers: readonly { readonly user: string; readonly percent: number }[];
+  readonly lastBackupMs: number | null;
+  /** Each with its remedy. */
+  readonly warnings: readonly string[];
 }
 
 export interface StoreStatus {

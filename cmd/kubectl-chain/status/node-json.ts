@@ -6,6 +6,7 @@ import type { JsonObject } from '../../../src/types/json.ts';
 import type { ObserverCoverage, ObserverStatus } from '../../../src/types/observing.ts';
 import { ownClusterReport, stateOf, stateText, type ObserverState } from '../gate/observer-reports.ts';
 import type { View } from '../output/print.ts';
+import { volumeJson, type VolumeJson } from './volume-json.ts';
 
 /** What a node reports about itself, without proof. */
 export interface NodeJson {
@@ -33,6 +34,8 @@ export interface NodeJson {
     readonly gapSince: string | null;
     readonly lost: number;
   } | null;
+  /** Null if it does not say. */
+  readonly volume: VolumeJson | null;
   readonly error: string;
 }
 
@@ -54,6 +57,7 @@ export function nodeJson({ endpoint, status: reported, error }: NodeAnswer): Nod
       observerState: null,
       observing: null,
       spool: null,
+      volume: null,
       error,
     };
   }
@@ -81,6 +85,7 @@ export function nodeJson({ endpoint, status: reported, error }: NodeAnswer): Nod
     observerState: report === undefined ? null : stateOf(report),
     observing: report?.observing ?? null,
     spool: spoolJson(cluster?.['spool'] as JsonObject | null | undefined),
+    volume: volumeJson(reported['volume']),
     error: '',
   };
 }
@@ -110,12 +115,13 @@ export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
     ...(outdated.length === 0
       ? []
       : [`${OPERATORS_NOT_INSTALLED}, according to ${outdated.join(', ')}: run kubectl chain install again`]),
-    ...nodes.flatMap(({ org, ready, notReady, spool }) => [
+    ...nodes.flatMap(({ org, ready, notReady, spool, volume }) => [
       // A ready node may still wait before it signs, or fetch history.
       ...(ready ? notReady.map((lack) => `${org}: ${lack}`) : []),
       ...(spool === null || spool.gapSince === null
         ? []
         : [`the spool of ${org} has accepted nothing since ${spool.gapSince}: ${spool.lost} writes are not recorded`]),
+      ...(volume?.warnings ?? []),
     ]),
   ];
 }

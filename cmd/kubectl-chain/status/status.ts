@@ -13,6 +13,7 @@ import { unaskedRow } from './committee-health.ts';
 import { unreachableGapLines } from './gaps.ts';
 import { nodeView } from './node-json.ts';
 import { replicaView } from './store-health.ts';
+import { volumeView } from './volume-json.ts';
 import { votingView } from './voting-times.ts';
 import { installedGate, STORE_WAY_OUT, wayOut } from './way-out.ts';
 import { exitCode } from '../terminal/exit-code.ts';
@@ -117,6 +118,11 @@ async function show(terminal: Terminal, options: StatusOptions, found: StatusJso
   await printOne(terminal, options, { ...view, columns }, found);
   terminal.stdout('\n');
   await printList(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
+  const volumes = found.nodes.flatMap(({ org, volume }) => (volume === null ? [] : [{ org, ...volume }]));
+  if (volumes.length > 0) {
+    terminal.stdout('\n');
+    await printList(terminal, options, volumeView, volumes);
+  }
   if (found.store !== undefined) {
     terminal.stdout('\n');
     await printList(terminal, options, replicaView(found.store), found.store.replicas);

@@ -71,7 +71,7 @@ export class FakeNode implements ApiBackend {
     const { length } = this.chain.blocks;
     return {
       org: this.org, version: '0.0.0', engine: this.chain.app.info().comet === undefined ? 'embedded' : 'cometbft', appVersion: this.chain.app.info().appVersion, appVersionNewest: this.appVersionNewest, chain: this.chain.app.genesisHash, chainName: 'demo', height: length, logSize: 0, timeMs: 0, round: 0, proposer: null,
-      validators: 4, quorum: 3, quorumReachable: true, catchingUpTo: null, snapshot: null, historyGap: null, store: null, mempool: 0, halted: null, ready: true, notReady: [], peers: [], cluster: null,
+      validators: 4, quorum: 3, quorumReachable: true, catchingUpTo: null, snapshot: null, historyGap: null, store: null, volume: null, mempool: 0, halted: null, ready: true, notReady: [], peers: [], cluster: null,
     observes: [],
     }; // prettier-ignore
   }

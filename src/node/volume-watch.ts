@@ -1,0 +1,141 @@
+import { join } from 'node:path';
+import { storeDirOf, type NodeConfig } from '../config/config.ts';
+import { databaseFolder, type Store } from '../db/index.ts';
+import { diskSpaceAt, fileBytes, quantityText } from '../files/disk-space.ts';
+import { lastBackupMs } from '../files/last-backup.ts';
+import { DAY_MS, type Condition } from '../notify/conditions.ts';
+import { escapeForChat } from '../notify/escape.ts';
+import type { VolumeStatus } from '../ports/api-backend.ts';
+import type { BackgroundTask } from './core.ts';
+import { topWriters } from './top-writers.ts';
+import { forecast, withSample, type Forecast, type Sample } from './volume-forecast.ts';
+
+const SAMPLES_KEY = 'volume-samples';
+const CHECK_EVERY_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const WEEK_MS = 7 * DAY_MS;
+/** The writers are counted again when the log has grown by this share of what was counted. */
+const RECOUNT_GROWTH = 0.1;
+
+interface Deps {
+  readonly config: Pick<NodeConfig, 'org' | 'dataDir' | 'backup'>;
+  readonly store: Pick<Store, 'local' | 'readLeaf'>;
+  readonly chain: () => { readonly logSize: number; readonly validators: number };
+  readonly now: () => number;
+  readonly warn: (message: string, details: object) => void;
+}
+
+/** Tells, in the status and as conditions, when the volume will be full, and that it has no recent backup. */
+export class VolumeWatch implements BackgroundTask {
+  readonly #deps: Deps;
+  #samples: readonly Sample[];
+  #counted = { from: 0, to: 0, writers: [] as VolumeStatus['writers'] };
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#samples = deps.store.local.json<Sample[]>(SAMPLES_KEY) ?? [];
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => void this.sample(), CHECK_EVERY_MS);
+    void this.sample();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  async sample(): Promise<void> {
+    try {
+      const now = this.#measure();
+      this.#samples = withSample(this.#samples, now);
+      if (this.#samples.at(-1) === now)
+        await this.#deps.store.local.put(SAMPLES_KEY, Buffer.from(JSON.stringify(this.#samples)));
+    } catch (error) {
+      this.#deps.warn('the size of the database was not recorded', { reason: (error as Error).message });
+    }
+  }
+
+  /** Null if the file system does not answer: the rest of the status is needed most then. */
+  status(): VolumeStatus | null {
+    try {
+      const { isFilling, ...volume } = this.#volume();
+      const found = [...(isFilling ? [this.#filling(volume, (user) => user)] : []), ...this.#withoutBackup()];
+      return { ...volume, warnings: found.map(({ text, remedy }) => `${text}. ${remedy}`) };
+    } catch {
+      return null;
+    }
+  }
+
+  conditions(): readonly Condition[] {
+    const volume = this.#volume();
+    // A new installation gets a day for its first backup.
+    const isNew = this.#deps.now() - (this.#samples[0]?.timeMs ?? Infinity) < DAY_MS && volume.lastBackupMs === null;
+    return [
+      ...(volume.isFilling ? [this.#filling(volume, escapeForChat)] : []),
+      ...(isNew ? [] : this.#withoutBackup()),
+    ];
+  }
+
+  #measure(): Sample {
+    const { config, chain, now } = this.#deps;
+    const files = [config.dataDir, storeDirOf(config.dataDir)].map((dir) => join(dir, databaseFolder, 'data.mdb'));
+    return { timeMs: now(), bytes: files.reduce((sum, file) => sum + fileBytes(file), 0), logSize: chain().logSize };
+  }
+
+  #volume(): Omit<VolumeStatus, 'warnings'> & Forecast {
+    const { config, store } = this.#deps;
+    const [now, space] = [this.#measure(), diskSpaceAt(config.dataDir)];
+    const [from, to] = [Math.min(now.logSize, (this.#samples[0] ?? now).logSize), now.logSize];
+    if (from !== this.#counted.from || to - this.#counted.to > RECOUNT_GROWTH * (this.#counted.to - from))
+      this.#counted = { from, to, writers: topWriters(store, from, to) };
+    const { writers } = this.#counted;
+    return { ...space, ...forecast(this.#samples, now, space), writers, lastBackupMs: lastBackupMs(config.dataDir) };
+  }
+
+  #filling(volume: Omit<VolumeStatus, 'warnings'>, shown: (user: string) => string): Condition {
+    const { totalBytes, freeBytes, bytesPerDay, fullInMs, writers } = volume;
+    const { org } = this.#deps.config;
+    const [top] = writers;
+    const size = `${Math.ceil((2 * totalBytes) / 2 ** 30)}Gi`;
+    const parts = [
+      `the volume of ${org} has ${quantityText(freeBytes)} free`,
+      ...(fullInMs === null ? [] : [`, and will be full in ${roughly(fullInMs)}`]),
+      ...(top === undefined ? [] : [`; ${shown(top.user)} makes ${top.percent} % of the writes`]),
+    ];
+    return {
+      subject: `volume/${org}`,
+      state: 'filling',
+      text: parts.join(''),
+      remedy: `Grow it; for a pod: kubectl chain node set --volume-size ${size}`,
+      remindMs: fullInMs !== null && fullInMs <= WEEK_MS ? DAY_MS : WEEK_MS,
+      data: { totalBytes, freeBytes, bytesPerDay, fullInMs },
+    };
+  }
+
+  /** A node with peers gets its blocks from them, so it needs backups only if it has a schedule. */
+  #withoutBackup(): readonly Condition[] {
+    const { config, chain, now } = this.#deps;
+    const { org, backup, dataDir } = config;
+    const lastMs = lastBackupMs(dataDir);
+    const ageMsMax = backup === undefined ? WEEK_MS : backup.everyMs + HOUR_MS;
+    const isRecent = lastMs !== null && Math.abs(now() - lastMs) <= ageMsMax;
+    if (isRecent || (backup === undefined && chain().validators > 1)) return [];
+    const age = lastMs === null ? 'no backup' : `no recent backup: the last is from ${new Date(lastMs).toISOString()}`;
+    const remedy =
+      backup === undefined
+        ? 'Its volume has the only copy of the log. Run kubectl chain node backup FILE, or see docs/operate/backup.md'
+        : 'If the scheduled backups fail, its log says why';
+    const remindMs = backup === undefined ? WEEK_MS : DAY_MS;
+    const data = { lastBackup: lastMs === null ? null : new Date(lastMs).toISOString() };
+    return [
+      { subject: `backup/${org}`, state: 'overdue', text: `the node of ${org} has ${age}`, remedy, remindMs, data },
+    ];
+  }
+}
+
+function roughly(ms: number): string {
+  if (ms >= 2 * DAY_MS) return `${Math.floor(ms / DAY_MS)} days`;
+  return ms >= 2 * HOUR_MS ? `${Math.floor(ms / HOUR_MS)} hours` : 'less than two hours';
+}
