@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { ChainError } from '../errors/chain-error.ts';
-import { readSecret, readText } from './files.ts';
+import { firstLineOf } from '../files/text.ts';
+import { readText } from './files.ts';
 
 const safeAddress = 'an https:// address; http:// is only allowed for 127.0.0.1, [::1] and localhost';
 
@@ -25,15 +26,18 @@ export const receiverSchema = z
 export type Receiver = z.infer<typeof receiverSchema>;
 
 /** Reads the files of a receiver. Throws NODE_FILE_UNREADABLE, NODE_RECEIVER_UNUSABLE; neither contains the address. */
-export function addressOf({ url = '', urlFile, caFile }: Receiver): { readonly url: string; readonly ca?: string } {
-  const address = urlFile === undefined ? url : readSecret('address file', urlFile);
+export function addressOf(
+  { url = '', urlFile, caFile }: Receiver,
+  read = readText,
+): { readonly url: string; readonly ca?: string } {
+  const address = urlFile === undefined ? url : firstLineOf(read('address file', urlFile)).trim();
   if (!isSafeAddress(address))
     throw new ChainError('NODE_RECEIVER_UNUSABLE', {
       file: urlFile ?? 'url',
       problem: `it must contain ${safeAddress}`,
     });
   if (caFile === undefined) return { url: address };
-  const ca = readText('CA file', caFile);
+  const ca = read('CA file', caFile);
   try {
     void new X509Certificate(ca);
   } catch (cause) {

@@ -1,5 +1,5 @@
 /** The README's installation, typed into terminals: the packaged plugin and image, on a real kubelet. Each test continues where the one before ended. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
@@ -141,8 +141,30 @@ test('Alice lists the node and changes a setting', async () => {
   expect(await alice('kubectl chain node settings')).toContain('memory: 2Gi');
 });
 
+test('status shows the volume and that it has no backup, and one command grows it without a restart', async () => {
+  const status = await carol('kubectl chain status');
+  expect(status).toMatch(/FULL IN +LAST BACKUP +WRITES MOST\s+acme .*\/day .* never +\S+ \(\d+%\)/);
+  expect(status).toContain('the node of acme has no backup');
+  const pod = () => site.people.must('alice', 'kubectl get pod/acme-0 -n chain -o jsonpath={.metadata.uid}');
+  const before = await pod();
+  expect(await alice('kubectl chain node set --volume-size 20Gi')).toContain('10Gi -> 20Gi');
+  await alice('kubectl rollout status statefulset/acme -n chain --timeout=120s');
+  expect(await pod()).toBe(before);
+});
+
+/** The lock that the node's pod leaves on its volume when its machine dies. */
+function leaveLockOfDeadMachine(): void {
+  const holder = { pid: 1, host: 'acme-0', started: 'other-boot/1', token: 'dead', kernelLock: 'other-boot/1' };
+  for (const volume of globSync(join(dir, 'lib', 'volumes', '*'))) {
+    mkdirSync(join(volume, 'store'), { recursive: true });
+    chmodSync(join(volume, 'store'), 0o777);
+    writeFileSync(join(volume, 'store', 'lock'), JSON.stringify(holder));
+  }
+}
+
 test('P3: after the loss of the volume, a backup brings back the log, and members learn what is lost', async () => {
   expect(await alice('kubectl chain node backup acme.tar.gz')).toContain('private keys');
+  expect(await alice('kubectl chain status')).not.toMatch(/no (recent )?backup/);
   await alice('kubectl create configmap forgotten');
   expect(await bob('kubectl chain audit configmap/forgotten -n default')).toContain('ADMITTED');
 
@@ -153,8 +175,11 @@ test('P3: after the loss of the volume, a backup brings back the log, and member
   await alice('kubectl wait pvc/data-acme-0 -n chain --for=jsonpath={.status.phase}=Bound --timeout=120s');
   expect(await bob(`! ${GOVERNED_CHANGE}`)).toContain('failed calling webhook');
 
+  expect(await alice('kubectl get pvc/data-acme-0 -n chain -o jsonpath={.spec.resources}')).toContain('20Gi');
+
+  leaveLockOfDeadMachine();
   const restore = 'kubectl chain node restore acme.tar.gz --accept-data-loss INC-42';
-  expect(await alice(restore)).toContain('node chain/acme restored');
+  expect(await alice(restore)).toMatch(/replaying blocks[^]*node chain\/acme restored/);
   expect(await bob('! kubectl chain proposals')).toMatch(/"INC-42"[^]*trust accept-loss/);
   await bob('kubectl chain trust accept-loss');
   expect(await bob('kubectl chain audit deployment/web -n shop')).toMatch(/alice.* ADMITTED/);

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
 import { readInvitation } from '../../cmd/kubectl-chain/founding/exchange.ts';
 import { prepareNode, requestOf } from '../../cmd/kubectl-chain/founding/prepare.ts';
@@ -131,6 +131,24 @@ test.each([
   ['--kube-user bob=ops carol=ops', 'a user belongs to one member'],
 ])('init %s says what to do, and creates nothing', async (flags, problem) => {
   expect((await world.run(...company, ...flags.split(' '), '--yes')).err).toContain(problem);
+  expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
+});
+
+test.each([
+  { provisioner: 'nfs.csi.k8s.io' },
+  { provisioner: 'cluster.local/nfs-subdir-external-provisioner' },
+  { provisioner: 'efs.csi.aws.com' },
+  { provisioner: 'csi.trident.netapp.io', parameters: { backendType: 'ontap-nas' } },
+  { provisioner: 'csi.example', mountOptions: ['nfsvers=4.1'] },
+])('init refuses a class of NFS volumes before it asks or creates anything: $provisioner', async (driver) => {
+  const metadata = { name: 'shared', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } };
+  const items = [
+    { metadata, ...driver },
+    { metadata: { name: 'block' }, provisioner: 'ebs.csi.aws.com' },
+  ].map((one) => ({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...one }));
+  await kube.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  onTestFinished(async () => void (await kubectl('delete storageclass shared block')));
+  expect((await world.run(...company)).err).toMatch(/StorageClass shared has NFS[^]*the cluster has: block\./);
   expect(await kube.get('/api/v1/namespaces/chain')).toBeUndefined();
 });
 

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
 import { applyNode, write } from '../../cmd/kubectl-chain/node/apply.ts';
+import { prepareClaim, sizeFor } from '../../cmd/kubectl-chain/node/backup/restored-claim.ts';
 import { findNode } from '../../cmd/kubectl-chain/node/installed.ts';
 import { isMap } from '../../cmd/kubectl-chain/node/merge.ts';
 import { nodeObjects } from '../../cmd/kubectl-chain/node/objects/all.ts';
@@ -241,6 +242,8 @@ test.each([
 
 test('a wrong setting is refused with its reason, and changes nothing', async () => {
   await applyNode(terminalOf(world), kube, { name: 'acme', namespace: 'wrong', values: valuesWith(CASES.defaults) });
+  const files = ['--from-literal=plain=http://chat.example', '--from-literal=safe=\ufeffhttps://chat.example\r\n'];
+  await kubectl('create secret generic chat -n wrong', ...files);
   const before = await settings('wrong');
   for (const [args, reason] of [
     ['monitoring.alert=true', /no setting monitoring.alert .*alerts/],
@@ -250,7 +253,19 @@ test('a wrong setting is refused with its reason, and changes nothing', async ()
     ['config.catchup=1', /invalid node.yaml.*catchup/],
     ['notify.secret=none', /Secret wrong\/none does not exist/],
     ['monitoring.enabled=true', /needs the Prometheus Operator/],
-    ['storage.size=1Ti', /kubectl edit pvc data-acme-0/],
+    ['storage.size=1Ti logLevel=warn', /--volume-size 1Ti` alone/],
+    ['--volume-size=5Gi', /has 10Gi, and cannot shrink/],
+    ['--volume-size=50GB', /such as 50Gi/],
+    ['storage.storageClassName=other', /Move to a larger volume/],
+    ['backup.claim=none', /PersistentVolumeClaim wrong\/none does not exist/],
+    ['notify.receivers=[{"url":"http://chat.example"}]', /must be an https/],
+    ['notify.receivers=[{"urlFile":"/notify/safe"}]', /no file \/notify\/safe[^]*notify.secret=/],
+    ['notify.secret=chat notify.receivers=[{"urlFile":"/notify/url"}]', /no key url[^]*plain, safe/],
+    [
+      'notify.secret=chat notify.receivers=[{"urlFile":"/notify/plain"}]',
+      /^(?![^]*chat\.example).*must contain an https/,
+    ],
+    ['notify.secret=chat notify.receivers=[{"urlFile":"/notify/safe","caFile":"/notify/safe"}]', /no certificate/],
     ['logLevel=warn resources.limits.memory=much', /quantities must match[^]*was rolled back/],
     ['logLevel=warn --node=other', /no node other/],
   ] as const) {
@@ -258,4 +273,73 @@ test('a wrong setting is refused with its reason, and changes nothing', async ()
     expect.soft([code, err]).toEqual([1, expect.stringMatching(reason)]);
   }
   expect(await settings('wrong')).toBe(before);
+  const receiver = ['notify.secret=chat', 'notify.receivers=[{urlFile: /notify/safe}]'];
+  expect(await change('wrong', 'set', ...receiver)).toMatchObject({ code: 0 });
+});
+
+/** A node whose claim is bound to a volume of a class with the namespace's name. */
+async function nodeWithVolume(namespace: string, allowVolumeExpansion: boolean): Promise<void> {
+  const metadata = { name: namespace };
+  const spec = {
+    storageClassName: namespace,
+    capacity: { storage: '10Gi' },
+    accessModes: ['ReadWriteOnce'],
+    csi: { driver: 'disk.example', volumeHandle: namespace },
+  };
+  const items = [
+    {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata,
+      provisioner: 'disk.example',
+      allowVolumeExpansion,
+    },
+    { apiVersion: 'v1', kind: 'PersistentVolume', metadata, spec },
+  ];
+  await kube.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  const values = valuesWith(CASES.defaults, { storage: { storageClassName: namespace } });
+  await applyNode(terminalOf(world), kube, { name: 'acme', namespace, values });
+  await kubectl(`wait pvc/data-acme-0 pod/acme-0 -n ${namespace} --for=create`);
+  await kubectl(`wait pvc/data-acme-0 -n ${namespace} --for=jsonpath={.status.phase}=Bound`);
+}
+
+const claimSize = (namespace: string) =>
+  kubectl(`get pvc/data-acme-0 -n ${namespace} --ignore-not-found -o jsonpath={.spec.resources.requests.storage}`);
+
+test('one command grows the volume, the pod stays, and a lost claim returns with the new size', async () => {
+  await nodeWithVolume('grows', true);
+  const pod = () => kubectl('get pod/acme-0 -n grows -o jsonpath={.metadata.uid}/{.metadata.ownerReferences[*].name}');
+  const before = await pod();
+  expect(await change('grows', 'set', '--volume-size=30Gi', '--dry-run')).toMatchObject({ code: 0 });
+  expect(await claimSize('grows')).toBe('10Gi');
+  expect(await change('grows', 'set', '--volume-size=30Gi')).toMatchObject({ code: 0, out: 'node/acme configured\n' });
+  expect(await claimSize('grows')).toBe('30Gi');
+  await expect.poll(pod).toBe(before);
+  for (const again of ['--volume-size=30Gi', 'storage.size=30Gi'])
+    expect(await change('grows', 'set', again)).toMatchObject({ out: 'node/acme unchanged\n' });
+
+  await kubectl('scale statefulset/acme -n grows --replicas=0');
+  await kubectl('delete pvc/data-acme-0 -n grows');
+  await kubectl('scale statefulset/acme -n grows --replicas=1');
+  await expect.poll(() => claimSize('grows')).toBe('30Gi');
+});
+
+test('a class without expansion is refused; a restore gives a claim the size that it had at the backup', async () => {
+  await nodeWithVolume('fixed', false);
+  expect((await change('fixed', 'set', '--volume-size=30Gi')).err).toMatch(/does not allow expansion[^]*Nothing was/);
+  const node = await findNode(kube, { chainNamespace: 'fixed' });
+  expect(node.values.storage.size).toBe('10Gi');
+
+  await kubectl('scale statefulset/acme -n fixed --replicas=0');
+  await kubectl('delete pvc/data-acme-0 -n fixed');
+  const saved = { ...node, values: valuesWith(CASES.defaults, { storage: { size: '40Gi' } }) };
+  const files = new Map([['include/stdin', Buffer.from(JSON.stringify(saved))]]);
+  // The first claim has no volume, like one that the StatefulSet has just made.
+  for (const [dataBytes, expected] of [
+    [1, '40Gi'],
+    [39 * 2 ** 30, '78Gi'],
+  ] as const) {
+    await prepareClaim(terminalOf(world), kube, node, sizeFor({ files, dataBytes }, node, '10Gi'));
+    expect(await claimSize('fixed')).toBe(expected);
+  }
 });

@@ -16,7 +16,7 @@ import { checkOut } from '../released/check-out.ts';
 const RELEASE = { commit: '2611a59', version: '0.2.0' };
 const CHART = join(ROOT, 'manifests', 'chart');
 /** Passes every check, and ends the node when it starts. */
-const FATAL_SETTING = `'notify.receivers=[{urlFile: /notify/absent}]'`;
+const FATAL_SETTING = `'notify.receivers=[{urlFile: /tmp/absent}]'`;
 const DIAGNOSIS = 'kubectl get pods,events -A; kubectl logs acme-0 -n chain --all-containers --tail=30';
 
 /**

@@ -7,6 +7,7 @@ import { writePlan } from '../committee/write-plan.ts';
 import { install } from '../gate/install.ts';
 import { checkGovernable, warnOfMissing } from '../govern/namespaces.ts';
 import type { GovernOptions } from '../govern/dialogue.ts';
+import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { homeFolder, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -101,6 +102,7 @@ When all nodes have started, you run:
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, given: Named, runtime: PodRuntime): Promise<void> {
   await checkCluster(terminal, given);
+  await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
   terminal.stderr(
     `This starts one node as a pod in the namespace ${namespaceOf(given)}, lets the members' users port-forward there, and installs the gate.\n`,
   );

@@ -9,6 +9,7 @@ import { installedNodes, isReady, type InstalledNode } from '../node/installed.t
 import { imageOf, portsFrom } from '../node/objects/parts.ts';
 import { testImage } from '../node/preflight.ts';
 import { failureOf, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
+import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } from '../node/values.ts';
 import { pollUntil } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -63,6 +64,7 @@ async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettin
   const { org, namespace } = settings;
   const classes = ((await kube.get('/apis/storage.k8s.io/v1/storageclasses'))?.['items'] ?? []) as JsonObject[];
   checkStorageClass(classes, settings.storageClass);
+  await refuseNetworkStorage(kube, settings.storageClass);
   const [installed] = await installedNodes(kube, namespace, org);
   if (installed?.isHelmManaged === true)
     refuse(

@@ -1,10 +1,14 @@
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { pollUntil } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { getObjects } from './installed.ts';
 import { omit } from './merge.ts';
-import { planNode, type Plan, type Write } from './plan.ts';
-import { replaceStuckPod } from './rollout.ts';
+import type { KubeObject } from './objects/parts.ts';
+import { planNode, titleOf, type Plan, type Write } from './plan.ts';
+import { refuse } from './refuse.ts';
+import { replaceStuckPod, START_TIMEOUT_MS } from './rollout.ts';
 import type { NodeSpec } from './values.ts';
 
 /** A write has no precondition: controllers raise the resourceVersion with each status, and a rollback must not fail for that. */
@@ -58,4 +62,15 @@ export async function write(
       if (!reason.includes('(Conflict)') || attempt === WRITE_ATTEMPTS_MAX) throw error;
     }
   }
+}
+
+/** Waits for an object that is being deleted. */
+export async function createIfAbsent(terminal: Terminal, kube: KubeApi, object: KubeObject): Promise<void> {
+  let live: KubeObject | undefined;
+  const isSettled = await pollUntil(terminal, START_TIMEOUT_MS, async () => {
+    [live] = await getObjects(kube, ['--filename=-'], JSON.stringify(object));
+    return live?.metadata.deletionTimestamp === undefined;
+  });
+  if (!isSettled) refuse(`${titleOf(object)} is still being deleted`, 'Run this command again when it is gone.');
+  if (live === undefined) await write(kube, { before: undefined, after: object });
 }

@@ -40,7 +40,7 @@ export async function changeNode(
   if (node.isHelmManaged && isDeepStrictEqual(values, node.values)) return false;
   checkOwner(node, values);
   const wanted = { ...node, values };
-  await checkSettings(kube, wanted);
+  await checkSettings(kube, wanted, node.values);
   const plan = await planNode(kube, wanted);
   let { writes } = plan;
   for (const line of changedSettings(node.values, values)) terminal.stderr(`  ${printable(line)}\n`);
@@ -119,7 +119,7 @@ async function writeRemaining(
   }
 }
 
-async function throughGate(
+export async function throughGate(
   terminal: Terminal,
   kube: KubeApi,
   { namespace }: NodeSpec,

@@ -52,6 +52,7 @@ export const nodeCommands: readonly CommandDefinition[] = [
     examples: [
       ["Raise the node's memory limit", 'node set resources.limits.memory=2Gi'],
       ['Add metrics and alerts for the Prometheus Operator', 'node set monitoring.enabled=true monitoring.alerts=true'],
+      ['Grow its volume', 'node set --volume-size 50Gi'],
       ['Change the settings that a file names', 'node set -f notify.yaml'],
       ['Reset a setting to its default', 'node set logLevel=null'],
     ],
@@ -63,7 +64,8 @@ export const nodeCommands: readonly CommandDefinition[] = [
             'YAML file with settings, or - for standard input; repeat for several',
             collect,
           )
-          .option('--set-file <key=file>', 'take a setting from the text of a file; repeat for several', collect),
+          .option('--set-file <key=file>', 'take a setting from the text of a file; repeat for several', collect)
+          .option('--volume-size <size>', 'grow the volume to this size, such as 50Gi; the node keeps running'),
       ),
     run: async (terminal, words, options) => (await import('./set.ts')).setValues(terminal, words, options),
   },

@@ -119,7 +119,9 @@ function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
   if (!isDeepStrictEqual(mergePatch(claim, claimsOf(wanted)[0]), claim))
     refuse(
       `Kubernetes cannot change the size or the storage class in ${titleOf(live)}`,
-      `To expand the volume, edit its claim: kubectl edit pvc data-${live.metadata.name}-0 -n ${live.metadata.namespace}`,
+      live.metadata.name.endsWith('-broker')
+        ? `To expand the volume, edit its claim: kubectl edit pvc data-${live.metadata.name}-0 -n ${live.metadata.namespace}`
+        : 'Grow the volume with a command of its own: kubectl chain node set --volume-size SIZE. For another class, see "Move to a larger volume" in docs/operate/backup.md.',
     );
   return mergePatch(wanted, { spec: { volumeClaimTemplates } });
 }

@@ -10,15 +10,18 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { getObjects, isForbidden } from './installed.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
+import { checkReceivers } from './receivers.ts';
 import { refuse } from './refuse.ts';
 import { failureOf, lastWarning } from './rollout.ts';
-import type { NodeSpec } from './values.ts';
+import type { NodeSpec, NodeValues } from './values.ts';
 
 const PROBE_RESOURCES = { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } };
 
 /** Throws CLI_NODE. */
-export async function checkSettings(kube: KubeApi, { namespace, values }: NodeSpec): Promise<void> {
-  const [issue] = nodeConfigSchema.safeParse(nodeConfig(values)).error?.issues ?? [];
+export async function checkSettings(kube: KubeApi, node: NodeSpec, before: NodeValues): Promise<void> {
+  const { namespace, values } = node;
+  const { data: config, error: invalid } = nodeConfigSchema.safeParse(nodeConfig(values));
+  const [issue] = invalid?.issues ?? [];
   if (issue !== undefined)
     refuse(
       `these settings give an invalid node.yaml: ${[issue.path.join('.'), issue.message].filter(Boolean).join(': ')}`,
@@ -28,19 +31,34 @@ export async function checkSettings(kube: KubeApi, { namespace, values }: NodeSp
   for (const name of [notify.secret, observe.secret, ...when(broker.enabled, broker.secret, broker.tlsSecret)].filter(
     Boolean,
   )) {
-    const isMissing = await kube.get(`/api/v1/namespaces/${namespace}/secrets/${encodeURIComponent(name)}`).then(
-      (secret) => secret === undefined,
-      (error: unknown) => {
-        if (isForbidden(error)) return false;
-        throw error;
-      },
-    );
-    if (isMissing)
+    if (await isMissing(kube, namespace, 'secrets', name))
       refuse(
         `the Secret ${namespace}/${name} does not exist`,
         `Nothing was changed. Create it first: kubectl create secret generic ${name} -n ${namespace} --from-file FILE`,
       );
   }
+  await checkReceivers(kube, node, config?.notify ?? []);
+  const { claim } = values.backup;
+  if (
+    claim !== '' &&
+    claim !== before.backup.claim &&
+    (await isMissing(kube, namespace, 'persistentvolumeclaims', claim))
+  )
+    refuse(
+      `the PersistentVolumeClaim ${namespace}/${claim} does not exist`,
+      'Nothing was changed. Create it first: see "On a schedule" in docs/operate/backup.md.',
+    );
+}
+
+/** False for a user who may not know. */
+function isMissing(kube: KubeApi, namespace: string, resource: string, name: string): Promise<boolean> {
+  return kube.get(`/api/v1/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}`).then(
+    (object) => object === undefined,
+    (error: unknown) => {
+      if (isForbidden(error)) return false;
+      throw error;
+    },
+  );
 }
 
 /** Runs the image once, in a pod of its own. Throws CLI_NODE. */

@@ -7,12 +7,14 @@ import type { GlobalOptions } from '../output/options.ts';
 import { documentsOf, readInput } from '../terminal/files.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { changeNode, type ChangeOptions } from './change.ts';
+import { bytesIn } from './claim.ts';
+import { growVolume } from './grow.ts';
 import { findNode, type NodeChoice } from './installed.ts';
 import { isMap } from './merge.ts';
 import { refuse } from './refuse.ts';
 import { DEFAULT_VALUES, imageValues, patched, valueAt, type NodeValues } from './values.ts';
 
-type Options = GlobalOptions & NodeChoice & ChangeOptions;
+type Options = GlobalOptions & NodeChoice & ChangeOptions & { readonly volumeSize?: string };
 
 const IDENTITY =
   'This setting identifies the node, its keys or its data. For another node, see `kubectl chain prepare`.';
@@ -40,7 +42,11 @@ export async function setValues(
   for (const [path, file] of (options.setFile ?? []).map(assignment))
     patches.push(nested(path, await readInput(terminal, file)));
   patches.push(...words.map(patchOf));
-  if (patches.length === 0) throw usage('give KEY=VALUE, --set-file KEY=FILE or -f FILE');
+  const { volumeSize: size } = options;
+  if (size !== undefined && !/^\d+(\.\d+)?[MGTP]i?$/.test(size))
+    throw usage(`--volume-size ${size}: must be a number with a unit of Kubernetes, such as 50Gi or 1Ti`);
+  if (size !== undefined) patches.push({ storage: { size } });
+  if (patches.length === 0) throw usage('give KEY=VALUE, --set-file KEY=FILE, -f FILE or --volume-size SIZE');
   await change(terminal, options, 'configured', (before) => {
     // The schema never sees a key that null has removed.
     for (const [path, text] of words.map(assignment))
@@ -75,7 +81,18 @@ async function change(
 ): Promise<void> {
   const kube = new KubeApi(terminal, options);
   const node = await findNode(kube, options);
-  const isChanged = await changeNode(terminal, kube, node, edit(node.values), options);
+  const values = edit(node.values);
+  const { size } = values.storage;
+  const isGrowth = options.volumeSize !== undefined || bytesIn(size) !== bytesIn(node.values.storage.size);
+  const others = { ...values, storage: { ...values.storage, size: node.values.storage.size } };
+  if (isGrowth && !isDeepStrictEqual(others, node.values))
+    refuse(
+      'a volume cannot shrink again, so its growth cannot be rolled back with the other settings',
+      `Nothing was changed. Run \`kubectl chain node set --volume-size ${size}\` alone.`,
+    );
+  const isChanged = isGrowth
+    ? await growVolume(terminal, kube, node, size, options)
+    : await changeNode(terminal, kube, node, others, options);
   terminal.stdout(
     `node/${node.name} ${isChanged ? verb : 'unchanged'}${options.dryRun === true ? ' (dry run)' : ''}\n`,
   );

@@ -1,6 +1,7 @@
 import { spawn, type StdioOptions } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { ChainError } from '../../../src/errors/chain-error.ts';
@@ -46,6 +47,7 @@ export function runKubectl(
     const out: Buffer[] = [];
     const messages = new CredentialPluginOutput(hasCredentialPlugin ? show : undefined);
     child.stdout?.on('data', (chunk: Buffer) => out.push(chunk));
+    if (child.stdout && files?.onLine) createInterface({ input: child.stdout }).on('line', files.onLine);
     child.stderr?.on('data', (chunk: Buffer) => messages.add(chunk));
     child.on('error', reject);
     child.on('close', (code) =>

@@ -12,6 +12,8 @@ export interface KubectlResult {
 export interface KubectlFiles {
   readonly stdin?: number;
   readonly stdout?: number;
+  /** Gets each line of standard output at once, for a command that takes long. */
+  readonly onLine?: (line: string) => void;
 }
 
 export interface HelmCall extends Pick<Terminal, 'stdout' | 'stderr'> {

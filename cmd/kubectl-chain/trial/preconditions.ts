@@ -5,6 +5,7 @@ import type { SelfSubjectAccessReview } from '../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
+import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { readHomeConfig } from '../terminal/home.ts';
 import { keyFiles, pinnedAs, type Trial } from './layout.ts';
 import { itemsOf } from './readiness.ts';
@@ -60,6 +61,7 @@ export async function checkCluster(kube: KubeApi, trial: Trial, asked: TrialRequ
     );
   checkGuarded(names, trial, asked);
   checkClasses(classes, asked.storageClass);
+  await refuseNetworkStorage(kube, asked.storageClass);
 }
 
 const removeFirst = ({ namespace }: Trial): string =>

@@ -40,7 +40,8 @@ export class Overflow {
     const temporary = { dir: tmpdir(), room: tmpdirRoomBytes() };
     const isOtherDisk = temporary.room >= bytes && statSync(tmpdir()).dev !== statSync(this.#dataDir).dev;
     if (!isOtherDisk) {
-      if (freeBytes < bytes) throw noSpace(bytes, { dir: this.#dataDir, room: freeBytes }, ...(temporary.room < bytes ? [temporary] : []));
+      if (freeBytes < bytes)
+        throw noSpace(bytes, { dir: this.#dataDir, room: freeBytes }, ...(temporary.room < bytes ? [temporary] : []));
       return;
     }
     const [scratch, link] = [newScratchIn(tmpdir()), dirname(join(this.#stagedData, name))];

@@ -8,6 +8,7 @@ export function localVolumes(dir: string, count: number): string {
     kind: 'StorageClass',
     metadata: { name: 'local', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     provisioner: 'kubernetes.io/no-provisioner',
+    allowVolumeExpansion: true,
     volumeBindingMode: 'WaitForFirstConsumer',
   };
   const node = { key: 'kubernetes.io/hostname', operator: 'In', values: ['node1'] };
@@ -19,7 +20,8 @@ export function localVolumes(dir: string, count: number): string {
       kind: 'PersistentVolume',
       metadata: { name },
       spec: {
-        capacity: { storage: '10Gi' },
+        // More than a node asks for, so that its claim can grow without a driver.
+        capacity: { storage: '20Gi' },
         accessModes: ['ReadWriteOnce'],
         storageClassName: 'local',
         local: { path: `/var/lib/volumes/${name}` },

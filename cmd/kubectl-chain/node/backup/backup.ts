@@ -6,6 +6,7 @@ import type { Pod } from '../../../../src/kube/objects.ts';
 import { KubeApi } from '../../cluster/kube-api.ts';
 import type { GlobalOptions } from '../../output/options.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
+import { claimOf, largerOf, requestedSize } from '../claim.ts';
 import { findNode, getObjects, installedNodes, isForbidden, type NodeChoice } from '../installed.ts';
 import { backedUpSecrets } from '../objects/node-config.ts';
 import { isOpenShift } from '../plan.ts';
@@ -55,11 +56,18 @@ function create(partial: string, file: string): number {
   }
 }
 
-async function takeBackup(kube: KubeApi, { name, namespace, values }: NodeSpec, stdout: number): Promise<void> {
+async function takeBackup(kube: KubeApi, node: NodeSpec, stdout: number): Promise<void> {
+  const { name, namespace, values } = node;
+  // A claim that was grown by hand, or under Helm, is larger than the setting says.
+  const claim = await claimOf(kube, node).catch((error: unknown) => {
+    if (isForbidden(error)) return undefined;
+    throw error;
+  });
+  const size = largerOf(values.storage.size, requestedSize(claim));
   const state: ClusterState = {
     name,
     namespace,
-    values,
+    values: { ...values, storage: { ...values.storage, size } },
     rbac: await rbacIn(kube, namespace),
     clusterUid: await clusterUid(kube),
   };

@@ -25,27 +25,31 @@ export interface PodBackup {
   readonly manifest: BackupManifest;
   /** All entries but the data. */
   readonly files: ReadonlyMap<string, Buffer>;
+  /** The size of the data, unpacked. */
+  readonly dataBytes: number;
 }
 
 /** Verifies every hash. Throws BACKUP_DAMAGED. */
 export async function readPodBackup(file: string): Promise<PodBackup> {
   const files = new Map<string, Buffer>();
-  const manifest = await readBackupArchive(file, createReadStream(file), async (name, content) => {
+  let dataBytes = 0;
+  const manifest = await readBackupArchive(file, createReadStream(file), async (name, content, bytes) => {
+    if (name.startsWith('data/')) dataBytes += bytes;
     const chunks: Buffer[] = [];
     for await (const chunk of content) if (!name.startsWith('data/')) chunks.push(chunk);
     files.set(name, Buffer.concat(chunks));
   });
-  return { manifest, files };
+  return { manifest, files, dataBytes };
 }
 
-function mounted({ files }: PodBackup, mount: string, encoding: BufferEncoding): Record<string, string> {
+function mounted({ files }: Pick<PodBackup, 'files'>, mount: string, encoding: BufferEncoding): Record<string, string> {
   const prefix = `include/${mount}/`;
   const inside = [...files].filter(([name]) => name.startsWith(prefix));
   return Object.fromEntries(inside.map(([name, content]) => [name.slice(prefix.length), content.toString(encoding)]));
 }
 
 /** Undefined for the backup of a host. */
-export function clusterStateIn(backup: PodBackup): ClusterState | undefined {
+export function clusterStateIn(backup: Pick<PodBackup, 'files'>): ClusterState | undefined {
   const added = backup.files.get('include/stdin');
   if (added !== undefined) return JSON.parse(added.toString()) as ClusterState;
   const { name, namespace } = mounted(backup, 'pod', 'utf8');
