@@ -1,5 +1,6 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Threshold, Vote } from '../modules/proposals/types.ts';
+import { isRecused } from './recusal.ts';
 import { idOf, membersOfGroup } from './teams/roster.ts';
 
 type Authored = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'thresholds' | 'roster'>;
@@ -105,7 +106,7 @@ export function isOrgExcluded(proposal: Authored, requirement: Requirement, org:
 
 /** Whether the requirement leaves this member's ballot out of its approvals. */
 export function isBallotExcluded(proposal: Authored, requirement: Requirement, vote: Person): boolean {
-  if (isOrgExcluded(proposal, requirement, vote.org)) return true;
+  if (isOrgExcluded(proposal, requirement, vote.org) || isRecused({ requirements: [requirement] }, vote)) return true;
   return exclusionOf(proposal, requirement) === 'person' && isAuthor(proposal, vote);
 }
 
@@ -139,6 +140,7 @@ export const countsAsApproval = (proposal: Authored, requirement: Requirement, p
 
 /** Whether a ballot of this member can matter. From app version 7 on, no authorship takes away the consent of a required organisation, or a veto. */
 export function mayVote(proposal: Authored & Pick<Proposal, 'requirements'>, person: Person): boolean {
+  if (isRecused(proposal, person)) return false;
   const isNamed = ({ requiredOrgs, veto }: Requirement): boolean =>
     proposal.thresholds !== undefined && [...requiredOrgs, ...veto].includes(person.org);
   return proposal.requirements.some((one) => isNamed(one) || countsAsApproval(proposal, one, person));

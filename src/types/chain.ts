@@ -51,6 +51,8 @@ export interface Organisation {
   readonly members: readonly Member[];
   /** How many of the members must make the same choice before it counts as the vote of the organisation; 1 by default. */
   readonly votesRequired: number;
+  /** The keys that are frozen on the word of one colleague. Never in a genesis; from app version 9 on. */
+  readonly freezes?: readonly { readonly member: string; readonly by: string }[];
 }
 
 /** `ORG/MEMBER` */

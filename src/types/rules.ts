@@ -76,4 +76,6 @@ export const SINCE_VERSION = {
   grants: 9,
   /** A proposal can name its source, and its proposer can give up an unused approval. */
   pullRequests: 9,
+  /** A member cannot obstruct a vote about himself, nor ratify his own acts; no vote leaves too few keys. */
+  recusal: 9,
 } as const;

@@ -5,6 +5,7 @@ import type { Progress, VoterGroup } from '../../types/progress.ts';
 import { groupName } from '../approvers.ts';
 import { ballotsNeeded, consentingAuthors, isBallotExcluded, isSamePerson, mayVote, type Person } from '../author.ts';
 import { voters } from '../electors.ts';
+import { frozenVotersHeard } from '../recusal.ts';
 import { idOf } from '../teams/roster.ts';
 import { countRequirement, type TallyInput } from '../tally.ts';
 
@@ -97,11 +98,12 @@ function approving({ votes }: TallyInput, org: OrgId): readonly Person[] {
     .map(({ member }) => ({ org, member }));
 }
 
-function withoutBallot({ votes }: TallyInput, org: Organisation | undefined): readonly Person[] {
+function withoutBallot(proposal: TallyInput, org: Organisation | undefined): readonly Person[] {
   if (org === undefined) return [];
-  const voted = new Set(votes.flatMap((vote) => (vote.org === org.name && vote.frozen !== true ? [vote.member] : [])));
+  const voted = new Set(proposal.votes.flatMap((vote) => (vote.org === org.name && vote.frozen !== true ? [vote.member] : [])));
   return voters(org)
     .filter(({ name, frozen }) => frozen !== true && !voted.has(name))
+    .concat(frozenVotersHeard(org, proposal))
     .map(({ name }) => name)
     .sort()
     .map((member) => ({ org: org.name, member }));

@@ -18,11 +18,12 @@ export function checkNamedMembers({ name, spec }: NamedSpec, orgs: readonly Orga
   if (stranger !== undefined) throw unmet(name, `${stranger} is not a voting member`);
 }
 
-/** Refuses a configuration in which no author could get the approvers of some policy. Throws GOVERNANCE_APPROVERS_NEVER_MET. */
+/** Refuses a configuration in which no author could get the approvers of some policy, other than the `tolerated` ones. Throws GOVERNANCE_APPROVERS_NEVER_MET. */
 export function checkStaffed(
   policies: readonly NamedSpec[],
   orgs: readonly Organisation[],
   teams: readonly Team[],
+  tolerated: readonly string[] = [],
 ): void {
   const people = new Set<string>();
   for (const { name, spec } of policies) {
@@ -33,6 +34,7 @@ export function checkStaffed(
     for (const id of rosterOf([spec.require], orgs, teams).flatMap(({ members }) => members)) people.add(id);
     if (people.size > APPROVERS_MAX)
       throw unmet(name, `all policies together may name at most ${APPROVERS_MAX} people`);
+    if (tolerated.includes(name)) continue;
     const isApprovable = approvableTest(spec.require, orgs, teams);
     const needs = `it needs ${approversText(approvers)}`;
     if (!isApprovable()) throw unmet(name, `${needs}, and there would be too few different people`);
@@ -40,6 +42,17 @@ export function checkStaffed(
       throw unmet(name, `${needs}, and too few people would be left besides the author, whoever that is`);
   }
 }
+
+/** The policies that no author can meet, since an approver was removed. */
+export const unstaffedPolicies = <P extends NamedSpec>(
+  policies: readonly P[],
+  orgs: readonly Organisation[],
+  teams: readonly Team[],
+): readonly P[] =>
+  policies.filter(
+    ({ spec: { require } }) =>
+      require.approvers !== undefined && !possibleAuthors(orgs).some(approvableTest(require, orgs, teams)),
+  );
 
 /** Names of the policies whose approvers are too few without the frozen keys. */
 export function frozenPolicies(

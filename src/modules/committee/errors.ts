@@ -37,10 +37,11 @@ export const committeeErrors = {
     (p) => `the parameter ${p.name} is ${p.value}; it must be from ${p.min} to ${p.max}`,
     'Choose a value in this range.',
   ),
-  GOVERNANCE_LAST_VOTERS: entry<{ owner: string; needed: number }>(
+  GOVERNANCE_LAST_VOTERS: entry<{ act: string; needed: number }>(
     409,
-    (p) => `cannot freeze the key of ${p.owner}: at least ${p.needed} organisations must be able to vote`,
-    'Only votes replace frozen keys. Vote for new keys of the members that are frozen already, then try again.',
+    (p) =>
+      `cannot ${p.act}: ${p.needed === 1 ? 'too few keys would be left to vote' : `at least ${p.needed} organisations must be able to vote`}`,
+    'First vote for new keys of the frozen members, or add a member. If a thief froze them, remove the thief, on which they can still vote: kubectl chain propose member --delete NAME.',
   ),
   GOVERNANCE_SET_PENDING: entry<{ set: number }>(
     409,

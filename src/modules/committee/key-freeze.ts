@@ -4,7 +4,6 @@ import type { Proposal, Vote } from '../proposals/types.ts';
 import type { KeyFreezePayload } from './types.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { votingOrgsMin, canVoteNow } from '../../governance/electors.ts';
 import { breakGlassOf, closeBreakGlass } from '../emergency/break-glass.ts';
 import { endBrakeOf } from '../emergency/brake.ts';
 import { checkRole, memberOf, organisation, organisations } from '../../execution/active-config.ts';
@@ -12,26 +11,33 @@ import { done, type Execution, type Outcome } from '../../execution/execution.ts
 import { orgKey } from '../../execution/state-keys.ts';
 import { liveProposalIds, othersOfRelease, proposalById, saveProposal } from '../proposals/proposals.ts';
 import { recount, revokeIfLost, settle } from '../proposals/settle.ts';
+import { checkAbleToVote } from './able-to-vote.ts';
 
 /**
- * Nothing that the key signs counts any more, and neither do its ballots where the approval is not used yet. Its brake
- * and its break-glass end. Only a vote for another key lifts this. Throws GOVERNANCE_ROLE, GOVERNANCE_KEY_FROZEN, GOVERNANCE_LAST_VOTERS.
+ * Nothing that the key signs counts any more, and neither do its ballots where the approval is not used yet. Its brake and its break-glass end. Only a
+ * vote lifts this. The signer may be the thief, so the freeze does not hold in a vote about him until a second operator repeats it.
+ * Throws GOVERNANCE_ROLE, GOVERNANCE_KEY_FROZEN, GOVERNANCE_LAST_VOTERS.
  */
 export function executeKeyFreeze(x: Execution, { org, member, who }: KeyFreezePayload): Outcome {
   const owner = `${org}/${who}`;
   if (who !== member) checkRole(x.docs, org, member, 'operator');
-  if (memberOf(x.docs, org, who).frozen === true) throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner });
-  const before = organisation(x.docs, org) as Organisation;
-  const members = before.members.map((other): Member => (other.name === who ? { ...other, frozen: true } : other));
-  const after = { ...before, members };
-  x.docs.put(orgKey(org), after);
-  const orgs = organisations(x.docs);
-  const needed = votingOrgsMin(orgs.length);
-  // Otherwise nobody could replace the frozen keys.
-  if (canVoteNow(before) && !canVoteNow(after) && orgs.filter(canVoteNow).length < needed)
-    throw new ChainError('GOVERNANCE_LAST_VOTERS', { owner, needed });
-  if (x.appVersion >= SINCE_VERSION.signedAuthors) recount(x, [{ org, member: who }]);
-  else dropVotesAndClaims(x, org, who);
+  const wasFrozen = memberOf(x.docs, org, who).frozen === true;
+  const before = organisations(x.docs);
+  const own = organisation(x.docs, org) as Organisation;
+  const { freezes = [] } = own;
+  const earlier = freezes.find((freeze) => freeze.member === who);
+  if (wasFrozen && (earlier === undefined || earlier.by === member))
+    throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner });
+  const isOneWord = !wasFrozen && who !== member && x.appVersion >= SINCE_VERSION.recusal;
+  x.docs.put(orgKey(org), {
+    ...own,
+    members: own.members.map((other): Member => (other.name === who ? { ...other, frozen: true } : other)),
+    ...(isOneWord && { freezes: [...freezes, { member: who, by: member }] }),
+    ...(wasFrozen && { freezes: freezes.filter((freeze) => freeze !== earlier) }),
+  } satisfies Organisation);
+  checkAbleToVote(x, before, `freeze the key of ${owner}`);
+  if (x.appVersion < SINCE_VERSION.signedAuthors) dropVotesAndClaims(x, org, who);
+  else recount(x, [{ org, member: who }], isOneWord ? { org, member } : undefined);
   endBrakeOf(x, org, who);
   if (breakGlassOf(x.docs, org).open?.member === who) closeBreakGlass(x, org);
   return done();

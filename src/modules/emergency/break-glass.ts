@@ -6,9 +6,12 @@ import type { Proposal } from '../proposals/types.ts';
 import type { ConfigChange } from '../../types/config-change.ts';
 import type { Sha256 } from '../../ports/crypto.ts';
 import { ChainError } from '../../errors/chain-error.ts';
+import { voters } from '../../governance/electors.ts';
 import { isWithinEmergencyScope, scopeProblem } from '../../governance/emergency.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { configurationRequirement } from '../../governance/requirement.ts';
+import { idOf } from '../../governance/teams/roster.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { termsHashOf } from '../proposals/terms.ts';
 import { versionHash } from '../../ledger/version-hash.ts';
 import { checkRole, clusterByName, configPolicy, organisation, organisations } from '../../execution/active-config.ts';
@@ -160,10 +163,20 @@ export function ratifiersWithout(x: Execution, org: OrgId): readonly OrgId[] {
   return organisations(x.docs).length > 1 ? [org] : [];
 }
 
+/** In an organisation that is alone, the member who made the changes has no say, unless nobody else votes. */
+export function recusedFrom(x: Execution, org: OrgId, member: string | undefined): readonly string[] {
+  if (x.appVersion < SINCE_VERSION.recusal || member === undefined) return [];
+  const [sole, another] = organisations(x.docs);
+  const hasColleague = sole !== undefined && voters(sole).some(({ name }) => name !== member);
+  return hasColleague && another === undefined ? [idOf({ org, member })] : [];
+}
+
 function openRatification(x: Execution, org: OrgId, used: Omit<Unratified, 'proposal' | 'isOverdue'>): Unratified {
   const { id, member, incident, uses } = used;
   const policy = configPolicy(x.docs);
   const digest = versionHash(x.chain.sha256, policy);
+  const requirement = configurationRequirement(policy, digest, organisations(x.docs), ratifiersWithout(x, org));
+  const recused = recusedFrom(x, org, member);
   const leaf = uses.at(-1) as never;
   const opened = openProposal(
     x,
@@ -177,7 +190,7 @@ function openRatification(x: Execution, org: OrgId, used: Omit<Unratified, 'prop
       reason: incident,
       requester: { user: `${org}/${member}`, org, member },
       claims: [{ org, member, sequence: 0 }],
-      requirements: [configurationRequirement(policy, digest, organisations(x.docs), ratifiersWithout(x, org))],
+      requirements: [{ ...requirement, ...(recused.length > 0 && { recused }) }],
       details: '',
       title: '',
       digests: [],

@@ -2,6 +2,7 @@ import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { Proposal, Vote, BallotPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { mayVote } from '../../governance/author.ts';
+import { isRecused } from '../../governance/recusal.ts';
 import { isUntouched } from '../../governance/transitions.ts';
 import { checkRole, organisation } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';
@@ -61,6 +62,7 @@ function checkBallot(x: Execution, proposal: Proposal, payload: BallotPayload): 
   }
   if (termsHash !== proposal.termsHash) throw new ChainError('GOVERNANCE_BALLOT_TERMS', { proposal: id });
   if (!proposal.electors.includes(org)) throw new ChainError('GOVERNANCE_BALLOT_STRANGER', { proposal: id, org });
+  if (isRecused(proposal, payload)) throw new ChainError('GOVERNANCE_BALLOT_RECUSED', { proposal: id, org, member });
   if (!mayVote(proposal, { org, member })) {
     const isOutsider =
       proposal.requirements.every(({ approvals }) => approvals === 0) && !isOnRoster(proposal.roster, payload);

@@ -6,7 +6,9 @@ import { clusterRecords, configPolicy, organisations, readPolicies } from '../..
 import { invalidConfig } from '../../execution/config-refusal.ts';
 import { attempt, type Execution, configKindOf } from '../../execution/execution.ts';
 import { addDue } from '../../execution/due.ts';
+import { checkAbleToVote } from '../committee/able-to-vote.ts';
 import { keyDelayMs } from '../committee/member-keys.ts';
+import { liftFreezes, pruneFreezes, subjectOfChanges } from '../committee/subject.ts';
 import { listOf } from '../../execution/lists.ts';
 import { JOINERS_KEY } from '../committee/state-keys.ts';
 import { checkMeteredClusters } from '../metering/committee-changes.ts';
@@ -14,7 +16,7 @@ import { checkStoreHooks } from '../store/definition.ts';
 import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 import { isChainError, type ChainError } from '../../errors/chain-error.ts';
-import { checkNotNewlyFrozen, checkStaffed, frozenPolicies } from '../../governance/teams/staffing.ts';
+import { checkNotNewlyFrozen, checkStaffed, frozenPolicies, unstaffedPolicies } from '../../governance/teams/staffing.ts';
 import { teamsOf } from '../committee/teams.ts';
 
 /**
@@ -79,8 +81,14 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
   const before = organisations(x.docs);
   const tolerated = readPolicies(x.docs).flatMap(({ spec, digest }) => (hasSecondVoter(spec, before) ? [] : [digest]));
   const frozen = frozenPolicies(readPolicies(x.docs), before, teamsOf(x.docs));
+  const hasRecusal = x.appVersion >= SINCE_VERSION.recusal;
+  const unstaffed = hasRecusal ? unstaffedPolicies(readPolicies(x.docs), before, teamsOf(x.docs)) : [];
+  const subject = subjectOfChanges(x, changes);
   for (const change of changes) configKindOf(x.chain.configKinds, change).apply(x, change, proposal);
   x.policies = undefined;
+  if (subject !== undefined) liftFreezes(x, before, subject, proposal);
+  pruneFreezes(x);
+  if (hasRecusal) checkAbleToVote(x, before, 'change the members');
   // After the removal of a member, every policy must still be satisfiable. If writes are left to operators, every
   // policy must still match something.
   const orgs = organisations(x.docs);
@@ -89,8 +97,13 @@ export function applyConfiguration(x: Execution, changes: readonly ConfigChange[
     checkFeasible(name, spec, orgs, clusters);
     if (x.appVersion >= SINCE_VERSION.signedAuthors && !tolerated.includes(digest)) checkSecondVoter(name, spec, orgs);
   }
-  checkStaffed(readPolicies(x.docs), orgs, teamsOf(x.docs));
-  checkNotNewlyFrozen(frozen, frozenPolicies(readPolicies(x.docs), orgs, teamsOf(x.docs)));
+  // Being the last approver of a policy protects nobody from a vote about himself. The policy then admits nothing until a vote names others.
+  const mayUnstaff = subject !== undefined && changes.every(({ type }) => type !== 'team-put');
+  const excused = readPolicies(x.docs)
+    .filter(({ digest }) => mayUnstaff || unstaffed.some((one) => one.digest === digest))
+    .map(({ name }) => name);
+  checkStaffed(readPolicies(x.docs), orgs, teamsOf(x.docs), excused);
+  checkNotNewlyFrozen([...frozen, ...excused], frozenPolicies(readPolicies(x.docs), orgs, teamsOf(x.docs)));
   const validators = orgs.length + listOf(x.docs, JOINERS_KEY).length;
   checkMeteredClusters(x.docs, validators);
   checkStoreHooks(x.docs, validators);

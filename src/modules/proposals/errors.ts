@@ -100,6 +100,11 @@ export const proposalsErrors = {
       `proposal ${p.proposal} removes ${p.member} of ${p.org} or takes a role or team away, so this member can only approve it`,
     'Ask a colleague or another organisation to reject the proposal.',
   ),
+  GOVERNANCE_BALLOT_RECUSED: entry<{ proposal: number; org: string; member: string }>(
+    403,
+    (p) => `proposal ${p.proposal} is about ${p.member} of ${p.org}, or about this member's changes, so only others vote`,
+    'kubectl chain show proposal/ID says who is awaited. You can comment.',
+  ),
   GOVERNANCE_BALLOT_LATE: entry<{ proposal: number; deadlineMs: number }>(
     409,
     (p) => `voting on proposal ${p.proposal} has ended`,

@@ -1,4 +1,5 @@
 import { byMember, byNode } from '../../execution/signers.ts';
+import { byVoter } from '../committee/subject.ts';
 import { executeProposal } from './propose.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeReviews } from './reviews.ts';
@@ -51,7 +52,7 @@ export const transactions = {
   },
   ballot: {
     since: 1,
-    signer: byMember,
+    signer: byVoter,
     lane: 'reserved',
     isSentByAllNodes: false,
     naturalKey: (p) => [p.proposal, p.org, p.member, p.sequence],

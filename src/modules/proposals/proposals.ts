@@ -5,7 +5,8 @@ import { ChainError } from '../../errors/chain-error.ts';
 import type { ErrorCode } from '../../errors/registry.ts';
 import { isUnclaimedAutomatic } from '../../governance/author.ts';
 import { bodyHolders, bodyHoldersNeeded } from '../../governance/tally.ts';
-import { electorsOf, thresholdsOf } from '../../governance/electors.ts';
+import { electorsOf } from '../../governance/electors.ts';
+import { thresholdsFor } from '../../governance/recusal.ts';
 import {
   checkChangeTransition,
   checkProposalTransition,
@@ -31,6 +32,7 @@ import {
 } from './state-keys.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
+import { hasReservedRoom, isAbandoned } from './room.ts';
 import { withCurrentRoster } from './roster.ts';
 
 /** If nobody could fetch the bodies in ten minutes, they will probably never arrive. The requester is then told so. */
@@ -164,7 +166,7 @@ export function openProposal(x: Execution, leaf: LeafIndex, { digests, ...draft 
     termsHash: termsHashOf(x.chain.sha256, x.chain.hash, terms, digests),
     votes: [],
     endCode: '',
-    ...(x.appVersion >= SINCE_VERSION.signedAuthors && { thresholds: thresholdsOf(orgs, terms.electors) }),
+    ...(x.appVersion >= SINCE_VERSION.signedAuthors && { thresholds: thresholdsFor(orgs, terms) }),
     ...(isRepeated && { repeated: true }),
   };
   const { cluster, instance } = opened;
@@ -332,21 +334,23 @@ function nextInstance(x: Execution, cluster: string, digests: readonly Hash[]): 
 
 /**
  * Makes room for a new proposal if a limit is reached: ends the oldest one that a refusal opened and that has neither
- * claims nor votes. Throws GOVERNANCE_PROPOSALS_CAP.
+ * claims nor votes, or that is abandoned. Throws GOVERNANCE_PROPOSALS_CAP.
  */
-function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester'>): void {
+function makeRoom(x: Execution, draft: Pick<Draft, 'cluster' | 'requester' | 'requirements'>): void {
   const [requester, org] = openLists(x, draft);
   const caps = [
     { key: requester, max: OPEN_PER_REQUESTER_MAX, who: draft.requester.user },
     { key: org, max: OPEN_PER_ORG_MAX, who: draft.requester.org ?? 'nobody' },
   ];
+  const listed = (key: string): readonly Proposal[] => openList(x, key).map((id) => proposalById(x, id));
   for (const { key, max, who } of caps) {
-    const open = openList(x, key);
-    if (open.length < max) continue;
+    if (openList(x, key).length < max || hasReservedRoom(draft, () => listed(requester))) continue;
     // Never one with votes: nobody must be able to undo a vote by reaching the limit.
-    const oldest = open
-      .map((id) => proposalById(x, id))
-      .find((proposal) => isUnclaimedAutomatic(proposal) && proposal.votes.length === 0);
+    const oldest = listed(key).find(
+      (proposal) =>
+        (isUnclaimedAutomatic(proposal) && proposal.votes.length === 0) ||
+        (x.appVersion >= SINCE_VERSION.recusal && isAbandoned(x.docs, proposal)),
+    );
     if (oldest === undefined) throw new ChainError('GOVERNANCE_PROPOSALS_CAP', { who, max });
     closeProposal(x, oldest, 'EXPIRED', 'GOVERNANCE_MADE_ROOM');
   }

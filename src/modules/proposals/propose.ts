@@ -23,6 +23,7 @@ import { claimOf } from './claim.ts';
 import { delayOf, tryConfiguration } from './configuration.ts';
 import { done, type Execution, type Outcome, configKindOf } from '../../execution/execution.ts';
 import { votesForKeys } from '../committee/member-keys.ts';
+import { subjectTerms } from '../committee/subject.ts';
 import { closeProposal, heldDigest, openProposal, useOf, type Draft } from './proposals.ts';
 import { endIfReplaced } from './reconcile.ts';
 import { noteRelease, partsOf } from './release.ts';
@@ -118,6 +119,7 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     const { requiredOrgs } = configKindOf(x.chain.configKinds, change);
     return requiredOrgs === 'none' ? [] : requiredOrgs(x, change);
   });
+  const recused = payload.config.flatMap((change) => configKindOf(x.chain.configKinds, change).recused?.(x, change) ?? []);
   const alone = payload.config.find((change) => configKindOf(x.chain.configKinds, change).isAlone);
   if (payload.config.length > 1 && alone !== undefined)
     throw invalidConfig(alone.type, 'it must be the only change of its proposal');
@@ -128,7 +130,7 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     kind: 'configuration',
     cluster: '',
     claims: [],
-    requirements: [{ ...votesForKeys(x, payload.config, requirement), requiredOrgs: [...new Set(required)].sort() }],
+    requirements: [{ ...votesForKeys(x, payload.config, requirement), requiredOrgs: [...new Set(required)].sort(), ...subjectTerms(x, payload.config), ...(recused.length > 0 && { recused: [...new Set(recused)].sort() }) }],
     details: '',
     title: '',
     digests: [],

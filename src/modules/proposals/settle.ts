@@ -121,11 +121,11 @@ export function enforce(x: Execution, proposal: Proposal): Proposal {
   return executed;
 }
 
-/** Counts the live proposals again, by the current rule of each organisation and without what these members have signed. */
-export function recount(x: Execution, gone: readonly Person[]): void {
+/** Counts the live proposals again, by the current rule of each organisation and without what these members have signed. `freezer` alone has frozen them. */
+export function recount(x: Execution, gone: readonly Person[], freezer?: Person): void {
   revokeAccesses(x, gone);
   // All are updated first, because the proposals of a release are counted together.
-  for (const id of updateSignatures(x, gone)) {
+  for (const id of updateSignatures(x, gone, freezer)) {
     const proposal = proposalById(x, id);
     if (proposal.state === 'APPROVED') revokeIfLost(x, proposal);
     else settle(x, proposal);

@@ -1,7 +1,7 @@
 import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
-import { thresholdsOf } from '../../governance/electors.ts';
+import { ignoresFreezesOf, thresholdsFor } from '../../governance/recusal.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { liveProposalIds, proposalById, saveProposal } from './proposals.ts';
@@ -11,14 +11,14 @@ import { withCurrentRoster } from './roster.ts';
  * Brings up to date, in the live proposals, how many signatures each organisation needs and who is in its teams, and voids the signatures of these
  * members. Returns the ids of the proposals that must be counted again. From app version 7 on.
  */
-export function updateSignatures(x: Execution, gone: readonly Person[]): readonly number[] {
+export function updateSignatures(x: Execution, gone: readonly Person[], freezer?: Person): readonly number[] {
   const orgs = organisations(x.docs);
   return liveProposalIds(x.docs).filter((id) => {
     const proposal = proposalById(x, id);
-    const left = withoutSignatures(proposal, gone);
+    const left = freezer && ignoresFreezesOf(proposal, freezer) ? proposal : withoutSignatures(proposal, gone);
     // It was approved under an earlier version.
     if (left === proposal && proposal.thresholds === undefined && proposal.state !== 'OPEN') return false;
-    const thresholds = thresholdsOf(orgs, proposal.electors);
+    const thresholds = thresholdsFor(orgs, proposal);
     const updated = withCurrentRoster(x.docs, { ...left, thresholds });
     if (left === proposal && electorateText(updated) === electorateText(proposal)) return false;
     saveProposal(x, proposal, updated);

@@ -130,6 +130,10 @@ export interface Requirement {
   readonly signedAuthor?: true;
   /** Organisations that the proposal would remove: they do not count. */
   readonly excludedOrgs?: readonly OrgId[];
+  /** The member (`ORG/NAME`) whom the proposal removes, demotes or gives another key. From app version 9 on, as is `recused`. */
+  readonly about?: string;
+  /** Members who are a party to the vote, and have no ballot in it. */
+  readonly recused?: readonly string[];
   readonly binding: BindingMode;
 }
 

@@ -1,0 +1,85 @@
+/** Votes in which a member is a party: on his membership, or on what he did without votes. From app version 9 on. */
+import type { Proposal, Threshold } from '../modules/proposals/types.ts';
+import type { Member, Organisation } from '../types/chain.ts';
+import type { Person } from './author.ts';
+import { thresholdsOf, voters } from './electors.ts';
+import { idOf, personOf } from './teams/roster.ts';
+
+type Terms = Pick<Proposal, 'requirements'>;
+
+/** However few colleagues a member has, one of them alone must not decide about him. */
+const BALLOTS_ABOUT_MEMBER_MIN = 2;
+
+/** The member whom the proposal removes, demotes or gives another key. */
+export function subjectOf({ requirements }: Terms): Person | undefined {
+  const about = requirements[0]?.about;
+  return about === undefined ? undefined : personOf(about);
+}
+
+export const isRecused = ({ requirements }: Terms, person: Person): boolean =>
+  requirements.some(({ recused }) => recused?.includes(idOf(person)));
+
+const votersBesides = (org: Organisation, ids: readonly string[]): readonly Member[] =>
+  voters(org).filter(({ name }) => !ids.includes(idOf({ org: org.name, member: name })));
+
+/** An organisation that needs all its members does without the one whom the vote is about. */
+export const ballotsAbout = (org: Organisation, subject: Person): number =>
+  Math.min(org.votesRequired, Math.max(BALLOTS_ABOUT_MEMBER_MIN, votersBesides(org, [idOf(subject)]).length));
+
+/** The rule of each elector in this vote. */
+export function thresholdsFor(
+  orgs: readonly Organisation[],
+  proposal: Terms & Pick<Proposal, 'electors' | 'config'>,
+): readonly Threshold[] {
+  const subject = subjectOf(proposal);
+  const recused = proposal.requirements[0]?.recused ?? [];
+  const needed = (org: Organisation): number => {
+    if (subject !== undefined) return ballotsAbout(org, subject);
+    // Such a proposal has no other change, so one colleague alone can pass nothing else.
+    if (recused.length === 0 || proposal.config[0]?.type !== 'breakglass-ratify') return org.votesRequired;
+    return Math.min(org.votesRequired, Math.max(1, votersBesides(org, recused).length));
+  };
+  return thresholdsOf(
+    orgs.map((org) => ({ ...org, votesRequired: needed(org) })),
+    proposal.electors,
+  );
+}
+
+/** The members whose keys are frozen on the word of this one alone. */
+export function frozenBy(org: Organisation, freezer: Person): readonly Member[] {
+  const freezes = org.name === freezer.org ? (org.freezes ?? []) : [];
+  return org.members.filter(({ name }) => freezes.some(({ member, by }) => member === name && by === freezer.member));
+}
+
+/** Whether the freezes of this member count for nothing in the vote. They do count where one ballot decides, or a thief could outvote his own freeze. */
+export function ignoresFreezesOf(proposal: Terms & Pick<Proposal, 'thresholds'>, freezer: Person): boolean {
+  const [requirement] = proposal.requirements;
+  if (requirement?.about !== idOf(freezer)) return false;
+  const own = proposal.thresholds?.find(({ org }) => org === freezer.org);
+  return requirement.approvals > 1 || (own?.votesRequired ?? 1) > 1;
+}
+
+/**
+ * The frozen members who may approve a vote about the member who froze them. Nobody can tell whether he or they are the thief, so they have a say only
+ * while their organisation lacks a ballot without them.
+ */
+export function frozenVotersHeard(
+  org: Organisation,
+  proposal: Terms & Pick<Proposal, 'thresholds' | 'votes'>,
+): readonly Member[] {
+  const subject = subjectOf(proposal);
+  if (subject === undefined || !ignoresFreezesOf(proposal, subject)) return [];
+  const hasVoted = ({ name }: Member): boolean =>
+    proposal.votes.some((vote) => vote.org === org.name && vote.member === name && vote.frozen !== true);
+  const colleagues = votersBesides(org, [idOf(subject)]);
+  const counted = colleagues.filter((member) => member.frozen !== true || hasVoted(member));
+  if (counted.length >= ballotsAbout(org, subject)) return [];
+  return frozenBy(org, subject).filter((member) => colleagues.includes(member) && !hasVoted(member));
+}
+
+/** Whether the colleagues of this member can decide about him without his ballot. */
+export function canDecideWithout(org: Organisation, subject: Person): boolean {
+  const heard = frozenBy(org, subject);
+  const able = votersBesides(org, [idOf(subject)]).filter((one) => one.frozen !== true || heard.includes(one));
+  return able.length >= ballotsAbout(org, subject);
+}

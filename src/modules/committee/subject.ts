@@ -1,0 +1,95 @@
+/** A vote about one member, which that member cannot obstruct. From app version 9 on. */
+import { ChainError } from '../../errors/chain-error.ts';
+import { memberOf, organisation, organisations } from '../../execution/active-config.ts';
+import type { Execution } from '../../execution/execution.ts';
+import type { SignerRule } from '../../execution/kind.ts';
+import { byMember } from '../../execution/signers.ts';
+import { orgKey } from '../../execution/state-keys.ts';
+import type { Person } from '../../governance/author.ts';
+import { canDecideWithout, frozenBy, frozenVotersHeard } from '../../governance/recusal.ts';
+import { idOf } from '../../governance/teams/roster.ts';
+import type { Member, Organisation } from '../../types/chain.ts';
+import type { ConfigChange } from '../../types/config-change.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
+import { readProposal } from '../proposals/proposals.ts';
+import type { BallotPayload, Requirement } from '../proposals/types.ts';
+import { losesVote } from './able-to-vote.ts';
+import { isAboutRoles } from './member-keys.ts';
+
+/** What it may take to fill a member's place. With any other change, a demotion could silence an opponent of that change. */
+const ABOUT_PEOPLE: readonly ConfigChange['type'][] = [
+  'member-put',
+  'member-delete',
+  'binding-put',
+  'binding-delete',
+  'team-put',
+  'votes-required-put',
+];
+
+/** The only member whom these changes remove or demote; if they demote nobody, the only one who gets another key. */
+export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]): Person | undefined {
+  if (x.appVersion < SINCE_VERSION.recusal || !config.every(({ type }) => ABOUT_PEOPLE.includes(type))) return undefined;
+  const [demoted, rekeyed]: [Person[], Person[]] = [[], []];
+  for (const change of config) {
+    if (change.type === 'member-delete') demoted.push({ org: change.org, member: change.name });
+    if (change.type !== 'member-put') continue;
+    const { org, member } = change;
+    const before = organisation(x.docs, org)?.members.find(({ name }) => name === member.name);
+    if (before === undefined) continue;
+    if (!isAboutRoles(x, before, change)) rekeyed.push({ org, member: member.name });
+    else if (before.roles.some((role) => !member.roles.includes(role))) demoted.push({ org, member: member.name });
+  }
+  const [subject, another] = demoted.length > 0 ? demoted : rekeyed;
+  return another === undefined ? subject : undefined;
+}
+
+/** What the requirement of these changes says about their subject. His approval counts only where his colleagues are too few. */
+export function subjectTerms(x: Execution, config: readonly ConfigChange[]): Pick<Requirement, 'about' | 'recused'> {
+  const subject = subjectOfChanges(x, config);
+  const org = subject && organisation(x.docs, subject.org);
+  if (subject === undefined || org === undefined) return {};
+  return { about: idOf(subject), ...(canDecideWithout(org, subject) && { recused: [idOf(subject)] }) };
+}
+
+/** As `byMember`, but see `frozenVotersHeard`. A frozen key is let in only with a ballot that will count, so that a thief cannot fill the log. */
+export const byVoter: SignerRule<BallotPayload> = {
+  isMember: true,
+  find(docs, validators, ballot) {
+    const member = memberOf(docs, ballot.org, ballot.member);
+    if (member.frozen !== true) return byMember.find(docs, validators, ballot);
+    const proposal = readProposal(docs, ballot.proposal);
+    const isHeard =
+      proposal?.state === 'OPEN' &&
+      ballot.choice === 'approve' &&
+      ballot.termsHash === proposal.termsHash &&
+      frozenVotersHeard(organisation(docs, ballot.org) as Organisation, proposal).some(
+        ({ name }) => name === member.name,
+      );
+    if (!isHeard) throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner: idOf(ballot) });
+    return { org: ballot.org, key: member.key };
+  },
+};
+
+/**
+ * Call this after the changes of a vote about a member. If nobody could vote otherwise, the keys that he froze count again, provided that they approved.
+ * A trial has no proposal yet, and assumes that they will.
+ */
+export function liftFreezes(x: Execution, before: readonly Organisation[], subject: Person, proposal: number): void {
+  const org = organisation(x.docs, subject.org);
+  if (org === undefined || !losesVote(x, before)) return;
+  const votes = readProposal(x.docs, proposal)?.votes.filter((vote) => vote.org === org.name && vote.frozen !== true);
+  const lifted = frozenBy(org, subject).filter(
+    ({ name }) => votes?.some(({ member, choice }) => member === name && choice === 'approve') ?? true,
+  );
+  const thawed = ({ frozen: _frozen, ...member }: Member): Member => member;
+  x.docs.put(orgKey(org.name), { ...org, members: org.members.map((one) => (lifted.includes(one) ? thawed(one) : one)) });
+}
+
+/** Call this after each change of the configuration, so that a later member of the same name inherits no freeze. */
+export function pruneFreezes(x: Execution): void {
+  for (const org of organisations(x.docs)) {
+    const named = (name: string): Member | undefined => org.members.find((member) => member.name === name);
+    const freezes = org.freezes?.filter(({ member, by }) => named(member)?.frozen === true && named(by) !== undefined);
+    if (freezes?.length !== org.freezes?.length) x.docs.put(orgKey(org.name), { ...org, freezes });
+  }
+}
