@@ -71,7 +71,7 @@ function adversary(chain: TestChain) {
       const hash = hashOf('any');
       return sign({ kind: 'reviews', ...CAT, nonce: nonce(), reviews: [{ change: 0, object: hash, base: hash, result: hash }] });
     },
-    notarisation: () => sign({ kind: 'notarisation', ...CAT, nonce: nonce(), file: { name: 'a', sha256: hashOf(nonce()), size: 1 } }),
+    notarisation: () => sign({ kind: 'notarisation', ...CAT, file: { name: 'a', sha256: hashOf(nonce()), size: 1 } }),
     dispute: () => sign({ kind: 'dispute', ...CAT, cluster: CLUSTER, period: '2025-10', line: next(), reason: 'no' }),
   };
 }
