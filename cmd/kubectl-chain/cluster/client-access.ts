@@ -20,3 +20,22 @@ export function clientAccess(namespace: string, users: readonly string[]): reado
     { apiVersion, kind: 'RoleBinding', metadata, roleRef, subjects },
   ];
 }
+
+export interface ClientBinding {
+  readonly metadata: { readonly name: string };
+  readonly roleRef: { readonly kind: string; readonly name: string };
+  readonly subjects?: readonly { readonly apiGroup?: string; readonly kind: string; readonly name: string }[];
+}
+
+export type UserChange = Readonly<Record<'granted' | 'revoked', readonly string[]>>;
+
+/** Users join the binding that `init` made, and leave every binding of the role. The same object if nothing changes. */
+export function withUsers(binding: ClientBinding, { granted, revoked }: UserChange): ClientBinding {
+  const { metadata, roleRef, subjects = [] } = binding;
+  if (roleRef.kind !== 'Role' || roleRef.name !== CLIENT_ROLE) return binding;
+  const kept = subjects.filter(({ kind, name }) => kind !== 'User' || !revoked.includes(name));
+  const isNew = (user: string): boolean => !kept.some(({ kind, name }) => kind === 'User' && name === user);
+  const added = metadata.name === CLIENT_ROLE ? granted.filter(isNew) : [];
+  if (added.length === 0 && kept.length === subjects.length) return binding;
+  return { ...binding, subjects: [...kept, ...added.map((name) => ({ apiGroup: RBAC, kind: 'User', name }))] };
+}

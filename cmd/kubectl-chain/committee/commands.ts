@@ -32,15 +32,21 @@ export const committeeCommands: readonly CommandDefinition[] = [
   {
     usage: 'propose member',
     description:
-      'propose to add a member by the descriptor from `keys generate` (-f), to remove one, or to change how many must vote',
+      'propose a new member or a new key by its descriptor (-f), to remove a member, or to change how many must vote',
     examples: [
-      ['Propose a member by the descriptor from `keys generate`', 'propose member -f bob.descriptor.json'],
-      ['Propose to remove a member', 'propose member --delete alpha/bob'],
+      ['Add a colleague, with a team and access to the node', 'propose member -f dave.descriptor.json --kube-user dave@acme.example --team database --apply'],
+      ['Propose a new key for a member, who keeps roles and teams', 'propose member -f bob.descriptor.json'],
+      ['Remove a member, with teams, user mappings and access to the node', 'propose member --delete bob --apply'],
       ['Propose that two members must agree for the vote of your organisation', 'propose member --votes-required 2'],
     ],
     flags: (command) =>
       fileFlags(proposalFlags(command))
-        .option('--delete <org/name>', 'remove this member; repeat for several', collect)
+        .option('--role <role>', 'role of the member, in place of those in the descriptor; repeat for several', collect)
+        .option('--team <team>', 'add the member to this team; repeat for several', collect)
+        .option('--kube-user <user>', 'map this Kubernetes user to the member')
+        .option('--delete <[org/]name>', 'remove this member, and its user mappings; repeat for several', collect)
+        .option('--apply', "also add your vote, wait for the others, and update who may reach the node's pod; rerun the command to continue")
+        .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: no limit)')
         .option(
           '--votes-required <[org=]n>',
           "how many members must agree for the organisation's vote (default: your own organisation); repeat for several",

@@ -1,152 +1,92 @@
-import * as z from 'zod';
-import { openMemberDescriptor, type MemberDescriptor } from '../../../src/client/descriptor.ts';
-import { canonicalJson, decodeEnvelope, decodeWith } from '../../../src/codec/index.ts';
-import { algorithmOf } from '../../../src/codec/sshsig.ts';
-import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import type { FileDocument } from '../../../src/files/documents.ts';
-import { isProposer } from '../../../src/governance/electors.ts';
-import { versionHash } from '../../../src/ledger/version-hash.ts';
-import { memberSchema } from '../../../src/schema/chain.ts';
-import type { OrgId } from '../../../src/types/brand.ts';
-import type { Member, Organisation } from '../../../src/types/chain.ts';
-import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { acceptsSshsig, appVersionInForce } from '../chain/app-version.ts';
-import { organisations } from '../chain/identity.ts';
-import { proposeConfig, putIfChanged, requireVersion, type FileOptions } from '../config/propose-config.ts';
-import { apiVersion } from '../output/print.ts';
+import { idOf, personOf } from '../../../src/governance/teams/roster.ts';
+import type { Organisation } from '../../../src/types/chain.ts';
+import { checkApplyFlags } from '../changes/author-apply/propose-and-apply.ts';
+import { identityOf, organisations } from '../chain/identity.ts';
+import { withSession } from '../chain/session.ts';
+import { submitConfig, type FileOptions } from '../config/propose-config.ts';
+import { checkedRoles } from '../keys/key-files.ts';
 import { documentsOf } from '../terminal/files.ts';
-import { contentError } from '../terminal/home.ts';
+import { listed } from '../terminal/flags.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { applyMembers, earlierRemoval } from './apply-members.ts';
+import { memberChanges, memberNamed, personIn, type MemberRequest, type RequestedThreshold } from './member-changes.ts';
+import { memberIn, type StatedMember } from './member-files.ts';
 
 interface MemberOptions extends FileOptions {
   readonly delete?: readonly string[];
   readonly votesRequired?: readonly string[];
+  readonly role?: readonly string[];
+  readonly team?: readonly string[];
+  readonly kubeUser?: string;
+  readonly apply?: boolean;
+  readonly timeout?: string;
 }
 
-/** The format of `kubectl chain members -o yaml`. */
-const printedSchema = z.strictObject({
-  apiVersion: z.literal(apiVersion),
-  kind: z.literal('Member'),
-  org: z.string(),
-  name: z.string(),
-  roles: z.unknown(),
-  votesRequired: z.number().int().min(1).optional(),
-  key: z.string(),
-  keyId: z.string().optional(),
-  frozen: z.boolean().optional(),
-});
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
 
 export async function proposeMember(terminal: Terminal, options: MemberOptions): Promise<void> {
-  const { filename = [], delete: removed = [], votesRequired = [] } = options;
-  const sshKey = filename.find((file) => file.endsWith('.pub'));
+  checkApplyFlags(options);
+  const sshKey = options.filename?.find((file) => file.endsWith('.pub'));
   if (sshKey !== undefined)
     throw new ChainError('CLI_SSH_KEY', {
       file: sshKey,
       reason: 'a public key alone does not prove who has it',
       remedy: "The key's owner creates a descriptor: kubectl chain keys import NAME --org ORG --ssh FILE.pub",
     });
-  return proposeConfig(terminal, options, async (session, identity) => {
-    if (filename.length + removed.length + votesRequired.length === 0)
-      throw new ChainError('CLI_USAGE', { problem: 'give -f DESCRIPTOR, --delete ORG/NAME or --votes-required N' });
+  await withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
     const orgs = await organisations(session);
-    const memberOf = (org: string, name: string): Member | undefined =>
-      orgs.find((one) => one.name === org)?.members.find((member) => member.name === name);
-    const added = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
-    const withToken = added.find(({ isSshsig }) => isSshsig === true);
-    if (withToken !== undefined && !(await acceptsSshsig(session.reader)))
-      throw new ChainError('CLI_USAGE', {
-        problem: `this chain cannot verify the token or card of ${withToken.member.name}: run \`kubectl chain propose upgrade\` first`,
-      });
-    const puts = added.flatMap(({ org, member }) =>
-      putIfChanged(memberOf(org, member.name), member, (replaces): ConfigChange => ({
-        type: 'member-put',
-        org,
-        member,
-        replaces,
-      })),
-    );
-    const needsUpgrade =
-      added.some(({ member }) => isProposer(member)) &&
-      (await appVersionInForce(session.reader)) < SINCE_VERSION.proposers;
-    if (needsUpgrade)
-      throw new ChainError('CLI_USAGE', {
-        problem: 'this chain does not have the role proposer: run `kubectl chain propose upgrade` first',
-      });
-    const deletions = removed.map((text): ConfigChange => {
-      const [org = '', name = ''] = text.split('/');
-      const before = memberOf(org, name);
-      return {
-        type: 'member-delete',
-        org: org as OrgId,
-        name,
-        replaces: requireVersion(
-          before === undefined ? null : versionHash(nativeBackend.sha256, before),
-          `member/${org}/${name}`,
-        ),
-      };
-    });
-    const asked = [...added, ...votesRequired.map((text) => thresholdIn(text, identity.org))];
-    const thresholds = thresholdChanges(orgs, asked);
-    if (thresholds.length > 0 && (await appVersionInForce(session.reader)) < SINCE_VERSION.signedAuthors)
-      throw new ChainError('CLI_USAGE', {
-        problem: 'this chain cannot change votesRequired: run `kubectl chain propose upgrade` first',
-      });
-    // After each single change, the organisation must have enough voters.
-    const lowered = thresholds.filter((one) => one.votesRequired < one.from);
-    return [...lowered, ...puts, ...thresholds.filter((one) => !lowered.includes(one)), ...deletions];
+    const request = await requestOf(terminal, options, orgs, identity.org);
+    const isApplied = options.apply === true && options.dryRun !== true;
+    for (const person of request.removed.filter((one) => memberNamed(orgs, one) === undefined))
+      if (!isApplied || (await earlierRemoval(session, person)).length === 0)
+        throw new ChainError('CLI_NOT_FOUND', { what: `member/${idOf(person)}` });
+    const config = await memberChanges(session, orgs, request);
+    if (isApplied) return applyMembers(session, identity, request, config, options);
+    const id = await submitConfig(session, identity, config, options);
+    if (id !== undefined && config.some(({ type }) => type.startsWith('binding-')))
+      terminal.stderr("note: if the node is a pod, repeat this command with --apply to update who may reach it\n");
   });
 }
 
-interface RequestedThreshold {
-  readonly org: string;
-  readonly votesRequired?: number | undefined;
+async function requestOf(
+  terminal: Terminal,
+  options: MemberOptions,
+  orgs: readonly Organisation[],
+  own: string,
+): Promise<MemberRequest> {
+  const { filename = [], delete: removed = [], votesRequired = [], role, team, kubeUser } = options;
+  if (filename.length + removed.length + votesRequired.length === 0)
+    throw usage('give -f DESCRIPTOR, --delete ORG/NAME or --votes-required N');
+  const stated = (await documentsOf(terminal, filename, 'descriptor')).map((document) => memberIn(document, orgs));
+  if ((role ?? team ?? kubeUser) !== undefined && stated.length !== 1)
+    throw usage('--role, --team and --kube-user describe one member: give exactly one with -f');
+  return {
+    added: stated.map((one) => ({ ...one, member: { ...one.member, roles: rolesOf(one, orgs, options) } })),
+    removed: [...new Set(removed.map((text) => (text.includes('/') ? text : `${own}/${text}`)))].map(personOf),
+    thresholds: votesRequired.map((text) => thresholdIn(text, own)),
+    teams: listed(team ?? []),
+    kubeUser,
+  };
+}
+
+/** A descriptor that was made without --role has the role member. That says nothing about somebody who has roles already. */
+function rolesOf(
+  stated: StatedMember,
+  orgs: readonly Organisation[],
+  { role, apply }: MemberOptions,
+): StatedMember['member']['roles'] {
+  const { org, member, isDescriptor } = stated;
+  if (role !== undefined) return checkedRoles(member.name, { org, role: listed(role) });
+  const before = memberNamed(orgs, personIn(stated));
+  if (before === undefined || !isDescriptor || member.roles.join() !== 'member') return member.roles;
+  // --apply may be repeated after the vote has registered the key.
+  return before.key !== member.key || apply === true ? before.roles : member.roles;
 }
 
 function thresholdIn(text: string, own: string): RequestedThreshold {
   const [, org = own, count] = /^(?:([^=]+)=)?([1-9]\d{0,5})$/.exec(text) ?? [];
-  if (count === undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--votes-required needs N or ORG=N, with a whole number from 1' });
+  if (count === undefined) throw usage('--votes-required needs N or ORG=N, with a whole number from 1');
   return { org, votesRequired: Number(count) };
-}
-
-/** Every printed member repeats the number of its organisation, so it is enough to edit one of them. */
-function thresholdChanges(
-  orgs: readonly Organisation[],
-  asked: readonly RequestedThreshold[],
-): readonly Extract<ConfigChange, { type: 'votes-required-put' }>[] {
-  const stated = asked.filter(({ votesRequired }) => votesRequired !== undefined);
-  return [...Map.groupBy(stated, ({ org }) => org)].flatMap(([name, own]) => {
-    const org = orgs.find((one) => one.name === name);
-    if (org === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `organisation ${name}` });
-    const { votesRequired: from } = org;
-    const [votesRequired, other] = new Set(own.map((one) => one.votesRequired).filter((count) => count !== from));
-    if (other !== undefined)
-      throw new ChainError('CLI_USAGE', { problem: `votesRequired of ${name} is both ${votesRequired} and ${other}` });
-    return votesRequired === undefined ? [] : [{ type: 'votes-required-put', org: org.name, from, votesRequired }];
-  });
-}
-
-/** A descriptor proves that its author has the key. For a registered key this was proven before, so a printed member with other roles is accepted too. */
-function memberIn(
-  document: FileDocument,
-  orgs: readonly Organisation[],
-): MemberDescriptor & RequestedThreshold & { readonly isSshsig?: boolean } {
-  if ((document.value as { readonly kind?: unknown }).kind !== 'Member') {
-    const line = canonicalJson(document.value);
-    const opened = openMemberDescriptor(document.placeOf([]).file, line);
-    const { signatures } = decodeEnvelope(line, { bytesMax: line.length });
-    return { ...opened, isSshsig: signatures.some(({ sig }) => algorithmOf(sig) === 'sshsig') };
-  }
-  const printed = document.check(() => decodeWith(printedSchema, document.value, 'Member'));
-  const { name, key, roles } = printed;
-  const member = document.check(() => decodeWith(memberSchema, { name, key, roles }, 'Member'));
-  const org = orgs.find((one) => one.name === printed.org);
-  if (org?.members.some((one) => one.name === name && one.key === key) !== true)
-    throw contentError(
-      document.placeOf(['key']),
-      `the key is not registered for ${printed.org}/${name}; to add a new key, use the descriptor from kubectl chain keys generate`,
-    );
-  return { org: org.name, member, votesRequired: printed.votesRequired };
 }

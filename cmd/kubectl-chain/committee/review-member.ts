@@ -2,6 +2,8 @@ import { needsSshsig, sshKeyOf, sshKeyText } from '../../../src/codec/ssh-key.ts
 import { descriptorIn } from '../../../src/client/config-title.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { orgKey } from '../../../src/execution/state-keys.ts';
+import type { Person } from '../../../src/governance/author.ts';
+import { frozenBy } from '../../../src/governance/recusal.ts';
 import type { FormerKeys } from '../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../src/modules/committee/state-keys.ts';
 import type { Member, MemberRole, Organisation } from '../../../src/types/chain.ts';
@@ -45,7 +47,11 @@ export async function reviewMember(
       ? { ...one, members: [...one.members.filter((other) => other.name !== name), ...(after ? [after] : [])] }
       : one,
   );
-  const warnings = missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs }));
+  const isAbout = after?.key !== inForce?.key || missingIn(after?.roles ?? [], inForce?.roles ?? []).length > 0;
+  const warnings = [
+    ...missingIn(staffingWarnings(staff), staffingWarnings({ ...staff, orgs })),
+    ...(isAbout ? freezeWarnings(staff.orgs, { org, member: name }) : []),
+  ];
   return compare<Member>(context, {
     subject: `member ${org}/${name}`,
     inForce,
@@ -57,6 +63,16 @@ export async function reviewMember(
     shown: memberDocument,
     effects: (before) => ({ ...memberEffects(`${org}/${name}`, before, after, staff), warnings }),
   });
+}
+
+/** Voters must know whose word the freeze is: only they can tell who the thief is. */
+function freezeWarnings(orgs: readonly Organisation[], subject: Person): readonly string[] {
+  return orgs
+    .flatMap((org) => frozenBy(org, subject))
+    .map(
+      ({ name }) =>
+        `${subject.member} froze the key of ${name}. If too few others can vote, that key may approve this, and can be valid again afterwards. If it was stolen, replace it first`,
+    );
 }
 
 /** The version that the change names, if the member has replaced or frozen its key since, and the chain accepts that. */
@@ -118,7 +134,7 @@ export function memberEffects(
       ...seats.notes,
       ...when(
         isNewKey && lost.length > 0,
-        `a new key has only the roles of its descriptor; to keep the old ones: kubectl chain keys generate ${had.map((name) => `--role ${name}`).join(' ')}`,
+        `to keep the old roles, add to kubectl chain propose member: ${had.map((name) => `--role ${name}`).join(' ')}`,
       ),
     ],
   };

@@ -26,15 +26,29 @@ export interface FileOptions extends SigningOptions {
 export const metadata = z.strictObject({ name: z.string().min(1) });
 export const documentHeader = { apiVersion: z.literal(apiVersion), metadata: metadata.optional() };
 
-/** Shows the proposal, asks for confirmation, and signs. All changes of one proposal are executed together or not at all. */
+type ConfigOptions = FileOptions & PagerOptions & { readonly full?: boolean };
+
+/** All changes of one proposal are executed together or not at all. */
 export async function proposeConfig(
   terminal: Terminal,
-  options: FileOptions & PagerOptions & { readonly full?: boolean },
+  options: ConfigOptions,
   build: (session: Session, identity: Identity) => Promise<readonly ConfigChange[]>,
 ): Promise<void> {
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
-    const config = await build(session, identity);
+    await submitConfig(session, identity, await build(session, identity), options);
+  });
+}
+
+/** Shows the proposal, asks for confirmation, and signs. `also` ends the question. Returns its id, except in a dry run. */
+export async function submitConfig(
+  session: Session,
+  identity: Identity,
+  config: readonly ConfigChange[],
+  options: ConfigOptions,
+  also = '',
+): Promise<number | undefined> {
+  const { terminal } = session;
     if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
     const reviews = await reviewConfig(session, () => Promise.resolve(identity), config);
     const { text, note } = configText(terminal, reviews, options.full === true);
@@ -42,19 +56,21 @@ export async function proposeConfig(
     terminal.stderr(note);
     const { org, member } = identity;
     const what = `${config.length} configuration change${config.length === 1 ? '' : 's'}`;
-    if (options.dryRun === true)
-      return printOutcome(
+    if (options.dryRun === true) {
+      await printOutcome(
         terminal,
         options,
         'proposal',
         `for ${what} would be created as ${org}/${member.name} (dry run)`,
       );
+      return undefined;
+    }
     const widenings = await wideningsOf(session, config);
     const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
     await confirm(
       terminal,
       options,
-      `propose ${what} as ${org}/${member.name}${widens ? ', and widen the closed zone' : ''}`,
+      `propose ${what} as ${org}/${member.name}${also}${widens ? ', and widen the closed zone' : ''}`,
     );
     const { index, result } = await signAndSubmit(
       session,
@@ -68,7 +84,7 @@ export async function proposeConfig(
       record: index,
     });
     for (const widening of widenings) await widen(session, widening, config);
-  });
+  return result.proposal ?? undefined;
 }
 
 export async function stateOf(

@@ -92,10 +92,13 @@ export const foundingCommands: readonly CommandDefinition[] = [
     description: 'trust the chain of an invitation, and configure the node that you prepared',
     examples: [
       ['Check an invitation, and join its chain', 'join production.invitation.json'],
+      ['Join as a new colleague, or with a new laptop', 'join production.invitation.json --me dave'],
       ['Also prepare the node for CometBFT, now or later', 'join production.invitation.json --cometbft'],
     ],
     flags: (command) =>
       imageFlag(command)
+        .option('--me <[org/]name>', 'also generate a key for this member, which a colleague then proposes')
+        .option('--passphrase-file <file>', 'with --me: encrypt the key with the first line of this file')
         .option(
           '--cometbft',
           "enable CometBFT on the node's base port + 6; a pod needs an image that includes CometBFT",

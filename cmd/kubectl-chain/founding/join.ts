@@ -18,6 +18,7 @@ import {
   type NodeSecrets,
 } from './exchange.ts';
 import { configureHost, hostSecrets } from './host-node.ts';
+import { laterMember, prepareKey } from './later-member.ts';
 import { foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
 import { checkOwnMembership } from './own-membership.ts';
 import { kubelet, updateOnlyPod } from './pod-node.ts';
@@ -28,13 +29,16 @@ export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
   readonly cometbft?: boolean;
   readonly yes?: boolean;
+  readonly me?: string;
+  readonly passphraseFile?: string;
 }
 
 export async function join(terminal: Terminal, file: string, options: JoinOptions): Promise<void> {
   const invitation = readInvitation(file);
   const name = options.chain ?? invitation.genesis.chainName;
+  const me = options.me === undefined ? undefined : laterMember(terminal, invitation, options.me);
   terminal.stderr(describeInvitation(invitation));
-  await checkOwnMembership(terminal, invitation, options);
+  if (me === undefined) await checkOwnMembership(terminal, invitation, options);
   for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
     if (secrets !== undefined)
       terminal.stderr(
@@ -42,7 +46,8 @@ export async function join(terminal: Terminal, file: string, options: JoinOption
       );
   if (options.yes !== true && (options.image ?? options.cometbft) !== undefined) terminal.stderr(ROLLBACK_NOTE);
   await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
-  const steps = await accept(terminal, invitation, options);
+  const ofKey = me === undefined ? [] : [await prepareKey(terminal, me, options)];
+  const steps = [...(await accept(terminal, invitation, options)), ...ofKey];
   terminal.stdout(`chain/${name} joined\n`);
   terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next, see who votes:\n  kubectl chain members\n'}`);
 }

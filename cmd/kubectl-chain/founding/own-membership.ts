@@ -21,9 +21,12 @@ export async function checkOwnMembership(
   for (const { org, members } of nodes) {
     const ids = keys.filter((key) => key.org === org).map(({ keyId }) => keyId);
     const own = members.filter(({ key }) => ids.includes(keyIdOf(key)));
+    const namesake = members.find(({ name }) => keys.some((key) => key.org === org && key.member === name));
     if (ids.length > 0 && own.length === 0)
       say(
-        `warning: no member of ${org} has a key of yours. If your name is listed, somebody else may vote as you: compare with \`kubectl chain keys list\``,
+        namesake === undefined
+          ? `note: the invitation lists only the first members of ${org}. Once a vote has added you, \`kubectl chain whoami\` says so`
+          : `warning: no member of ${org} has a key of yours, and ${namesake.name} has another one. Unless you have replaced that key, somebody else may vote as you: compare with \`kubectl chain keys list\``,
       );
     for (const { name, roles } of own) {
       say(`You are ${org}/${name} (${roles.join(', ')}).`);

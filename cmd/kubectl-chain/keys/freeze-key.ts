@@ -15,18 +15,19 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     if (who.includes('/'))
       throw new ChainError('CLI_USAGE', { problem: `${who}: you can only freeze keys of your organisation, ${org}` });
     const owner = `${org}/${who}`;
-    const people = (await organisations(session)).find(({ name }) => name === org)?.members ?? [];
-    const found = people.find(({ name }) => name === who);
+    const own = (await organisations(session)).find(({ name }) => name === org);
+    const found = own?.members.find(({ name }) => name === who);
     if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `member/${owner}` });
-    if (found.frozen === true) throw new ChainError('CLI_NOTHING', { what: `the key of ${owner} is already frozen` });
+    const isSecondWord = own?.freezes?.some((freeze) => freeze.member === who && freeze.by !== member.name) === true;
+    if (found.frozen === true && !isSecondWord) throw new ChainError('CLI_NOTHING', { what: `the key of ${owner} is already frozen` });
     if (options.dryRun === true)
       return printOutcome(terminal, options, `key/${owner}`, `would be frozen by ${org}/${member.name} (dry run)`);
     await confirm(terminal, options, `freeze the key of ${owner}, until a vote registers another one`);
     const { index } = await signAndSubmit(session, identity, { kind: 'key-freeze', who, key: key.publicKey });
     await printOutcome(terminal, options, `key/${owner}`, 'frozen', { org, member: who, record: index });
     terminal.stderr(
-      `To continue, ${who} needs a new key: kubectl chain keys generate ${who} --org ${org}\n` +
-        'Another member then proposes it: kubectl chain propose member -f DESCRIPTOR\n',
+      `To continue, ${who} needs a new key, on a clean machine: kubectl chain join INVITATION --me ${owner}\n` +
+        'Another member then proposes it: kubectl chain propose member -f DESCRIPTOR --apply\n',
     );
   });
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { openMemberDescriptor, signMemberDescriptor } from '../../../src/client/descriptor.ts';
+import { descriptorLine } from '../../../src/config/files.ts';
 import { encodePrivateKeyPem, generateSeed, keyIdOf, signerFromSeed } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile } from '../../../src/files/durable-file.ts';
@@ -11,7 +12,7 @@ import { agentKeys, publicKeyLine, readPublicKey } from '../chain/ssh-agent.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printList, type View } from '../output/print.ts';
-import { homeFolder, keysFolder, readHomeConfig, readIfExists, writeHomeConfig } from '../terminal/home.ts';
+import { homeFolder, keysFolder, readHomeConfig, writeHomeConfig } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -190,10 +191,8 @@ function ignored(terminal: Terminal, error: Error): [] {
   return [];
 }
 
-export function descriptorOf(file: string): { readonly org: string; readonly keyId: string } {
-  const text = readIfExists(file);
-  if (text === undefined) return { org: '', keyId: '' };
-
-  const { org, member } = openMemberDescriptor(file, Buffer.from(text.trimEnd()));
-  return { org, keyId: keyIdOf(member.key) };
+export function descriptorOf(file: string): Readonly<Record<'org' | 'member' | 'keyId', string>> {
+  if (!existsSync(file)) return { org: '', member: '', keyId: '' };
+  const { org, member } = openMemberDescriptor(file, descriptorLine('member descriptor', file));
+  return { org, member: member.name, keyId: keyIdOf(member.key) };
 }

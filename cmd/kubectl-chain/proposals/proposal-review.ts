@@ -171,6 +171,7 @@ function requirementText(
     veto,
     excludeAuthor,
     excludedOrgs = [],
+    recused = [],
     excluded,
     signedAuthor,
     missingOrgs,
@@ -197,7 +198,7 @@ function requirementText(
       ? []
       : ['the author may vote: there is only one organisation']),
     ...(signedAuthor === true ? ['the author must sign'] : []),
-    ...(excludedOrgs.length > 0 ? [`without ${excludedOrgs.join(', ')}`] : []),
+    ...(excludedOrgs.length + recused.length > 0 ? [`without ${[...excludedOrgs, ...recused].join(', ')}`] : []),
     `approved by ${approving.join(', ') || 'nobody'}${met ? ', met' : ''}`,
     ...(missingOrgs.length > 0 ? [`no consent yet of ${missingOrgs.join(', ')}`] : []),
   ];

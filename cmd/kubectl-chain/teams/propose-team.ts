@@ -10,6 +10,7 @@ import { versionOf } from '../config/comparison.ts';
 import { proposeConfig, putIfChanged, requireVersion } from '../config/propose-config.ts';
 import type { SigningOptions } from '../output/options.ts';
 import { withoutKind } from '../output/print.ts';
+import { listed } from '../terminal/flags.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { readStaff } from './staff.ts';
 
@@ -59,7 +60,7 @@ function membersIn(
   otherwise: string,
 ): readonly string[] {
   const ids = values
-    .flatMap((value) => (known.includes(value) ? value : value.split(',')))
+    .flatMap((value) => (known.includes(value) ? value : listed([value])))
     .map((text) => (text.includes('/') ? text : `${org}/${text}`));
   const [unknown] = missingIn(known, ids);
   if (unknown !== undefined) throw usage(`${unknown} ${otherwise}`);

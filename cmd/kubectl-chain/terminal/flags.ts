@@ -10,6 +10,10 @@ export const collect = (value: string, before: readonly string[] | false = []): 
 export const commaSeparated = (value: string, before: string | undefined): string =>
   [before, value].filter(Boolean).join(',');
 
+/** The entries of a repeated flag whose values may be lists, as people type them: `a, b`. */
+export const listed = (values: readonly string[]): readonly string[] =>
+  values.flatMap((value) => value.split(',').map((entry) => entry.trim())).filter((entry) => entry !== '');
+
 /** For a filter. If the last value won, as with other flags, the answer would silently lack what the first one matches. */
 export function once(value: string, before: string | undefined): string {
   if (before === undefined || before === '' || before === value) return value;

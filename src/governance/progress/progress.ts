@@ -100,7 +100,9 @@ function approving({ votes }: TallyInput, org: OrgId): readonly Person[] {
 
 function withoutBallot(proposal: TallyInput, org: Organisation | undefined): readonly Person[] {
   if (org === undefined) return [];
-  const voted = new Set(proposal.votes.flatMap((vote) => (vote.org === org.name && vote.frozen !== true ? [vote.member] : [])));
+  const voted = new Set(
+    proposal.votes.flatMap((vote) => (vote.org === org.name && vote.frozen !== true ? [vote.member] : [])),
+  );
   return voters(org)
     .filter(({ name, frozen }) => frozen !== true && !voted.has(name))
     .concat(frozenVotersHeard(org, proposal))

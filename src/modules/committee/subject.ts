@@ -28,7 +28,8 @@ const ABOUT_PEOPLE: readonly ConfigChange['type'][] = [
 
 /** The only member whom these changes remove or demote; if they demote nobody, the only one who gets another key. */
 export function subjectOfChanges(x: Execution, config: readonly ConfigChange[]): Person | undefined {
-  if (x.appVersion < SINCE_VERSION.recusal || !config.every(({ type }) => ABOUT_PEOPLE.includes(type))) return undefined;
+  if (x.appVersion < SINCE_VERSION.recusal || !config.every(({ type }) => ABOUT_PEOPLE.includes(type)))
+    return undefined;
   const [demoted, rekeyed]: [Person[], Person[]] = [[], []];
   for (const change of config) {
     if (change.type === 'member-delete') demoted.push({ org: change.org, member: change.name });
@@ -82,7 +83,10 @@ export function liftFreezes(x: Execution, before: readonly Organisation[], subje
     ({ name }) => votes?.some(({ member, choice }) => member === name && choice === 'approve') ?? true,
   );
   const thawed = ({ frozen: _frozen, ...member }: Member): Member => member;
-  x.docs.put(orgKey(org.name), { ...org, members: org.members.map((one) => (lifted.includes(one) ? thawed(one) : one)) });
+  x.docs.put(orgKey(org.name), {
+    ...org,
+    members: org.members.map((one) => (lifted.includes(one) ? thawed(one) : one)),
+  });
 }
 
 /** Call this after each change of the configuration, so that a later member of the same name inherits no freeze. */

@@ -1,7 +1,14 @@
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { byMember, byNode } from '../../execution/signers.ts';
 import { executeBrake, moveBrake } from './brake.ts';
-import { breakGlassOf, executeBreakGlass, ratifiersWithout, ratifyBreakGlass, recusedFrom, closeBreakGlass } from './break-glass.ts';
+import {
+  breakGlassOf,
+  executeBreakGlass,
+  ratifiersWithout,
+  ratifyBreakGlass,
+  recusedFrom,
+  closeBreakGlass,
+} from './break-glass.ts';
 import type { Kinds, DueRules } from '../../execution/kind.ts';
 import { BREAK_GLASS_USES_MAX } from '../../schema/limits.ts';
 import { executeRefund } from './refund.ts';
@@ -55,7 +62,8 @@ export const configChanges = {
     voters: { except: (x, { org }) => ratifiersWithout(x, org) },
     // Otherwise it would take from an organisation its vote on the other changes.
     requiredOrgs: 'none',
-    recused: (x, { org, id }) => recusedFrom(x, org, breakGlassOf(x.docs, org).unratified.find((one) => one.id === id)?.member),
+    recused: (x, { org, id }) =>
+      recusedFrom(x, org, breakGlassOf(x.docs, org).unratified.find((one) => one.id === id)?.member),
     isAlone: true,
     apply: ratifyBreakGlass,
   },

@@ -16,7 +16,12 @@ import { checkStoreHooks } from '../store/definition.ts';
 import { closeProposal, dueId, liveProposalIds, proposalById } from './proposals.ts';
 import { isHandoverPending } from '../committee/validator-sets.ts';
 import { isChainError, type ChainError } from '../../errors/chain-error.ts';
-import { checkNotNewlyFrozen, checkStaffed, frozenPolicies, unstaffedPolicies } from '../../governance/teams/staffing.ts';
+import {
+  checkNotNewlyFrozen,
+  checkStaffed,
+  frozenPolicies,
+  unstaffedPolicies,
+} from '../../governance/teams/staffing.ts';
 import { teamsOf } from '../committee/teams.ts';
 
 /**

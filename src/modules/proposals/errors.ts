@@ -102,7 +102,8 @@ export const proposalsErrors = {
   ),
   GOVERNANCE_BALLOT_RECUSED: entry<{ proposal: number; org: string; member: string }>(
     403,
-    (p) => `proposal ${p.proposal} is about ${p.member} of ${p.org}, or about this member's changes, so only others vote`,
+    (p) =>
+      `proposal ${p.proposal} is about ${p.member} of ${p.org}, or about this member's changes, so only others vote`,
     'kubectl chain show proposal/ID says who is awaited. You can comment.',
   ),
   GOVERNANCE_BALLOT_LATE: entry<{ proposal: number; deadlineMs: number }>(

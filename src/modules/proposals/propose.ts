@@ -119,7 +119,9 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     const { requiredOrgs } = configKindOf(x.chain.configKinds, change);
     return requiredOrgs === 'none' ? [] : requiredOrgs(x, change);
   });
-  const recused = payload.config.flatMap((change) => configKindOf(x.chain.configKinds, change).recused?.(x, change) ?? []);
+  const recused = payload.config.flatMap(
+    (change) => configKindOf(x.chain.configKinds, change).recused?.(x, change) ?? [],
+  );
   const alone = payload.config.find((change) => configKindOf(x.chain.configKinds, change).isAlone);
   if (payload.config.length > 1 && alone !== undefined)
     throw invalidConfig(alone.type, 'it must be the only change of its proposal');
@@ -130,7 +132,14 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     kind: 'configuration',
     cluster: '',
     claims: [],
-    requirements: [{ ...votesForKeys(x, payload.config, requirement), requiredOrgs: [...new Set(required)].sort(), ...subjectTerms(x, payload.config), ...(recused.length > 0 && { recused: [...new Set(recused)].sort() }) }],
+    requirements: [
+      {
+        ...votesForKeys(x, payload.config, requirement),
+        requiredOrgs: [...new Set(required)].sort(),
+        ...subjectTerms(x, payload.config),
+        ...(recused.length > 0 && { recused: [...new Set(recused)].sort() }),
+      },
+    ],
     details: '',
     title: '',
     digests: [],

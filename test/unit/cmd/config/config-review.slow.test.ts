@@ -270,7 +270,7 @@ test('a new key after a freeze names the roles that it loses, to the proposer an
   const member: Member = { name: 'ann', key: signer.publicKey, roles: ['member'] };
   const file = join(world.home, 'ann.descriptor.json');
   writeFileSync(file, signMemberDescriptor({ org: beta, member }, signer));
-  const texts = [(await asBob('propose', 'member', '-f', file, '--yes')).err, await voted(1)];
+  const texts = [(await asBob('propose', 'member', '-f', file, '--role', 'member', '--yes')).err, await voted(1)];
   for (const org of ['alpha', 'gamma', 'delta']) made.chain.vote(org, 1);
   for (const text of [...texts, await shown(1)]) {
     expect(text).toContain('beta/ann loses the role emergency');

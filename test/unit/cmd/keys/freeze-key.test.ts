@@ -38,7 +38,7 @@ test('a stolen key is frozen in one command from another machine, although the t
   expect(await freeze('bob of beta')).toMatchObject({
     code: 0,
     out: 'key/beta/bob frozen\n',
-    err: expect.stringContaining('kubectl chain keys generate bob --org beta') as string,
+    err: expect.stringContaining('kubectl chain join INVITATION --me beta/bob') as string,
   });
   expect((await freeze('bob of beta')).err).toContain('the key of beta/bob is already frozen');
   expect((await world.run('members')).out).toMatch(/beta +bob +member +1 +[0-9a-f]{16} \(frozen\)/);

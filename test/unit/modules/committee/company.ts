@@ -2,7 +2,14 @@ import type { OrgId } from '../../../../src/types/brand.ts';
 import type { MemberRole } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
-import { alone, CLUSTER, genesisOf, signerOf, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
+import {
+  alone,
+  CLUSTER,
+  genesisOf,
+  signerOf,
+  type ChainOptions,
+  type TestChain,
+} from '../../state-machine/test-chain.ts';
 
 export const ALPHA = 'alpha' as OrgId;
 const ALL_ROLES: readonly MemberRole[] = ['member', 'operator', 'auditor', 'emergency'];
@@ -14,7 +21,9 @@ export function company(people: readonly string[] = ['ann', 'bob', 'cat'], optio
   return alone({
     ...genesis,
     orgs: genesis.orgs.map((org) =>
-      org.name === ALPHA ? { ...org, members, votesRequired: options.votesRequired ?? 2 } : { ...org, votesRequired: 1 },
+      org.name === ALPHA
+        ? { ...org, members, votesRequired: options.votesRequired ?? 2 }
+        : { ...org, votesRequired: 1 },
     ),
     bindings: people.map((member) => ({ cluster: CLUSTER, user: `${member}@alpha`, org: ALPHA, member })),
   }).ready();

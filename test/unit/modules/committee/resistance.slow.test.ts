@@ -49,7 +49,8 @@ function adversary(chain: TestChain) {
       const who = pick(membersOf(chain), n);
       return freeze(chain, 'alpha', who, 'cat', who === 'cat' ? pick(keys, n >> 2) : keys.at(-1));
     },
-    'member-key': () => rotate(chain, 'alpha', 'cat', `key ${keys.length}`) === 'DONE OK' && keys.push(`key ${keys.length}`),
+    'member-key': () =>
+      rotate(chain, 'alpha', 'cat', `key ${keys.length}`) === 'DONE OK' && keys.push(`key ${keys.length}`),
     proposal: (n: number) =>
       sign({ ...configProposal(own(n), nonce()), ...CAT }) === 'DONE OK' &&
       sign(chain.ballot('alpha', newestProposal(chain), { member: 'cat' })),
@@ -61,7 +62,8 @@ function adversary(chain: TestChain) {
     claim: (n: number) => sign({ kind: 'claim', ...CAT, proposal: target(n), sequence: next(), claim: n % 2 === 0 }),
     comment: (n: number) => sign({ kind: 'comment', ...CAT, proposal: target(n), nonce: nonce(), text: 'no' }),
     'access-close': (n: number) => sign({ kind: 'access-close', ...CAT, proposal: target(n), nonce: nonce() }),
-    brake: () => sign({ kind: 'brake', ...CAT, nonce: nonce(), clusters: ['*'], match: [{}], reason: 'no', forMs: HOUR_MS }),
+    brake: () =>
+      sign({ kind: 'brake', ...CAT, nonce: nonce(), clusters: ['*'], match: [{}], reason: 'no', forMs: HOUR_MS }),
     breakglass: () => {
       const open = { cluster: CLUSTER, match: APPS, incident: 'none', forMs: HOUR_MS, uses: 1 };
       sign({ kind: 'breakglass', ...CAT, nonce: nonce(), open });
@@ -69,7 +71,12 @@ function adversary(chain: TestChain) {
     },
     reviews: () => {
       const hash = hashOf('any');
-      return sign({ kind: 'reviews', ...CAT, nonce: nonce(), reviews: [{ change: 0, object: hash, base: hash, result: hash }] });
+      return sign({
+        kind: 'reviews',
+        ...CAT,
+        nonce: nonce(),
+        reviews: [{ change: 0, object: hash, base: hash, result: hash }],
+      });
     },
     notarisation: () => sign({ kind: 'notarisation', ...CAT, file: { name: 'a', sha256: hashOf(nonce()), size: 1 } }),
     dispute: () => sign({ kind: 'dispute', ...CAT, cluster: CLUSTER, period: '2025-10', line: next(), reason: 'no' }),
@@ -79,7 +86,10 @@ function adversary(chain: TestChain) {
 type Move = readonly [kind: keyof ReturnType<typeof adversary>, n: number];
 const KINDS = Object.keys(adversary(company())) as readonly Move[0][];
 const moves = fc.array(
-  fc.tuple(fc.oneof(fc.constantFrom(...KINDS), fc.constantFrom<Move[0]>('key-freeze', 'ballot', 'member-key')), fc.nat(59)),
+  fc.tuple(
+    fc.oneof(fc.constantFrom(...KINDS), fc.constantFrom<Move[0]>('key-freeze', 'ballot', 'member-key')),
+    fc.nat(59),
+  ),
   { maxLength: 3 },
 );
 
@@ -96,35 +106,43 @@ test('P1 colleagues remove a member by one proposal, whatever she does and when,
     delayMs: fc.constantFrom(0, HOUR_MS),
   });
   fc.assert(
-    fc.property(setting, fc.array(moves, { minLength: 6, maxLength: 6 }), ({ colleagues, k, orgs, delayMs }, rounds) => {
-      const people = [...colleagues, 'cat'].sort();
-      const configPolicy = { rule: 'all', delayMs } as const;
-      const chain = company(people, { orgs, votesRequired: k, configPolicy, policies: [POLICY] });
-      const othersApprove = (id: number): void => orgs.slice(1).forEach((org) => chain.vote(org, id));
-      const cat = adversary(chain);
-      const resist = (round: number): void => {
-        for (const [kind, n] of rounds[round] ?? []) if (membersOf(chain).includes('cat')) cat[kind](n);
-      };
-      resist(0);
-      expect(membersOf(chain)).toEqual(people);
-      // With four organisations she may freeze all colleagues: then another organisation proposes.
-      const proposer = signers(chain).find((name) => name !== 'cat');
-      const config = [...(k > colleagues.length ? [votesRequired(chain, 'alpha', 2)] : []), removal(chain, 'alpha', 'cat')];
-      expect(proposer ? chain.configure('alpha', config, proposer) : chain.configure('beta', config)).toBe('DONE OK');
-      const id = newestProposal(chain);
-      // A colleague whose ballot was not needed at first tries again.
-      for (const [i, member] of [...colleagues, ...colleagues].entries()) {
-        resist(i + 1);
-        chain.vote('alpha', id, { member, sequence: i + 1 });
-      }
-      for (const member of colleagues) chain.vote('alpha', id, { member, sequence: 99 });
-      othersApprove(id);
-      resist(5);
-      chain.advance(delayMs).block();
-      expect([chain.state(id), membersOf(chain)]).toEqual(['EXECUTED', colleagues]);
-      for (const name of colleagues) expect(memberOf(chain, 'alpha', name).key).toBe(signerOf(`${name} of alpha`).publicKey);
-      if (orgs.length < 4) expect(canVoteNow(chain.app.organisation(ALPHA) as Organisation)).toBe(true);
-    }),
+    fc.property(
+      setting,
+      fc.array(moves, { minLength: 6, maxLength: 6 }),
+      ({ colleagues, k, orgs, delayMs }, rounds) => {
+        const people = [...colleagues, 'cat'].sort();
+        const configPolicy = { rule: 'all', delayMs } as const;
+        const chain = company(people, { orgs, votesRequired: k, configPolicy, policies: [POLICY] });
+        const othersApprove = (id: number): void => orgs.slice(1).forEach((org) => chain.vote(org, id));
+        const cat = adversary(chain);
+        const resist = (round: number): void => {
+          for (const [kind, n] of rounds[round] ?? []) if (membersOf(chain).includes('cat')) cat[kind](n);
+        };
+        resist(0);
+        expect(membersOf(chain)).toEqual(people);
+        // With four organisations she may freeze all colleagues: then another organisation proposes.
+        const proposer = signers(chain).find((name) => name !== 'cat');
+        const config = [
+          ...(k > colleagues.length ? [votesRequired(chain, 'alpha', 2)] : []),
+          removal(chain, 'alpha', 'cat'),
+        ];
+        expect(proposer ? chain.configure('alpha', config, proposer) : chain.configure('beta', config)).toBe('DONE OK');
+        const id = newestProposal(chain);
+        // A colleague whose ballot was not needed at first tries again.
+        for (const [i, member] of [...colleagues, ...colleagues].entries()) {
+          resist(i + 1);
+          chain.vote('alpha', id, { member, sequence: i + 1 });
+        }
+        for (const member of colleagues) chain.vote('alpha', id, { member, sequence: 99 });
+        othersApprove(id);
+        resist(5);
+        chain.advance(delayMs).block();
+        expect([chain.state(id), membersOf(chain)]).toEqual(['EXECUTED', colleagues]);
+        for (const name of colleagues)
+          expect(memberOf(chain, 'alpha', name).key).toBe(signerOf(`${name} of alpha`).publicKey);
+        if (orgs.length < 4) expect(canVoteNow(chain.app.organisation(ALPHA) as Organisation)).toBe(true);
+      },
+    ),
     { numRuns: 150 },
   );
 });
