@@ -69,7 +69,9 @@ export function openNodeDescriptor(file: string, line: Uint8Array): NodeDescript
 }
 
 /** The certificates of a PEM file, or the authorities that an invitation or a file of node descriptors names. Throws DESCRIPTOR_INVALID. */
-export function caBundleIn(file: string, content: string, purpose: 'apiCa' | 'webhookCa'): string {
+export function caBundleIn(file: string, text: string, purpose: 'apiCa' | 'webhookCa'): string {
+  const uncommented = text.replaceAll(/^[ \t]*(?:#|\/\/).*$/gm, '');
+  const content = uncommented.trimStart().startsWith('{') ? uncommented : text;
   // `cat` joins files without a newline at their end to a bundle that nobody can read.
   if (!content.trimStart().startsWith('{'))
     return content.replaceAll(/(-----END [A-Z ]+-----)(?=-----BEGIN )/g, '$1\n');

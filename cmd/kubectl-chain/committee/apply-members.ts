@@ -71,7 +71,10 @@ async function proposeAndVote(
 ): Promise<number> {
   const id = (await submitConfig(session, identity, config, options, ', and add your vote')) as number;
   const { proposal } = await loadProposal(session.reader, id, false);
-  await signAsAuthor(session, identity, { proposal, termsHash: checkedTerms(session.chain.genesisHash, proposal, undefined) });
+  await signAsAuthor(session, identity, {
+    proposal,
+    termsHash: checkedTerms(session.chain.genesisHash, proposal, undefined),
+  });
   return id;
 }
 
@@ -94,7 +97,11 @@ async function awaitExecution(session: Session, id: number, timeoutMs: number): 
         : `approved; takes effect at ${new Date(deadlineExecutionMs ?? 0).toISOString()}`;
     if (progress !== shown) terminal.stderr(`${printable(`proposal/${id}: ${progress}`)}\n`);
     if (isLast)
-      throw new ChainError('CLI_WAIT_TIMEOUT', { what: `proposal/${id}`, state: progress, seconds: Math.round(timeoutMs / 1_000) });
+      throw new ChainError('CLI_WAIT_TIMEOUT', {
+        what: `proposal/${id}`,
+        state: progress,
+        seconds: Math.round(timeoutMs / 1_000),
+      });
     if (shown === '' && state === 'OPEN') terminal.stderr(`voters: kubectl chain approve ${id}\n`);
     if (shown === '') terminal.stderr('note: you can stop waiting at any time; the same command continues\n');
     shown = progress;

@@ -34,7 +34,10 @@ export const committeeCommands: readonly CommandDefinition[] = [
     description:
       'propose a new member or a new key by its descriptor (-f), to remove a member, or to change how many must vote',
     examples: [
-      ['Add a colleague, with a team and access to the node', 'propose member -f dave.descriptor.json --kube-user dave@acme.example --team database --apply'],
+      [
+        'Add a colleague, with a team and access to the node',
+        'propose member -f dave.descriptor.json --kube-user dave@acme.example --team database --apply',
+      ],
       ['Propose a new key for a member, who keeps roles and teams', 'propose member -f bob.descriptor.json'],
       ['Remove a member, with teams, user mappings and access to the node', 'propose member --delete bob --apply'],
       ['Propose that two members must agree for the vote of your organisation', 'propose member --votes-required 2'],
@@ -45,7 +48,10 @@ export const committeeCommands: readonly CommandDefinition[] = [
         .option('--team <team>', 'add the member to this team; repeat for several', collect)
         .option('--kube-user <user>', 'map this Kubernetes user to the member')
         .option('--delete <[org/]name>', 'remove this member, and its user mappings; repeat for several', collect)
-        .option('--apply', "also add your vote, wait for the others, and update who may reach the node's pod; rerun the command to continue")
+        .option(
+          '--apply',
+          "also add your vote, wait for the others, and update who may reach the node's pod; rerun the command to continue",
+        )
         .option('--timeout <duration>', 'with --apply: how long to wait for the votes (default: no limit)')
         .option(
           '--votes-required <[org=]n>',

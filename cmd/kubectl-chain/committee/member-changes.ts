@@ -70,7 +70,8 @@ export async function memberChanges(
 }
 
 async function checkRules(session: Session, added: readonly StatedMember[], setsThreshold: boolean): Promise<void> {
-  const upgrade = (lack: string): ChainError => usage(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
+  const upgrade = (lack: string): ChainError =>
+    usage(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
   const isBefore = async (version: number): Promise<boolean> => (await appVersionInForce(session.reader)) < version;
   const withToken = added.find(({ isSshsig }) => isSshsig === true);
   if (withToken !== undefined && !(await acceptsSshsig(session.reader)))
@@ -91,7 +92,9 @@ async function joinTeams(
   return [...new Set(names)].flatMap((name) => {
     const before = teams.find((team) => team.name === name);
     if (before === undefined)
-      throw usage(`--team ${name}: the teams are ${teams.map((team) => team.name).join(', ') || 'none yet'}; to create one, use kubectl chain propose team`);
+      throw usage(
+        `--team ${name}: the teams are ${teams.map((team) => team.name).join(', ') || 'none yet'}; to create one, use kubectl chain propose team`,
+      );
     const team = { name, members: [...new Set([...before.members, idOf(personIn(newcomer))])].sort() };
     return putIfChanged(before, team, (replaces) => ({ type: 'team-put', ...team, replaces }));
   });

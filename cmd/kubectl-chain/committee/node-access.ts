@@ -24,11 +24,17 @@ export async function updateNodeAccess(session: Session, change: UserChange): Pr
     if (!isChainError(cause, 'CLI_KUBECTL')) throw cause;
     const todo = [...change.granted.map((user) => `add ${user}`), ...change.revoked.map((user) => `remove ${user}`)];
     const { reason } = cause.payload;
-    throw new ChainError('CLI_NODE_ACCESS', { binding: CLIENT_ROLE, namespace, todo: todo.join(', '), reason }, { cause });
+    throw new ChainError(
+      'CLI_NODE_ACCESS',
+      { binding: CLIENT_ROLE, namespace, todo: todo.join(', '), reason },
+      { cause },
+    );
   }
 }
 
 async function podNamespace(session: Session): Promise<string | undefined> {
-  const ofServices = (await validatorsNow(session)).map(({ peerAddress }) => /\.([^.]+)\.svc:\d+$/.exec(peerAddress)?.[1]);
+  const ofServices = (await validatorsNow(session)).map(
+    ({ peerAddress }) => /\.([^.]+)\.svc:\d+$/.exec(peerAddress)?.[1],
+  );
   return ofServices.find((namespace) => namespace !== undefined) ?? (await clusterOf(session)).chainNamespace;
 }

@@ -46,7 +46,7 @@ export async function proposeMember(terminal: Terminal, options: MemberOptions):
     if (isApplied) return applyMembers(session, identity, request, config, options);
     const id = await submitConfig(session, identity, config, options);
     if (id !== undefined && config.some(({ type }) => type.startsWith('binding-')))
-      terminal.stderr("note: if the node is a pod, repeat this command with --apply to update who may reach it\n");
+      terminal.stderr('note: if the node is a pod, repeat this command with --apply to update who may reach it\n');
   });
 }
 

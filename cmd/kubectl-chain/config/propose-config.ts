@@ -49,41 +49,41 @@ export async function submitConfig(
   also = '',
 ): Promise<number | undefined> {
   const { terminal } = session;
-    if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
-    const reviews = await reviewConfig(session, () => Promise.resolve(identity), config);
-    const { text, note } = configText(terminal, reviews, options.full === true);
-    await printPaged(terminal, options, 'stderr', text);
-    terminal.stderr(note);
-    const { org, member } = identity;
-    const what = `${config.length} configuration change${config.length === 1 ? '' : 's'}`;
-    if (options.dryRun === true) {
-      await printOutcome(
-        terminal,
-        options,
-        'proposal',
-        `for ${what} would be created as ${org}/${member.name} (dry run)`,
-      );
-      return undefined;
-    }
-    const widenings = await wideningsOf(session, config);
-    const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
-    await confirm(
+  if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
+  const reviews = await reviewConfig(session, () => Promise.resolve(identity), config);
+  const { text, note } = configText(terminal, reviews, options.full === true);
+  await printPaged(terminal, options, 'stderr', text);
+  terminal.stderr(note);
+  const { org, member } = identity;
+  const what = `${config.length} configuration change${config.length === 1 ? '' : 's'}`;
+  if (options.dryRun === true) {
+    await printOutcome(
       terminal,
       options,
-      `propose ${what} as ${org}/${member.name}${also}${widens ? ', and widen the closed zone' : ''}`,
+      'proposal',
+      `for ${what} would be created as ${org}/${member.name} (dry run)`,
     );
-    const { index, result } = await signAndSubmit(
-      session,
-      identity,
-      configProposal(config, freshNonce(), options.reason),
-    );
-    await printOutcome(terminal, options, `proposal/${result.proposal ?? ''}`, 'proposed', {
-      proposal: result.proposal,
-      org,
-      member: member.name,
-      record: index,
-    });
-    for (const widening of widenings) await widen(session, widening, config);
+    return undefined;
+  }
+  const widenings = await wideningsOf(session, config);
+  const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
+  await confirm(
+    terminal,
+    options,
+    `propose ${what} as ${org}/${member.name}${also}${widens ? ', and widen the closed zone' : ''}`,
+  );
+  const { index, result } = await signAndSubmit(
+    session,
+    identity,
+    configProposal(config, freshNonce(), options.reason),
+  );
+  await printOutcome(terminal, options, `proposal/${result.proposal ?? ''}`, 'proposed', {
+    proposal: result.proposal,
+    org,
+    member: member.name,
+    record: index,
+  });
+  for (const widening of widenings) await widen(session, widening, config);
   return result.proposal ?? undefined;
 }
 

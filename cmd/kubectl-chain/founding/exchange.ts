@@ -82,7 +82,7 @@ export interface Invitation extends LoadedGenesis {
 }
 
 /** When `init` asks its question, the node of one company and the user's own key may not exist yet. */
-export interface Founder extends Omit<Organisation, 'members'> {
+export interface Founder extends Omit<Organisation, 'members' | 'freezes'> {
   readonly members: readonly (Omit<Member, 'key'> & Partial<Pick<Member, 'key'>>)[];
   readonly validator?: Validator;
 }

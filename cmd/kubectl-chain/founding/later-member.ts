@@ -22,7 +22,8 @@ export function laterMember(terminal: Terminal, { nodes }: Invitation, me: strin
   const refuse = (reason: string): ChainError => new ChainError('CLI_USAGE', { problem: `--me ${me}: ${reason}` });
   const orgs: readonly string[] = nodes.map((node) => node.org);
   const slash = me.indexOf('/');
-  const [org = '', name] = slash < 0 ? [orgs.length === 1 ? orgs[0] : '', me] : [me.slice(0, slash), me.slice(slash + 1)];
+  const [org = '', name] =
+    slash < 0 ? [orgs.length === 1 ? orgs[0] : '', me] : [me.slice(0, slash), me.slice(slash + 1)];
   if (!orgs.includes(org)) throw refuse(`must be ORG/NAME, with one of the organisations ${orgs.join(', ')}`);
   checkedRoles(name, { org });
   const descriptor = join(keysFolder(homeFolder(terminal.env)), `${name}.descriptor.json`);

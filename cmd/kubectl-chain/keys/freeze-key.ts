@@ -19,7 +19,8 @@ export async function freezeKey(terminal: Terminal, word: string | undefined, op
     const found = own?.members.find(({ name }) => name === who);
     if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `member/${owner}` });
     const isSecondWord = own?.freezes?.some((freeze) => freeze.member === who && freeze.by !== member.name) === true;
-    if (found.frozen === true && !isSecondWord) throw new ChainError('CLI_NOTHING', { what: `the key of ${owner} is already frozen` });
+    if (found.frozen === true && !isSecondWord)
+      throw new ChainError('CLI_NOTHING', { what: `the key of ${owner} is already frozen` });
     if (options.dryRun === true)
       return printOutcome(terminal, options, `key/${owner}`, `would be frozen by ${org}/${member.name} (dry run)`);
     await confirm(terminal, options, `freeze the key of ${owner}, until a vote registers another one`);

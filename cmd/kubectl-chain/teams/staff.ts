@@ -39,8 +39,7 @@ export function staffingWarnings({ orgs, teams, policies }: Staff): readonly str
     const isApprovable = approvableTest(require, orgs, teams);
     const authors = possibleAuthors(orgs);
     const blocked = authors.filter((author) => !isApprovable(author)).map(idOf);
-    if (blocked.length === authors.length)
-      return [`policy ${name} would have too few approvers for any change`];
+    if (blocked.length === authors.length) return [`policy ${name} would have too few approvers for any change`];
     if (frozen.includes(name))
       return [`policy ${name} cannot be met until a vote replaces the frozen keys of its approvers`];
     return blocked.length === 0

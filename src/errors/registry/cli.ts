@@ -117,7 +117,8 @@ export const cliErrors = {
   ),
   CLI_NODE_ACCESS: entry<{ binding: string; namespace: string; todo: string; reason: string }>(
     403,
-    (p) => `the vote is in force, but the RoleBinding ${p.binding} in ${p.namespace} was not updated (${p.todo}): ${p.reason}`,
+    (p) =>
+      `the vote is in force, but the RoleBinding ${p.binding} in ${p.namespace} was not updated (${p.todo}): ${p.reason}`,
     'Let a member who administers the cluster run the same command, which needs no second vote, or edit the RoleBinding.',
   ),
   CLI_NOT_APPLIED: entry<{ reason: string }>(

@@ -9,6 +9,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { canVoteNow, voters } from '../../governance/electors.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import type { OrgId } from '../../types/brand.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { organisation } from '../../execution/active-config.ts';
 import { checkNamesUnused, pruneTeams } from './teams.ts';
 
@@ -48,15 +49,13 @@ export function putVotesRequired(x: Execution, change: Extract<ConfigChange, { t
   const owner = ownerOf(x, type, org);
   if (owner.votesRequired !== from) throw new ChainError('GOVERNANCE_CONFIG_CONFLICT', { type, name: org });
   const after = { ...owner, votesRequired };
-  if (!canVoteNow(after))
+  // Later rules check this once for the whole proposal (able-to-vote.ts).
+  if (x.appVersion < SINCE_VERSION.recusal && !canVoteNow(after))
     throw invalidConfig(type, `${org} has fewer than ${votesRequired} voting members whose keys are not frozen`);
   putOrganisation(x, after);
 }
 
-/**
- * Refuses a change after which the organisation could not satisfy its own k-of-m rule, because it could never vote
- * again.
- */
+/** Refuses a change after which not even new keys would let the organisation meet its own k-of-m rule. */
 function putOrganisation(x: Execution, org: Organisation): void {
   if (voters(org).length < org.votesRequired) {
     throw invalidConfig('member', `${org.name} needs ${org.votesRequired} voting members`);

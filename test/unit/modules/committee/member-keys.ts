@@ -63,5 +63,6 @@ export function removal(chain: TestChain, org: string, name: string): ConfigChan
 
 export function withRoles(chain: TestChain, org: string, name: string, roles: Member['roles']): ConfigChange {
   const before = memberOf(chain, org, name);
-  return { type: 'member-put', org: org as OrgId, member: { ...before, roles }, replaces: versionHash(sha256, before) };
+  const member = { name, key: before.key, roles };
+  return { type: 'member-put', org: org as OrgId, member, replaces: versionHash(sha256, before) };
 }

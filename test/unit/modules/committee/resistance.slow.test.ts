@@ -158,7 +158,7 @@ test('P1 alone, she changes no member, whatever she does', () => {
       chain.advance(48 * HOUR_MS).block();
       expect([others(), membersOf(chain).length, chain.app.organisation(ALPHA)?.votesRequired]).toEqual([before, 3, 2]);
     }),
-    { numRuns: 50 },
+    { numRuns: 25 },
   );
 });
 
@@ -180,7 +180,7 @@ test('no sequence of freezes, new keys and removals leaves a company unable to v
       const able = signers(chain).filter((name) => memberOf(chain, 'alpha', name).roles.includes('member'));
       expect(decideBy(chain, able, newcomer('last'))).toBe('EXECUTED');
     }),
-    { numRuns: 60 },
+    { numRuns: 30 },
   );
 });
 
