@@ -92,7 +92,9 @@ export function onlyDocumentIn(file: string, text: string, refusal: Refusal): Fi
 /** Objects that follow each other without `---`, as `kubectl get -o json` shows several; lines stay where they are. */
 function asYaml(text: string): string {
   // Above a JSON document, people also write comments with slashes.
-  const lines = text.replaceAll(/\r\n?/g, '\n').replace(/^(?:[ \t]*\/\/.*\n)+(?=\s*\{)/, (comments) => comments.replaceAll('//', '##'));
+  const lines = text
+    .replaceAll(/\r\n?/g, '\n')
+    .replace(/^(?:[ \t]*\/\/.*\n)+(?=\s*\{)/, (comments) => comments.replaceAll('//', '##'));
   return /^\s*\{/.test(lines) ? lines.replaceAll(/(?<=\}[ \t]*\n)(?=\{)/g, '--- ') : lines;
 }
 

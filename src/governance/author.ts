@@ -1,6 +1,5 @@
 import type { OrgId } from '../types/brand.ts';
 import type { Proposal, Requirement, Threshold, Vote } from '../modules/proposals/types.ts';
-import { isRecused } from './recusal.ts';
 import { idOf, membersOfGroup } from './teams/roster.ts';
 
 type Authored = Pick<Proposal, 'requester' | 'claims' | 'electors' | 'origin' | 'thresholds' | 'roster'>;
@@ -103,6 +102,9 @@ export function isOrgExcluded(proposal: Authored, requirement: Requirement, org:
   if (requirement.approvals === 0 || requirement.excludedOrgs?.includes(org) === true) return true;
   return exclusionOf(proposal, requirement) === 'org' && authorOrgs(proposal).has(org);
 }
+
+export const isRecused = ({ requirements }: Pick<Proposal, 'requirements'>, person: Person): boolean =>
+  requirements.some(({ recused }) => recused?.includes(idOf(person)));
 
 /** Whether the requirement leaves this member's ballot out of its approvals. */
 export function isBallotExcluded(proposal: Authored, requirement: Requirement, vote: Person): boolean {

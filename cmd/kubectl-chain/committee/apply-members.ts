@@ -16,16 +16,16 @@ import { checkedTerms, loadProposal, loadProposals } from '../proposals/proposal
 import { endedError } from '../proposals/rejections.ts';
 import { poll } from '../terminal/poll.ts';
 import { printable } from '../terminal/printable.ts';
-import { personIn, type MemberRequest } from './member-changes.ts';
+import type { MemberRequest } from './member-changes.ts';
 import { updateNodeAccess } from './node-access.ts';
-import { mappingsOf, userMappings } from './user-mappings.ts';
+import { userMappings } from './user-mappings.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 
 export async function applyMembers(
   session: Session,
   identity: Identity,
-  { added, removed }: MemberRequest,
+  { removed, kubeUser }: MemberRequest,
   config: readonly ConfigChange[],
   options: FileOptions & { readonly timeout?: string },
 ): Promise<void> {
@@ -41,8 +41,8 @@ export async function applyMembers(
     change.type === 'binding-delete' && change.cluster === cluster ? [change.user] : [],
   );
   await updateNodeAccess(session, {
-    granted: mappingsOf(mappings, added.map(personIn)).map(({ user }) => user),
-    revoked: unmapped.filter((user) => !mappings.some((one) => one.user === user)),
+    granted: kubeUser === undefined ? [] : [kubeUser],
+    revoked: [...new Set(unmapped)].filter((user) => !mappings.some((one) => one.user === user)),
   });
 }
 

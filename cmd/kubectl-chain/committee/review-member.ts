@@ -3,7 +3,7 @@ import { descriptorIn } from '../../../src/client/config-title.ts';
 import { keyIdOf } from '../../../src/crypto/index.ts';
 import { orgKey } from '../../../src/execution/state-keys.ts';
 import type { Person } from '../../../src/governance/author.ts';
-import { frozenBy } from '../../../src/governance/recusal.ts';
+import { frozenBy } from '../../../src/governance/members/recusal.ts';
 import type { FormerKeys } from '../../../src/modules/committee/member-keys.ts';
 import { formerKeysKey } from '../../../src/modules/committee/state-keys.ts';
 import type { Member, MemberRole, Organisation } from '../../../src/types/chain.ts';

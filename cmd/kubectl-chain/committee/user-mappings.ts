@@ -18,7 +18,7 @@ export async function userMappings({ reader }: Session): Promise<readonly UserBi
   return (await Promise.all(clusters.map(ofCluster))).flat();
 }
 
-export const mappingsOf = (all: readonly UserBinding[], people: readonly Person[]): readonly UserBinding[] =>
+const mappingsOf = (all: readonly UserBinding[], people: readonly Person[]): readonly UserBinding[] =>
   all.filter((binding) => people.some((person) => isSamePerson(binding, person)));
 
 /** In the cluster of the session. Throws CLI_USAGE. */

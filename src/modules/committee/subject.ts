@@ -6,7 +6,7 @@ import type { SignerRule } from '../../execution/kind.ts';
 import { byMember } from '../../execution/signers.ts';
 import { orgKey } from '../../execution/state-keys.ts';
 import type { Person } from '../../governance/author.ts';
-import { canDecideWithout, frozenBy, frozenVotersHeard } from '../../governance/recusal.ts';
+import { canDecideWithout, frozenBy, frozenVotersHeard } from '../../governance/members/recusal.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import type { ConfigChange } from '../../types/config-change.ts';

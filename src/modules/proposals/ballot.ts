@@ -1,8 +1,7 @@
 import type { LeafIndex, OrgId } from '../../types/brand.ts';
 import type { Proposal, Vote, BallotPayload } from './types.ts';
 import { ChainError } from '../../errors/chain-error.ts';
-import { mayVote } from '../../governance/author.ts';
-import { isRecused } from '../../governance/recusal.ts';
+import { isRecused, mayVote } from '../../governance/author.ts';
 import { isUntouched } from '../../governance/transitions.ts';
 import { checkRole, organisation } from '../../execution/active-config.ts';
 import { done, type Execution, type Outcome } from '../../execution/execution.ts';

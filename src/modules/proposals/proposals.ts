@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../errors/registry.ts';
 import { isUnclaimedAutomatic } from '../../governance/author.ts';
 import { bodyHolders, bodyHoldersNeeded } from '../../governance/tally.ts';
 import { electorsOf } from '../../governance/electors.ts';
-import { thresholdsFor } from '../../governance/recusal.ts';
+import { thresholdsFor } from '../../governance/members/recusal.ts';
 import {
   checkChangeTransition,
   checkProposalTransition,
@@ -32,7 +32,7 @@ import {
 } from './state-keys.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { scopedDigest } from '../../codec/caller.ts';
-import { hasReservedRoom, isAbandoned } from './room.ts';
+import { hasReservedRoom, isAbandoned } from '../committee/proposal-room.ts';
 import { withCurrentRoster } from './roster.ts';
 
 /** If nobody could fetch the bodies in ten minutes, they will probably never arrive. The requester is then told so. */

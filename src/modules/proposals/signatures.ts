@@ -1,7 +1,7 @@
 import type { Claim, Proposal, Vote } from './types.ts';
 import { canonicalText } from '../../codec/index.ts';
 import { isSamePerson, type Person } from '../../governance/author.ts';
-import { ignoresFreezesOf, thresholdsFor } from '../../governance/recusal.ts';
+import { ignoresFreezesOf, thresholdsFor } from '../../governance/members/recusal.ts';
 import { organisations } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
 import { liveProposalIds, proposalById, saveProposal } from './proposals.ts';

@@ -26,10 +26,16 @@ function run(who: string, command: string): Promise<CommandResult> {
   if (command.includes('--me')) laptops.add(who);
   const args = command.split(' ').map((word) => {
     const [, owner] = /^(\w+)\.descriptor\.json$/.exec(word) ?? [];
-    return owner === undefined ? word.replace(/^\w+\.invitation\.json$/, at(word)) : at(`laptop-${owner}`, 'keys', word);
+    return owner === undefined
+      ? word.replace(/^\w+\.invitation\.json$/, at(word))
+      : at(`laptop-${owner}`, 'keys', word);
   });
   if (!laptops.has(who)) return world.playground.chain(who, args);
-  const env = { KUBECTL_CHAIN_HOME: at(`laptop-${who}`), KUBECTL_CHAIN_KEY: who, KUBECTL_CHAIN_PASSPHRASE_FILE: at('new-passphrase') };
+  const env = {
+    KUBECTL_CHAIN_HOME: at(`laptop-${who}`),
+    KUBECTL_CHAIN_KEY: who,
+    KUBECTL_CHAIN_PASSPHRASE_FILE: at('new-passphrase'),
+  };
   return world.playground.chain(null, [...args, `--context=${who}`], { env });
 }
 
@@ -86,11 +92,17 @@ test('two colleagues remove a third who has frozen one of them, and an administr
   await must('alice', 'keys freeze dave --yes');
   const removal = 'propose member --delete alice --apply --yes';
   const proposing = run('bob', removal);
-  await expect.poll(() => must('bob', 'proposals -o json'), { timeout: 30_000 }).toContain('1 of 2: bob; waiting for dave');
+  await expect
+    .poll(() => must('bob', 'proposals -o json'), { timeout: 30_000 })
+    .toContain('1 of 2: bob; waiting for dave');
   expect((await run('alice', 'reject 5 --reason no --yes')).shown).toContain('GOVERNANCE_BALLOT_RECUSED');
   expect((await run('dave', 'approve 5 --yes')).shown).toMatch(/alice froze the key of dave[^]*in force now/);
   expect((await proposing).shown).toMatch(/not updated \(remove alice\)[^]*CLI_NODE_ACCESS/);
-  const env = { KUBECTL_CHAIN_HOME: at('laptop-dave'), KUBECTL_CHAIN_KEY: 'dave', KUBECTL_CHAIN_PASSPHRASE_FILE: at('new-passphrase') };
+  const env = {
+    KUBECTL_CHAIN_HOME: at('laptop-dave'),
+    KUBECTL_CHAIN_KEY: 'dave',
+    KUBECTL_CHAIN_PASSPHRASE_FILE: at('new-passphrase'),
+  };
   const { shown } = await world.playground.chain(null, [...removal.split(' '), '--context=admin'], { env });
   expect(shown).toContain('updated: bob, dave');
 });

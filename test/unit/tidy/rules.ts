@@ -106,7 +106,6 @@ const pluginFolders = [
     'teams',
     'policies',
     'parameters',
-    'committee',
     'keys',
     'emergency',
     'findings',
@@ -117,6 +116,7 @@ const pluginFolders = [
   ],
   ...[
     'changes',
+    'committee',
     'releases',
     'tasks',
     'metering',

@@ -54,7 +54,8 @@ test('a descriptor may have comments, and the flags that describe its member are
     '--timeout=1m': 'needs --apply',
     '--delete=nobody': 'member/alpha/nobody',
   };
-  for (const [flag, words] of Object.entries(problems)) expect(await propose('member', '-f', file, flag)).toContain(words);
+  for (const [flag, words] of Object.entries(problems))
+    expect(await propose('member', '-f', file, flag)).toContain(words);
   expect(await propose('member', '--delete=ann', '--role=member')).toContain('exactly one');
 });
 

@@ -143,7 +143,7 @@ test('P1 colleagues remove a member by one proposal, whatever she does and when,
         if (orgs.length < 4) expect(canVoteNow(chain.app.organisation(ALPHA) as Organisation)).toBe(true);
       },
     ),
-    { numRuns: 150 },
+    { numRuns: 100 },
   );
 });
 

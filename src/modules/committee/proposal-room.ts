@@ -1,8 +1,8 @@
 import { organisation } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import { signedAuthors } from '../../governance/author.ts';
-import { subjectOf } from '../../governance/recusal.ts';
-import type { Proposal } from './types.ts';
+import { subjectOf } from '../../governance/members/recusal.ts';
+import type { Proposal } from '../proposals/types.ts';
 
 /** Votes about members that each member can open although others have filled the limit of the organisation. */
 const RESERVED_PER_MEMBER = 3;

@@ -1,9 +1,9 @@
 /** Votes in which a member is a party: on his membership, or on what he did without votes. From app version 9 on. */
-import type { Proposal, Threshold } from '../modules/proposals/types.ts';
-import type { Member, Organisation } from '../types/chain.ts';
-import type { Person } from './author.ts';
-import { thresholdsOf, voters } from './electors.ts';
-import { idOf, personOf } from './teams/roster.ts';
+import type { Proposal, Threshold } from '../../modules/proposals/types.ts';
+import type { Member, Organisation } from '../../types/chain.ts';
+import type { Person } from '../author.ts';
+import { thresholdsOf, voters } from '../electors.ts';
+import { idOf, personOf } from '../teams/roster.ts';
 
 type Terms = Pick<Proposal, 'requirements'>;
 
@@ -15,9 +15,6 @@ export function subjectOf({ requirements }: Terms): Person | undefined {
   const about = requirements[0]?.about;
   return about === undefined ? undefined : personOf(about);
 }
-
-export const isRecused = ({ requirements }: Terms, person: Person): boolean =>
-  requirements.some(({ recused }) => recused?.includes(idOf(person)));
 
 const votersBesides = (org: Organisation, ids: readonly string[]): readonly Member[] =>
   voters(org).filter(({ name }) => !ids.includes(idOf({ org: org.name, member: name })));
