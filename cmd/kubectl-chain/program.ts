@@ -69,6 +69,19 @@ const GROUPS: Readonly<Record<string, readonly (readonly CommandDefinition[])[]>
   'Other Commands:': [shellCommands],
 };
 
+/** The first screen of the help. */
+const DAILY: readonly Example[] = [
+  ['propose a change; apply it once approved', 'propose change -f FILE --apply'],
+  ['list what waits for your vote', 'proposals --awaiting-me'],
+  ['read a proposal, and sign it', 'approve ID'],
+  ['read a proposal, and say why not', 'reject ID -m REASON'],
+  ['ask its author', 'comment ID -m TEXT'],
+  ['apply an approved change', 'apply ID'],
+  ['see who changed an object, who approved', 'audit KIND/NAME -n NAMESPACE'],
+  ['require votes in a namespace', 'propose govern NAMESPACE'],
+  ['see whether the cluster is protected', 'status'],
+];
+
 /** All commands with their flags. `run` gets the chosen one, and stores its exit code. */
 export function buildProgram(terminal: Terminal, run: (handler: Handler) => Promise<void>): Command {
   const examples = new Map<Command, readonly Example[]>();
@@ -157,9 +170,16 @@ function helpText(command: Command, helper: Help, examples: readonly Example[]):
   const sections = [
     usage,
     description,
+    ...(command.parent === null ? [dailyText()] : []),
     ...(shown.length === 0 ? [] : [`Examples:\n${shown.join('\n\n')}`]),
     ...lists.filter((list) => !isFlags(list)),
     ...lists.filter(isFlags),
   ];
   return `${sections.join('\n\n')}\n`;
+}
+
+function dailyText(): string {
+  const width = Math.max(...DAILY.map(([, words]) => words.length));
+  const rows = DAILY.map(([purpose, words]) => `  ${words.padEnd(width)}  ${purpose}\n`);
+  return `Daily Commands:\n${rows.join('')}\nTo begin, see \`init\` or \`join\`. Each command has examples under --help.\nAll commands follow.`;
 }

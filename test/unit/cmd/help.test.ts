@@ -53,6 +53,17 @@ test('the top-level help lists every command under a heading, before the flags',
     expect(listed).toMatch(new RegExp(`^ {2}${command.name()}\\b`, 'm'));
 });
 
+test('the top-level help begins with the daily commands, which fit on one screen and parse', async () => {
+  const [first = ''] = newProgram()
+    .helpInformation()
+    .split(/^Change Commands:$/m);
+  expect(first.split('\n').length).toBeLessThanOrEqual(24);
+  expect(first.split('\n').filter((row) => row.length > 80)).toEqual([]);
+  const lines = [...first.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, words]) => `kubectl chain ${words}`);
+  const daily = await Promise.all(lines.map(commandOf));
+  expect(daily).toEqual(expect.arrayContaining(['kubectl chain propose change', 'kubectl chain approve']));
+});
+
 test('notarize is an alias of notarise, with its flags', async () => {
   expect(await commandOf('kubectl chain notarize contract.pdf -o=json --yes')).toBe('kubectl chain notarise');
 });
