@@ -85,8 +85,11 @@ function server(person: Person, line: string, ready: RegExp): void {
 
 /** Without a process for each vote. */
 function votesPass(): void {
-  test('alice and bob approve', async () => {
-    const approving = world.committee.approve(Number(shells.variables['P']), ['alice', 'bob'], 'EXECUTED');
+  test('alice and bob approve, unless they have as the author', async () => {
+    const id = Number(shells.variables['P']);
+    const { votes } = await world.committee.proposal(id);
+    const awaited = ['alice', 'bob'].filter((person) => !votes.some(({ member }) => member === person));
+    const approving = world.committee.approve(id, awaited, 'EXECUTED');
     await expect(approving).resolves.toMatchObject({ state: 'EXECUTED' });
   });
 }
@@ -114,8 +117,8 @@ describe('the installation', () => {
 
 // prettier-ignore
 describe('a change', () => {
-  step('bob', 'kubectl chain propose change -f prices.yaml', PROPOSED, CONFIRMS);
-  step('carol', 'kubectl chain proposals', /1 .*OPEN/);
+  step('bob', 'kubectl chain propose change -f prices.yaml', PROPOSED, { replies: { '(p: only propose) [y/N] ': 'p' } });
+  step('carol', 'kubectl chain proposals', /1 .*OPEN .* 0 of 2/);
   // The progress line appears after two seconds.
   step('bob', 'kubectl chain wait $P --for=approved', /\ds waiting/, { replies: { 's waiting': CTRL_C }, code: 130 });
   step('carol', 'kubectl chain comment $P -m "Why so cheap?"', /proposal\/1 commented/, CONFIRMS);
@@ -125,7 +128,7 @@ describe('a change', () => {
   step('bob', 'kubectl chain wait $P --for=approved', /condition met/);
   step('bob', 'kubectl chain apply $P', /apply 1 approved change of.*shop\/prices applied/s, CONFIRMS);
   step('bob', 'kubectl chain wait $P --for=executed', /condition met/);
-  step('bob', 'kubectl chain propose delete configmap/prices -n shop', PROPOSED, CONFIRMS);
+  step('bob', 'kubectl chain propose delete configmap/prices -n shop', /proposal\/(?<P>\d+) proposed.*1 of 2: bob; waiting/s, CONFIRMS);
   step('bob', 'kubectl chain withdraw $P', /proposal\/2 withdrawn/, CONFIRMS);
   step('bob', 'kubectl chain propose again $P', PROPOSED, CONFIRMS);
   step('carol', 'kubectl chain reject $P -m "still in use"', /proposal\/3 voted/, CONFIRMS);
@@ -151,7 +154,7 @@ describe('the configuration', () => {
   beforeAll(() => {
     shells.variables['HOOK'] = hookUrl(world.playground.state.hooks[0]!);
   });
-  step('alice', 'kubectl chain propose govern default', PROPOSED, CONFIRMS);
+  step('alice', 'kubectl chain propose govern default', /proposed.*1 of 2: alice; waiting/s, CONFIRMS);
   step('alice', 'kubectl chain propose policy --delete shop', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain propose exemption --serviceaccount ops:rotator -n shop --resource secrets --name db --operation UPDATE', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain propose cluster --platform eks', PROPOSED, CONFIRMS);

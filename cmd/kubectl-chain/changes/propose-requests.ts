@@ -32,6 +32,7 @@ import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import type { PagerOptions } from '../output/pager.ts';
 import type { ClusterRequests } from '../prediction/cluster-requests.ts';
+import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
 import { askedSource, type SourceFlags } from '../proposals/source.ts';
 import { isRestricted, restrictionText } from '../proposals/window.ts';
@@ -168,7 +169,7 @@ async function proposeParts(
   for (const [i, plan] of plans.entries())
     if (plan.fresh.length > 0) fresh.push((await matched[i]?.complete?.(plan)) ?? plan);
   await showPlans(session, fresh, options);
-  for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan));
+  for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan, options.full === true));
   for (const warning of fresh.flatMap(({ warnings = [] }) => warnings))
     terminal.stderr(`warning: ${printable(warning)}\n`);
   for (const { proposal, others } of earlier)
@@ -183,8 +184,10 @@ async function proposeParts(
     });
     return holders;
   }
-  const afterwards = options.apply === true ? ', add your vote where it counts, and apply once approved' : '';
-  await confirm(terminal, options, `propose ${what} as ${org}/${member}${afterwards}`);
+  const question = `propose ${what} as ${org}/${member}`;
+  if (options.apply === true)
+    await confirm(terminal, options, `${question}, add your vote where it counts, and apply once approved`);
+  const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
   const { record, ids } = await submitProposals(
     session,
@@ -197,6 +200,7 @@ async function proposeParts(
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);
+  if (votesNow) await addAuthorVote(session, identity, ids);
   return [...holders, ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true }))];
 }
 

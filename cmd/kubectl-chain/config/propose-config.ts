@@ -14,6 +14,7 @@ import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { apiVersion } from '../output/print.ts';
+import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -26,7 +27,11 @@ export interface FileOptions extends SigningOptions {
 export const metadata = z.strictObject({ name: z.string().min(1) });
 export const documentHeader = { apiVersion: z.literal(apiVersion), metadata: metadata.optional() };
 
-type ConfigOptions = FileOptions & PagerOptions & { readonly full?: boolean };
+interface ConfigOptions extends FileOptions, PagerOptions {
+  readonly full?: boolean;
+  /** False if the command has steps that must come before the deciding vote. */
+  readonly offersVote?: false;
+}
 
 /** All changes of one proposal are executed together or not at all. */
 export async function proposeConfig(
@@ -67,11 +72,10 @@ export async function submitConfig(
   }
   const widenings = await wideningsOf(session, config);
   const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
-  await confirm(
-    terminal,
-    options,
-    `propose ${what} as ${org}/${member.name}${also}${widens ? ', and widen the closed zone' : ''}`,
-  );
+  const question = `propose ${what} as ${org}/${member.name}${also}${widens ? ', and widen the closed zone' : ''}`;
+  const offersVote = options.offersVote !== false && also === '';
+  if (!offersVote) await confirm(terminal, options, question);
+  const votesNow = offersVote && (await confirmWithVote(terminal, options, identity, question));
   const { index, result } = await signAndSubmit(
     session,
     identity,
@@ -84,6 +88,7 @@ export async function submitConfig(
     record: index,
   });
   for (const widening of widenings) await widen(session, widening, config);
+  if (votesNow) await addAuthorVote(session, identity, [result.proposal ?? 0]);
   return result.proposal ?? undefined;
 }
 

@@ -75,7 +75,8 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
     hosts: hostsOf(plan, orgs, pods, requests),
   };
   const subject = `cluster/${plan.record.name}`;
-  const propose = (): Promise<void> => proposeConfig(terminal, options, async () => plan.config);
+  const propose = (): Promise<void> =>
+    proposeConfig(terminal, { ...options, offersVote: false }, async () => plan.config);
   const mustPropose = plan.config.length > 0 && proposed === undefined;
   if (options.dryRun === true)
     return mustPropose ? propose() : printOutcome(terminal, options, subject, 'would be updated (dry run)');

@@ -2,9 +2,10 @@ import { isSamePerson } from '../../../../src/governance/author.ts';
 import { idOf } from '../../../../src/governance/teams/roster.ts';
 import { signAndSubmit, type Identity } from '../../chain/identity.ts';
 import type { Session } from '../../chain/session.ts';
+import { ballotOf, isTooLate } from '../../proposals/ballot.ts';
 import { describeProposal } from '../../proposals/proposal-json.ts';
 import { checkedTerms, loadProposal, type LoadedProposal } from '../../proposals/proposal.ts';
-import { ballotOf, isTooLate, review, type Reviewed } from '../../votes/vote.ts';
+import { review, type Reviewed } from '../../votes/vote.ts';
 import type { Holder } from './holders.ts';
 
 type Terms = Pick<Reviewed, 'proposal' | 'termsHash'>;
