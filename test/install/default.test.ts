@@ -66,7 +66,7 @@ test('P1: a change is refused, and runs once two people have signed it', async (
   const screen = await Promise.race([waiting.promise, applying]);
   expect(await carol('! kubectl get deployment/web -n shop')).toContain('NotFound');
   const review = await bob(approve(screen));
-  expect(review).toMatch(/^Grants:\s+apply +anybody may make the reviewed change of .*shop\/web/m);
+  expect(review).toMatch(/^Grants:\s+anybody may apply the change once[^]*^CREATE deployments.apps shop\/web/m);
   expect(review).toMatch(/^\+.*image: "localhost\/pause:1"$/m);
   expect(await applying).toContain('deployments.apps shop/web applied');
   await carol('kubectl rollout status deployment/web -n shop --timeout=120s');
@@ -109,9 +109,9 @@ test('P2: the audit shows each attempt, and a change elsewhere', async () => {
 
 test('another namespace is governed by vote: first with warnings, then with refusals', async () => {
   const decide = async (command: string): Promise<void> => {
-    const vote = approve(await alice(command));
-    await alice(vote);
-    await bob(vote);
+    const screen = await alice(command);
+    expect(screen).toContain('1 of 2: alice; waiting for bob or carol');
+    await bob(approve(screen));
   };
   await decide(readme.governWarning);
   expect(await alice('kubectl create configmap rates -n bank')).toContain('Warning:');

@@ -170,12 +170,16 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   }
   const isFull = options.full === true;
   const texts = diffs.map(({ diff, reason }) => diff ?? [`(${printable(reason)})`]);
-  const folded = foldDiffs(texts, isFull);
+  const folded = foldDiffs(
+    texts,
+    isFull,
+    attested.map(({ attributes }) => attributes),
+  );
   const changes = described.changes.map((change, i) =>
     appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
   );
   const summary = proposalSummary(described, highlights, bases, isFull);
-  const review = proposalReview(terminal, { ...described, changes }, folded.diffs, summary);
+  const review = proposalReview(terminal, { ...described, changes }, folded.diffs, summary, isFull);
   await printPaged(terminal, options, 'stdout', review);
   terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(bodies));
   terminal.stderr(await proposalDependents(session, loaded, isFull));
@@ -216,8 +220,9 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
     });
   const review = await reviewConfig(session, identity, proposal.config, proposal);
   if (!isTable(options)) return printOne(terminal, options, proposalView, { ...described, review } as ProposalJson);
-  const { text, note } = configText(terminal, review, options.full === true, proposal);
-  await printPaged(terminal, options, 'stdout', proposalReview(terminal, described, []) + text);
+  const isFull = options.full === true;
+  const { text, note } = configText(terminal, review, isFull, proposal);
+  await printPaged(terminal, options, 'stdout', proposalReview(terminal, described, [], '', isFull) + text);
   terminal.stderr(note + (terminalStates.has(proposal.state) ? '' : await upgradeNote(session, proposal.config)));
 }
 

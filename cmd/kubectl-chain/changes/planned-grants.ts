@@ -11,7 +11,7 @@ import { grantLines, grantsText } from '../proposals/grant-lines.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
 /** The lines that the voters will read, because an author's signature can be a vote too. */
-export async function plannedGrants(session: Session, plan: ProposalPlan): Promise<string> {
+export async function plannedGrants(session: Session, plan: ProposalPlan, isFull: boolean): Promise<string> {
   if ((await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return '';
   const details = bodyOf(plan);
   const stated = new Set([...plan.fresh, ...(plan.followUps ?? [])].flatMap(({ policies }) => policies));
@@ -23,5 +23,5 @@ export async function plannedGrants(session: Session, plan: ProposalPlan): Promi
     grants.release && (grants.helm?.finishMs ?? 0) / PHASES >= rollbackMs
       ? "warning: the time for a rollback can end while Helm still waits; lower Helm's --timeout, or raise deadlines.rollback in the policy\n"
       : '';
-  return `\n${grantsText(grantLines({ ...deadlines, grants }, details))}${warning}`;
+  return `\n${grantsText(grantLines({ ...deadlines, grants }, details), isFull)}${warning}`;
 }

@@ -20,6 +20,7 @@ export async function showPlans(
   const { diffs, note } = foldDiffs(
     all.map(({ diff }) => diff),
     options.full === true,
+    all.map(({ change }) => change.attributes),
   );
   const shown = parts.flatMap(({ cluster, fresh, followUps = [] }) => {
     const steps = fresh.map(({ change }) => change.attributes);

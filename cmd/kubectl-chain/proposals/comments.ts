@@ -3,6 +3,7 @@ import type { ChainReader } from '../../../src/client/reader.ts';
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { isSamePerson } from '../../../src/governance/author.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
+import { wrap } from '../output/wrap.ts';
 import { printable } from '../terminal/printable.ts';
 
 export interface CommentJson {
@@ -51,20 +52,6 @@ export function describeComments(
 /** With its prefix, a row fits a terminal of 80 columns, which therefore never wraps it. */
 const ROW_COLUMNS = 75;
 
-/** If possible, a row ends with a word. Terminals disagree on which characters take two columns, so all outside ASCII count as two. */
-function rowsOf(line: string): readonly string[] {
-  let [end, columns] = [0, 0];
-  for (const character of line) {
-    columns += character <= '~' ? 1 : 2;
-    if (columns > ROW_COLUMNS) break;
-    end += character.length;
-  }
-  if (end === line.length) return [line];
-  const space = line.lastIndexOf(' ', end);
-  const cut = space > 0 ? space + 1 : end;
-  return [line.slice(0, cut), ...(cut < line.length ? rowsOf(line.slice(cut)) : [])];
-}
-
 /** Every row of a text is quoted, so that it cannot pass for a vote or a diff. */
 export function commentsText(comments: readonly CommentJson[]): string {
   return comments
@@ -72,7 +59,7 @@ export function commentsText(comments: readonly CommentJson[]): string {
       const head = `Comment by ${printable(`${org}/${member}`)}${isAuthor ? ' (author)' : ''}, ${time}`;
       if (text === null) return `\n${head}: no answering node has its text\n`;
       const lines = text.replaceAll(/\n\s*\n/g, '\n\n').split('\n');
-      const rows = lines.flatMap((line) => rowsOf(printable(line)));
+      const rows = lines.flatMap((line) => wrap(printable(line), ROW_COLUMNS));
       return `\n${head}:\n${rows.map((row) => `${`  | ${row}`.trimEnd()}\n`).join('')}`;
     })
     .join('');

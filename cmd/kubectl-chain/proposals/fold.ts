@@ -1,3 +1,4 @@
+import { foldDefaults, type Place } from './defaults.ts';
 import { diffTree, type DiffNode, type DiffTree } from './diff-tree.ts';
 
 /** A review of more rows on the screen is folded. All bodies were still verified. */
@@ -19,10 +20,16 @@ export interface Folded {
 
 /**
  * Shortens the diffs of a long review, object by object. The requester chooses their length, so only parts that decide nothing are folded. A line
- * that begins with `~` stands for what was folded.
+ * that begins with `~` stands for what was folded. With `places`, one for each diff, the defaults of workloads are folded in any review.
  */
-export function foldDiffs(diffs: readonly (readonly string[])[], isFull: boolean): Folded {
-  if (isFull || rowsOf(diffs.flat()) <= ROWS_MAX) return { diffs, note: '' };
+export function foldDiffs(
+  whole: readonly (readonly string[])[],
+  isFull: boolean,
+  places: readonly Place[] = [],
+): Folded {
+  if (isFull) return { diffs: whole, note: '' };
+  const diffs = whole.map((diff, i) => foldDefaults(diff, places[i]));
+  if (rowsOf(diffs.flat()) <= ROWS_MAX) return { diffs, note: '' };
   const rowsMax = Math.max(OBJECT_ROWS_MIN, ROWS_MAX / diffs.length);
   const folded = diffs.map((diff) => (rowsOf(diff) <= rowsMax ? diff : foldDiff(diff)));
   const count = folded.filter((diff, i) => diff.some((line, at) => line !== diffs[i]?.[at])).length;
@@ -43,7 +50,7 @@ function foldDiff(diff: readonly string[]): readonly string[] {
 
 /** Any other field may decide what runs, or as whom: a variable, a volume, a script in a ConfigMap, a field of a custom resource. */
 function foldableLines({ lines, root }: DiffTree): ReadonlySet<number> {
-  const isDeletion = lines.every((line) => line.startsWith('- ') || line.startsWith('@@ options '));
+  const isDeletion = lines.every((line) => /^(- |~ |@@ options )/.test(line));
   // A Pod can read its own annotations.
   const readsAnnotations = lines.some((line) => /fieldPath: "?metadata\.annotations/.test(line));
   const isInert = (path: readonly string[]): boolean => {

@@ -26,51 +26,63 @@ export function authorLine(actor: string, org: string): string {
 
 /**
  * Everything that a voter should know about a proposal: who requested it, its effect, the needed votes, its deadline, and the diffs of its changes and follow-ups.
- * `config/` describes changes of the configuration.
+ * `config/` describes changes of the configuration. While the vote is open, what only an auditor needs is left out, unless `isFull`.
  */
 export function proposalReview(
   terminal: Terminal,
   proposal: ProposalJson,
   diffs: readonly (readonly string[])[],
   summary = '',
+  isFull = false,
 ): string {
   const { missing } = proposal;
   const now = terminal.nowMs();
   const until = (deadline: string | null): string =>
     deadline === null ? '' : `${deadline} (${left(Date.parse(deadline) - now)})`;
   const votingUntil = proposal.state === 'OPEN' ? until(proposal.deadlineVoting) : (proposal.deadlineVoting ?? '');
+  const isBrief = !isFull && proposal.state === 'OPEN';
+  const detail = (text: string): string => (isBrief ? '' : text);
+  const claimedBy = proposal.claimedBy.join(', ');
   const fields: readonly (readonly [string, string])[] = [
     [
       'Proposal',
-      `proposal/${proposal.id}, instance ${proposal.instance}, ${proposal.state}${proposal.endCode === '' ? '' : ` ${proposal.endCode}`}`,
+      isBrief
+        ? briefTitle(proposal, now)
+        : `proposal/${proposal.id}, instance ${proposal.instance}, ${proposal.state}${proposal.endCode === '' ? '' : ` ${proposal.endCode}`}`,
     ],
     ['Requested by', `${authorLine(proposal.author, proposal.authorOrg)}${SIGNATURE[proposal.authorSignature]}`],
-    ['Claimed by', proposal.claimedBy.join(', ')],
+    ['Claimed by', claimedBy === proposal.author ? detail(claimedBy) : claimedBy],
     ['Reason', proposal.reason],
     ['Source', sourceText(proposal.source)],
     ...rejectionFields(proposal),
-    ['Cluster', proposal.cluster],
+    ['Cluster', detail(proposal.cluster)],
     ['Release', proposal.release.length > 1 ? `approved together: ${proposalNames(proposal.release)}` : ''],
     ['Replaces', proposal.replaces.length > 0 ? `what is left of ${proposalNames(proposal.replaces)}` : ''],
-    ['Opened', `${proposal.opened} at record ${proposal.record}`],
-    ['Voting until', missing.body ? 'starts when enough organisations have the content' : votingUntil],
-    ...effectFields(proposal, until(proposal.deadlineExecution)),
+    ['Opened', detail(`${proposal.opened} at record ${proposal.record}`)],
+    ['Voting until', missing.body ? 'starts when enough organisations have the content' : detail(votingUntil)],
+    // The grants say the same.
+    ...(isBrief && proposal.grants?.length && proposal.binding === 'result'
+      ? []
+      : effectFields(proposal, until(proposal.deadlineExecution))),
     [
       'Valid only for',
       proposal.caller === undefined ? '' : `user ${proposal.caller}, and whoever may impersonate this user`,
     ],
     ['Rollback', rollbackNote(proposal)],
-    ...proposal.requirements.map(
-      (requirement) => ['Policy', requirementText(requirement, proposal.electors.length === 1)] as const,
-    ),
-    ...proposal.votes.map(
-      ({ org, member, choice, reason, frozen }) =>
-        [
-          'Vote',
-          `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or has lost its vote' : ''}`,
-        ] as const,
-    ),
-    ['Not voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? missing.notVoted.join(', ') : ''],
+    ...proposal.requirements
+      .filter((one) => !isBrief || !isOnlyACount(one, proposal))
+      .map((requirement) => ['Policy', requirementText(requirement, proposal.electors.length === 1)] as const),
+    // The progress names those who only approve.
+    ...proposal.votes
+      .filter(({ choice, reason, frozen }) => !isBrief || choice !== 'approve' || reason !== '' || frozen)
+      .map(
+        ({ org, member, choice, reason, frozen }) =>
+          [
+            'Vote',
+            `${org}/${member}: ${choice}${reason === '' ? '' : ` (${reason})`}${frozen ? '; does not count: the key is frozen or has lost its vote' : ''}`,
+          ] as const,
+      ),
+    ['Not voted', proposal.state === 'OPEN' && proposal.electors.length > 1 ? detail(missing.notVoted.join(', ')) : ''],
     ['Progress', proposal.progress],
     [
       'Last state',
@@ -90,9 +102,11 @@ export function proposalReview(
     .map(([name, value]) => `${`${name}:`.padEnd(18)}${printable(value)}\n`)
     .join('');
   const changes = proposal.changes.map((change, i) => {
-    const title = `${changeTitle(change)}${change.user === '' ? '' : ` as ${change.user}`} [${change.state}${change.overtaken ? ', overtaken' : ''}]`;
+    const title = `${changeTitle(change)}${change.user === '' ? '' : ` as ${change.user}`}`;
+    const state = `[${change.state}${change.overtaken ? ', overtaken' : ''}]`;
+    const more = isBrief ? (change.overtaken ? ` ${state}` : '') : ` ${state} digest ${change.digest}`;
     const warning = recreationLine(proposal.changes, change) + cascadeWarning(change);
-    return changeReview(terminal, `${title} digest ${change.digest}`, diffs[i] ?? [], warning);
+    return changeReview(terminal, title + more, diffs[i] ?? [], warning);
   });
   const unnamed =
     proposal.changes.length === 0 && proposal.changeCount > 0
@@ -102,12 +116,25 @@ export function proposalReview(
   return [
     head,
     commentsText(proposal.comments),
-    grantsText(proposal.grants ?? []),
+    grantsText(proposal.grants ?? [], isFull),
     summary,
     ...changes,
     ...(proposal.followUps ?? []).map((one, i) => followUpReview(terminal, one, diffs[changes.length + i] ?? [])),
     ...unnamed,
   ].join('');
+}
+
+function briefTitle({ id, cluster, policy, deadlineVoting }: ProposalJson, nowMs: number): string {
+  const ends = deadlineVoting === null ? '' : `, ends ${left(Date.parse(deadlineVoting) - nowMs)}`;
+  const where = cluster === '' ? '' : `; cluster ${cluster}, policy ${policy}`;
+  return `proposal/${id}, OPEN${ends}${where}`;
+}
+
+/** Then the progress says all of it: how many must approve, and who may. A sole organisation is required, and has a veto, anyway. */
+function isOnlyACount(requirement: ProposalJson['requirements'][number], { electors }: ProposalJson): boolean {
+  const { approvers, signedAuthor, requiredOrgs, veto, excludedOrgs = [] } = requirement;
+  const named = [...requiredOrgs, ...veto].filter((org) => electors.length > 1 || org !== electors[0]);
+  return approvers === undefined && signedAuthor !== true && named.length + excludedOrgs.length === 0;
 }
 
 function rejectionFields({ rejections = [], rejectedUntil }: ProposalJson): readonly (readonly [string, string])[] {

@@ -33,7 +33,7 @@ export function outputFlags(command: Command): Command {
 /** Options for text that a person reads before a decision. */
 export function reviewFlags(command: Command): Command {
   return command
-    .option('--full', 'show complete diffs, however long they are')
+    .option('--full', 'show everything: all fields of the proposal, and complete diffs')
     .option('--no-pager', 'do not page long output through $PAGER');
 }
 

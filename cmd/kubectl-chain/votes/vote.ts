@@ -3,10 +3,9 @@ import { changeTitle } from '../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { checkDetails, digestsOf, reviewedRequests } from '../../../src/modules/proposals/details.ts';
-import type { BallotChoice, BallotPayload, Proposal } from '../../../src/modules/proposals/types.ts';
+import type { BallotChoice, Proposal } from '../../../src/modules/proposals/types.ts';
 import { REASON_MAX } from '../../../src/schema/limits.ts';
 import type { Hash } from '../../../src/types/brand.ts';
-import type { MemberPayload } from '../../../src/types/payload-base.ts';
 import { identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { withSession, type Session } from '../chain/session.ts';
@@ -16,6 +15,7 @@ import type { SigningOptions } from '../output/options.ts';
 import { printOutcome } from '../output/outcome.ts';
 import { printPaged, type PagerOptions } from '../output/pager.ts';
 import { upgradeNote } from '../parameters/review-upgrade.ts';
+import { ballotOf, isTooLate } from '../proposals/ballot.ts';
 import { contentWarningText } from '../proposals/content-warnings.ts';
 import { proposalDependents } from '../proposals/dependents.ts';
 import { foldDiffs } from '../proposals/fold.ts';
@@ -127,7 +127,7 @@ async function configReview(
   const reviews = await reviewConfig(session, () => Promise.resolve(identity), proposal.config, proposal);
   const { text, note } = configText(terminal, reviews, isFull, proposal);
   return {
-    text: `${proposalReview(terminal, describeProposal(loaded), [])}${text}\n`,
+    text: `${proposalReview(terminal, describeProposal(loaded), [], '', isFull)}${text}`,
     note: note + (await upgradeNote(session, proposal.config)),
   };
 }
@@ -157,28 +157,10 @@ export async function showReviews(
   reviewed: readonly Reviewed[],
   options: PagerOptions,
 ): Promise<void> {
-  await printPaged(terminal, options, 'stderr', reviewed.map(({ text }) => text).join(''));
+  await printPaged(terminal, options, 'stderr', reviewed.map(({ text }) => text).join('\n'));
   // After the pager, so that they are on the screen with the question.
   terminal.stderr(reviewed.map(({ note }) => note).join(''));
 }
-
-export function ballotOf(
-  { terminal }: Session,
-  { org, member }: Identity,
-  { proposal, termsHash }: Pick<Reviewed, 'proposal' | 'termsHash'>,
-  choice: BallotChoice,
-  reason: string,
-): Omit<BallotPayload, Exclude<keyof MemberPayload, 'kind'>> {
-  const mine = proposal.votes.find((ballot) => ballot.org === org && ballot.member === member.name);
-  // After a key freeze, a timestamp is the sequence number: a thief may have used any small one.
-  const sequence = mine?.frozen === true ? terminal.nowMs() : 1 + (mine?.sequence ?? 0);
-  return { kind: 'ballot', proposal: proposal.id, sequence, choice, reason, termsHash };
-}
-
-/** True if the chain refused a ballot because its proposal is decided. */
-export const isTooLate = (error: unknown): boolean =>
-  (isChainError(error, 'CLI_RECORDED_REFUSAL') || isChainError(error, 'CLIENT_REFUSED')) &&
-  ['GOVERNANCE_PROPOSAL_CLOSED', 'GOVERNANCE_BALLOT_IN_USE'].includes(error.payload.code);
 
 export async function castBallots(
   session: Session,
@@ -235,17 +217,21 @@ async function reviewFor(
     const { diffs, note } = foldDiffs(
       bodies.map((body, i) => [...renderDiff(body), ...(bases[i]?.lines ?? [])]),
       isFull,
+      [...described.changes, ...(described.followUps ?? [])],
     );
     const summary = proposalSummary(described, proposalHighlights(described, bodies, bases), bases, isFull);
     return {
-      text: `${proposalReview(terminal, described, diffs, summary)}\n`,
+      text: proposalReview(terminal, described, diffs, summary, isFull),
       note: note + baseWarnings(loaded, bases) + contentWarningText(bodies),
       bases,
     };
   } catch (error) {
     const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');
     if (choice === 'approve' || !isContent) throw error;
-    return { text: `${proposalReview(terminal, described, [])}\nwarning: ${printable(error.message)}\n`, note: '' };
+    return {
+      text: `${proposalReview(terminal, described, [], '', isFull)}\nwarning: ${printable(error.message)}\n`,
+      note: '',
+    };
   }
 }
 

@@ -1,7 +1,7 @@
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { factIfSet, leavesOf, type Fact, type Topic } from './fact.ts';
-import { podFacts } from './pod-facts.ts';
+import { podFacts, profileFacts } from './pod-facts.ts';
 
 type FactsOf = (object: JsonObject) => Fact[];
 
@@ -82,6 +82,7 @@ const BY_RESOURCE = new Map<string, FactsOf>([
   ['rolebindings', bindingFacts],
   ['clusterrolebindings', bindingFacts],
   ['namespaces', namespaceFacts],
+  ['pods', ({ metadata }) => profileFacts(metadata)],
   ['persistentvolumes', ({ spec }) => factIfSet('privilege', 'hostPath', at(spec, 'hostPath', 'path'))],
   ['mutatingwebhookconfigurations', wholeField('privilege', 'may rewrite', 'rules.resources', 'nothing', 'webhooks')],
   [

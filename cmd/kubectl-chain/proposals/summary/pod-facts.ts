@@ -1,9 +1,17 @@
+import { APP_ARMOR } from '../../../../src/change/index.ts';
 import { at, isList, isObject, listAt, textAt } from '../../../../src/change/json.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import { factIfSet, leavesOf, type Fact } from './fact.ts';
 
 const CONTAINER_LISTS = ['initContainers', 'containers', 'ephemeralContainers'];
-const POD_PRIVILEGES = ['hostPID', 'hostIPC', 'hostNetwork', 'shareProcessNamespace', 'serviceAccountName'];
+const POD_PRIVILEGES = [
+  'hostPID',
+  'hostIPC',
+  'hostNetwork',
+  'shareProcessNamespace',
+  'serviceAccountName',
+  'runtimeClassName',
+];
 const POD_OPT_OUTS = ['automountServiceAccountToken', 'hostUsers'];
 
 /** Settings of a securityContext, as `path=value`. Any that is in neither list counts as a privilege, also one of a later Kubernetes. */
@@ -16,6 +24,8 @@ const SAFEGUARDS = [
 ];
 const HARMLESS = /^(privileged=false$|procMount=Default$|fsGroup=[1-9]|fsGroupChangePolicy=)/;
 
+const SECCOMP = /^(container\.)?seccomp\.security\.alpha\.kubernetes\.io\//;
+
 /** How the volume types name a Secret. */
 const VOLUME_SECRET = /(^|\.)(secretName|secret\.name|(secretRef|nodePublishSecretRef)\.name|secretProviderClass)$/;
 
@@ -24,7 +34,8 @@ export function podFacts(value: Json | undefined, path: string): Fact[] {
   if (isList(value)) return value.flatMap((element) => podFacts(element, path));
   if (!isObject(value)) return [];
   const others = Object.entries(value).flatMap(([key, inner]) => {
-    if (key === 'metadata' || (CONTAINER_LISTS.includes(key) && isList(inner))) return [];
+    if (key === 'metadata') return profileFacts(inner);
+    if (CONTAINER_LISTS.includes(key) && isList(inner)) return [];
     if (key === 'image' && (at(inner, 'repository') ?? at(inner, 'tag')) !== undefined)
       return factIfSet('image', `${path}.image`, chartImage(inner));
     const isImage = typeof inner === 'string' && (key === 'image' || (key === 'reference' && path.endsWith('.image')));
@@ -33,6 +44,15 @@ export function podFacts(value: Json | undefined, path: string): Fact[] {
   const containers = CONTAINER_LISTS.flatMap((list) => listAt(value, list));
   if (containers.length === 0) return others;
   return [...containers.flatMap((container) => containerFacts(container, value)), ...podLevelFacts(value), ...others];
+}
+
+/** The annotations of a Pod that choose its AppArmor or seccomp profile, as its `securityContext` does. */
+export function profileFacts(metadata: Json | undefined): Fact[] {
+  return leavesOf(at(metadata, 'annotations')).flatMap(([key, value]): Fact[] => {
+    if (!key.startsWith(APP_ARMOR) && !SECCOMP.test(key)) return [];
+    const subject = key.startsWith(APP_ARMOR) ? `container ${key.slice(APP_ARMOR.length)} AppArmor` : key;
+    return [{ topic: 'privilege', subject, value, isSafeguard: /^(runtime|docker)\/default$/.test(value) }];
+  });
 }
 
 /** The convention of Helm values, as in a HelmRelease. */

@@ -13,7 +13,7 @@ const LINE_LENGTH_MAX = 400;
 const PINNED_IMAGE = /@sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/;
 /** Ways to take over a node or the cluster. */
 const SEVERE =
-  / privileged: | hostPath: |^host[A-Z]|capabilities\.add|^grants ClusterRole cluster-admin |^allows: .*(\*|escalate|bind|impersonate)/;
+  / privileged: | hostPath: |: [uU]nconfined$|^host[A-Z]|capabilities\.add|^grants ClusterRole cluster-admin |^allows: .*(\*|escalate|bind|impersonate)/;
 const MOVABLE_NOTE =
   'note: a tag can be moved to another image after the vote; a digest (IMAGE@sha256:...) pins what is approved\n';
 
@@ -113,13 +113,13 @@ export function summaryText(highlights: readonly Highlight[], isFull: boolean): 
     const more = all.length > shown.length ? [`and ${all.length - shown.length} more: see --full`] : [];
     return [...shown, ...more].map((line) => `  ${topic.padEnd(11)}${printable(line)}\n`);
   });
-  return `\nSummary:\n${lines.join('')}${highlights.some(({ movableTag }) => movableTag) ? MOVABLE_NOTE : ''}`;
+  return `Summary:\n${lines.join('')}${isFull && highlights.some(({ movableTag }) => movableTag) ? MOVABLE_NOTE : ''}`;
 }
 
 const severeFirst = (a: Highlight, b: Highlight): number => Number(SEVERE.test(b.text)) - Number(SEVERE.test(a.text));
 
 const lineOf = ({ object, text, movableTag }: Highlight): string =>
-  `${object}${text && `, ${text}`}${movableTag ? ' (tag)' : ''}`;
+  `${object}${text && `, ${text}`}${movableTag ? ' (movable tag)' : ''}`;
 
 const clipped = (line: string): string =>
   line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}... see --full` : line;

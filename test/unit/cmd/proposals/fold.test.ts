@@ -130,3 +130,38 @@ test('a diff of lines contains both texts', () => {
       expect([without('+'), without('-')]).toEqual([old, changed]);
     }
 });
+
+describe('the defaults of a workload', () => {
+  const place = { group: 'apps', resource: 'deployments', subresource: '', namespace: 'prod-web', name: 'web' };
+  const defaults = { dnsPolicy: 'ClusterFirst', schedulerName: 'default-scheduler', securityContext: {} };
+  const brief = (diff: readonly string[], where = place): string =>
+    foldDiffs([diff], false, [where]).diffs.flat().join('\n');
+
+  test('are folded, unless --full', () => {
+    const diff = diffOf(null, withPod(defaults));
+    expect(brief(diff)).not.toMatch(/dnsPolicy|schedulerName|securityContext: \{|kind:/);
+    expect(brief(diff)).toMatch(/privileged: true[^]*\n~ 7 lines folded/);
+    expect(foldDiffs([diff], true, [place]).diffs).toEqual([diff]);
+  });
+
+  test.each<[string, JsonObject, JsonObject?]>([
+    ['schedulerName: mine', { schedulerName: 'mine' }],
+    ['runAsUser: 0', { securityContext: { runAsUser: 0 } }],
+    ['serviceAccountName: default', { serviceAccountName: 'default' }],
+    ['imagePullPolicy: Always', { containers: [{ image: 'web', imagePullPolicy: 'Always' }] }],
+    ['- resources: {}', { containers: [{ image: 'web' }, { resources: {}, stdin: true }] }],
+    ['later: {}', { later: {} }],
+    ['dnsPolicy: ClusterFirst', { nodeSelector: { dnsPolicy: 'ClusterFirst' } }],
+    ['dnsPolicy: ClusterFirst', {}, { note: 'spec:\n  template:\n    spec:\n      dnsPolicy: ClusterFirst' }],
+  ])('P1: hide no other field or value: %s', (line, spec, annotations) => {
+    expect(brief(diffOf(null, withPod({ ...defaults, ...spec }, annotations)))).toContain(line);
+  });
+
+  test('P1: are shown as a change, in a custom resource, and so is a name that the title does not have', () => {
+    const changed = diffOf(withPod({ dnsPolicy: 'None', schedulerName: 'mine' }), withPod(defaults));
+    expect(brief(changed)).toBe(changed.join('\n'));
+    const created = diffOf(null, withPod(defaults));
+    expect(brief(created, { ...place, group: 'shop.example' })).toBe(created.join('\n'));
+    expect(brief(created, { ...place, namespace: 'other' })).toContain('namespace: prod-web');
+  });
+});

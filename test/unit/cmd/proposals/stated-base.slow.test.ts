@@ -93,7 +93,7 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
     const id = propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9));
     const shown = await run('show', `proposal/${id}`);
     for (const text of [(await review(id)).err, shown.out + shown.err]) {
-      expect(text).toMatch(/^Summary:\n +image .*: v1 -> evil \(tag\)\n[^]*^@@/m);
+      expect(text).toMatch(/^Summary:\n +image .*: v1 -> evil \(movable tag\)\n[^]*^@@/m);
       expect(text).toMatch(/@@ also approved[^]*\/image\n- v1\n\+ evil\n/);
       expect(text).toMatch(
         /warning: UPDATE deployments.apps prod-web\/web has another old object than record \d+ left/,

@@ -36,6 +36,12 @@ const highlights = (old: JsonObject | null, changed: JsonObject | null) =>
     { whole: { v: 1, operation: 'UPDATE', options: '', old, new: changed } },
   );
 
+const armoured = (profile: string, resource = 'deployments'): JsonObject => {
+  const metadata = { annotations: { 'container.apparmor.security.beta.kubernetes.io/web': profile } };
+  const pod = { metadata, spec: podSpec({}) };
+  return object(resource, resource === 'pods' ? pod : { spec: { template: pod } });
+};
+
 const ROOT = { hostPath: { path: '/' } };
 test.each<[string, JsonObject | null, JsonObject]>([
   ['image container web: web:1 -> web:2', web({ image: 'web:1' }), web({ image: 'web:2' })],
@@ -46,6 +52,13 @@ test.each<[string, JsonObject | null, JsonObject]>([
   ['privilege container web runAsUser: 0', web(), secured({ runAsUser: 0 })],
   ['privilege container web capabilities.add: SYS_ADMIN', web(), secured({ capabilities: { add: ['SYS_ADMIN'] } })],
   ['privilege container web runAsNonRoot: no longer true', secured({ runAsNonRoot: true }), web()],
+  ['privilege container web AppArmor: unconfined', web(), armoured('unconfined')],
+  [
+    'privilege container web AppArmor: localhost/all',
+    armoured('localhost/few', 'pods'),
+    armoured('localhost/all', 'pods'),
+  ],
+  ['privilege container web AppArmor: no longer runtime/default', armoured('runtime/default'), web()],
   ['privilege hostPID: true', web(), web({}, { hostPID: true })],
   ['privilege serviceAccountName: deployer', web(), web({}, { serviceAccountName: 'deployer' })],
   ['privilege container web mounts a writable hostPath: /', mounting(ROOT, { readOnly: true }), mounting(ROOT)],
@@ -90,7 +103,8 @@ test('lesser privileges do not push a privileged container out', () => {
 });
 
 test.each(['web', 'web:2', 'registry.example:5000/web', 'web@sha256:abc'])('%s is noted as movable', (image) => {
-  expect(summaryText(highlights(web(), web({ image })), false)).toMatch(/ \(tag\)\nnote: a tag can be moved/);
+  expect(summaryText(highlights(web(), web({ image })), false)).toMatch(/ \(movable tag\)\n$/);
+  expect(summaryText(highlights(web(), web({ image })), true)).toMatch(/\nnote: a tag can be moved/);
   expect(summaryText(highlights(web({ image }), web()), false)).not.toContain('tag');
 });
 
@@ -98,14 +112,14 @@ test('many images hide neither a deletion nor a privilege, and --full shows all'
   const images = Array.from({ length: 50 }, (_, i) => highlights(null, web({ image: `web:${i}` })));
   const all = [...images.flat(), ...highlights(web(), secured({ privileged: true })), ...highlights(service({}), null)];
   expect(summaryText(all, false)).toMatch(
-    /^\nSummary:\n +deletion +services shop\/web\n +privilege .*\n(.*\n){6}.*and 44 more: see --full\nnote/,
+    /^Summary:\n +deletion +services shop\/web\n +privilege .*\n(.*\n){6}.*and 44 more: see --full\n$/,
   );
   expect(summaryText(all, true)).toContain('web:49');
 });
 
 test("the requester's text can neither add a line, move the cursor nor fill the screen", () => {
   const text = summaryText(highlights(null, web({ image: `a\n\u001b[2J${'b'.repeat(10_000)}` })), false);
-  expect(text.trim().split('\n')).toHaveLength(3);
+  expect(text.trim().split('\n')).toHaveLength(2);
   expect(text).not.toContain('\u001b');
   expect(text.length).toBeLessThan(700);
 });

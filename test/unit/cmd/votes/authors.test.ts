@@ -26,7 +26,7 @@ function committee(require: object, options: ChainOptions = {}) {
     writeFileSync(file, text);
     return as('ann of alpha', 'propose', what, '-f', file, '--yes');
   };
-  const shown = async (): Promise<string> => (await as('bob of alpha', 'show', 'proposal/1')).out;
+  const shown = async (): Promise<string> => (await as('bob of alpha', 'show', 'proposal/1', '--full')).out;
   return { ...made, world, as, propose, shown };
 }
 

@@ -38,7 +38,7 @@ test('in one company, the vote, the refusal, the list and the review count and n
   const { items } = JSON.parse((await as('bob of alpha', 'proposals', '-o=json')).out) as { items: unknown };
   expect(items).toMatchObject([{ progress, missing: { approvals: 1, notVoted: ['alpha'], people: ['alpha/bob'] } }]);
 
-  const { err } = await as('bob of alpha', 'approve', '1', '--yes');
+  const { err } = await as('bob of alpha', 'approve', '1', '--yes', '--full');
   expect(err).toMatch(new RegExp(`2 approvals;.* approved by ann\nVote: .*\nProgress: +${progress}\n`));
   expect(err).toMatch(/2 of 2: ann, bob\nYour vote decides: proposal\/1 is approved until .* runs the refused command/);
 });

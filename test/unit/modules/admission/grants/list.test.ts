@@ -57,11 +57,11 @@ describe('the review', () => {
     const id = shop.approve([[shop.web.put({ ...V1, replicas: 3 }), { ...V2, replicas: 3 }]]);
     expect(grantsText(shop.lines(id))).toMatchInlineSnapshot(`
       "Grants:
-        apply           anybody may make the reviewed change of deployments.apps prod-web/web, once, from the approval for 1h
-        repeat          anybody may repeat the change of deployments.apps prod-web/web, for 1h after the last change is applied
-        keep            anybody may put deployments.apps prod-web/web back to the approved state that was stored last, until a vote changes it; replicas as approved before, or else 3 for web
-        restore         the sole applier, ann@alpha or a deployer of the policy may roll deployments.apps prod-web/web back to the previous approval or baseline, up to 5 times, for 1h after the last change is applied
-        reapply         the sole applier, ann@alpha or a deployer of the policy may apply deployments.apps prod-web/web again after a rollback, for 1h after the last change is applied
+        anybody may apply the change once, within 1h of the approval; repeat it, for
+          1h after applying; put it back to the approved state stored last, until a
+          vote changes it (replicas as approved before, or else 3)
+        the sole applier, ann@alpha or a deployer of the policy may roll it back to
+          the previous state (up to 5 times) and reapply it, for 1h after applying
       "
     `);
   });
@@ -79,24 +79,40 @@ describe('the review', () => {
       { ...HELM, applier: 'ci', notBeforeMs, notAfterMs },
       { test: [shop.probe, HOOK], 'rollback-hook': [shop.cleanup, HOOK], revert: [shop.settings, V1] },
     );
-    const text = grantsText(shop.lines(id))
-      .replaceAll(zonedTime(notBeforeMs), 'START')
-      .replaceAll(zonedTime(notAfterMs), 'END');
-    expect(text).toMatchInlineSnapshot(`
+    const inAnyZone = (when: string): string =>
+      when.replace(zonedTime(notBeforeMs), 'START').replace(zonedTime(notAfterMs), 'END');
+    const lines = shop.lines(id).map((line) => ({ ...line, when: inAnyZone(line.when) }));
+    expect(grantsText(lines, true)).toMatch(/^ {2}remove-data +ci or .* WITH ALL DATA .*prod-web\/database/m);
+    expect(grantsText(lines)).toMatchInlineSnapshot(`
       "Grants:
-        apply           ci may make the reviewed change of 4 objects, once, from START until END; a Helm command that begins in time gets up to 15m to finish
-        repeat          ci may repeat the change of 4 objects, until END
-        keep            anybody may put 4 objects back to the approved state that was stored last, until a vote changes it
-        rerun           ci may delete and run again jobs.batch prod-web/migration, up to 10 times, until END
-        clear           anybody may delete the hook jobs.batch prod-web/migration, until a vote changes it
-        restore         ci or a deployer of the policy may roll deployments.apps prod-web/web back to the previous approval or baseline, up to 5 times, for 1d after the last change is applied
-        remove          ci or a deployer of the policy may roll back by deleting any of networkpolicies.networking.k8s.io prod-web/firewall, up to 5 times, for 1d after the last change is applied
-        remove-data     ci or a deployer of the policy may roll back by deleting, WITH ALL DATA in it, any of databases.shop.example prod-web/database, up to 5 times, for 1d after the last change is applied
-        reapply         ci or a deployer of the policy may apply deployments.apps prod-web/web, networkpolicies.networking.k8s.io prod-web/firewall, databases.shop.example prod-web/database again after a rollback, until END
-        test            ci or a deployer of the policy may run and delete the test jobs.batch prod-web/probe, up to 10 times, for 30d after the last change is applied
-        rollback-hook   ci or a deployer of the policy may run and delete jobs.batch prod-web/cleanup, even if nothing failed, up to 10 times, for 1d after the last change is applied
-        revert          ci or a deployer of the policy may roll configmaps prod-web/settings back as shown below, up to 10 times, for 1d after the last change is applied
-        helm-storage    ci may write anything into the Secrets of Helm release prod-web/shop, which steers the next Helm command of anybody, while the changes may be applied, and then until its next release
+        ci may apply each change once, from START until END (a Helm command that
+          begins in time gets up to 15m to finish); repeat each, until END
+        anybody may put each back to the approved state stored last, until a vote
+          changes it
+        ci may delete and run again jobs.batch prod-web/migration (up to 10 times),
+          until END
+        anybody may delete the hook jobs.batch prod-web/migration, until a vote
+          changes it
+        ci or a deployer of the policy may roll deployments.apps prod-web/web back
+          to the previous state (up to 5 times), for 1d after applying; reapply
+          deployments.apps prod-web/web, networkpolicies.networking.k8s.io
+          prod-web/firewall, databases.shop.example prod-web/database, until END
+        ci or a deployer of the policy may roll back by deleting any of
+          networkpolicies.networking.k8s.io prod-web/firewall (up to 5 times), for 1d
+          after applying
+        ci or a deployer of the policy may roll back by deleting, WITH ALL DATA in
+          it, any of databases.shop.example prod-web/database (up to 5 times), for 1d
+          after applying
+        ci or a deployer of the policy may run and delete the test jobs.batch
+          prod-web/probe (up to 10 times), for 30d after applying
+        ci or a deployer of the policy may run and delete jobs.batch
+          prod-web/cleanup, even if nothing failed (up to 10 times), for 1d after
+          applying
+        ci or a deployer of the policy may roll configmaps prod-web/settings back as
+          shown below (up to 10 times), for 1d after applying
+        ci may write anything into the Secrets of Helm release prod-web/shop, which
+          steers the next Helm command of anybody, while the changes may be applied,
+          and then until its next release
       "
     `);
   });

@@ -1,4 +1,4 @@
-import type { GrantLine } from '../../../../../cmd/kubectl-chain/proposals/grant-lines.ts';
+import { grantsText, type GrantLine } from '../../../../../cmd/kubectl-chain/proposals/grant-lines.ts';
 import type { Content } from '../results/governed-object.ts';
 
 // A voter who has read the reviews and watches the cluster. He knows nothing of the gate's code or tables.
@@ -32,9 +32,9 @@ interface Approval extends Review {
   readonly previous: Map<string, readonly State[]>;
 }
 
-const LINE =
-  /^(?<who>.+?) may (?<what>.+?)(?:, (?<times>once|up to \d+ times))?, (?<when>(?:from|for|until|while) [^;]+)/;
-const APPLY = 'make the reviewed change';
+const CLAUSE = /^(?<deeds>.+?), (?<when>(?:from|for|until|while|within) .+?)(?: \(.*\))?$/;
+const APPLY = 'apply ';
+const REAPPLY = 'reapply ';
 const FIELDS = ['image', 'team', 'hook'] as const;
 const UNITS_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -50,6 +50,20 @@ function durationAfter(word: string, text: string): number | undefined {
 function timeAfter(word: string, text: string): number | undefined {
   const [, day, time, offset = 'Z'] = new RegExp(`${word} \\w+ ([\\d-]+) ([\\d:]+) ([+-][\\d:]+)?`).exec(text) ?? [];
   return day === undefined ? undefined : Date.parse(`${day}T${time}${offset}`);
+}
+
+/** The printed words about one grant. Its `what` serves only to find them. */
+function printed(lines: readonly GrantLine[], grant: GrantLine): Record<'who' | 'what' | 'when' | 'clause', string> {
+  const sentences = grantsText(lines).replaceAll('\n    ', ' ').split(/\n */).slice(1, -1);
+  for (const sentence of sentences) {
+    const [, who = '', clauses = ''] = /^(.+?) may (.+)$/.exec(sentence)!;
+    for (const clause of clauses.split('; ')) {
+      const { deeds = '', when = '' } = CLAUSE.exec(clause)!.groups!;
+      const what = deeds.split(/ and (?=re|put |roll )/).find((deed) => deed === grant.what);
+      if (what !== undefined) return { who, what, when, clause };
+    }
+  }
+  throw new Error(`not printed: ${grant.text}`);
 }
 
 export class Reader {
@@ -78,9 +92,11 @@ export class Reader {
     const approval = this.#approvals.get(id);
     const line = approval?.lines.find(({ name }) => name === label);
     if (approval === undefined || line === undefined) return ['no such line'];
-    const { who = '', what = '', times, when = '' } = LINE.exec(line.text)!.groups!;
+    const { who, what, when } = printed(approval.lines, line);
+    const [times] = /(?<= )(?:once|\(up to \d+ times\))$/.exec(what) ?? [];
+    const isAboutAll = /^\w+ (?:it|each|the change)\b/.test(what);
     const deeds = Object.entries(this.#deeds(approval, request));
-    const [deed, { isCovered, leadsTo }] = deeds.find(([words]) => what.includes(words))!;
+    const [deed, { isCovered, leadsTo }] = deeds.find(([words]) => ` ${what}`.includes(` ${words}`))!;
     const uses = [...approval.uses, { ...request, deed }].filter(
       (use) =>
         use.deed === deed &&
@@ -91,7 +107,9 @@ export class Reader {
     const parts = {
       who: isNamed(who, approval, request),
       what: isCovered,
-      object: (/\d+ objects/.test(what) ? line.objects.join() : what).includes(`/${request.name}`),
+      object: isAboutAll
+        ? approval.diffs.some(({ name }) => name === request.name)
+        : (/\d+ objects/.test(what) ? line.objects.join() : what).includes(`/${request.name}`),
       replicas: this.#hasShownReplicas(request),
       times:
         times === undefined ||
@@ -124,12 +142,12 @@ export class Reader {
     return {
       [APPLY]: forward(isTrue(shown?.old ?? null)),
       'after its deletion': forward(old === null && done.some((use) => use.wanted === null)),
-      'repeat the change': forward(done.length > 0),
-      'again after a rollback': forward(done.some(({ deed }) => deed.includes('back '))),
-      'approved state that was stored last': { isCovered: isAmong(this.#stored.get(name)) },
+      'repeat ': forward(done.length > 0),
+      [REAPPLY]: forward(done.some(({ deed }) => deed.includes('back '))),
+      'approved state stored last': { isCovered: isAmong(this.#stored.get(name)) },
       'delete and run again': deletesHook ? { isCovered: true } : forward(done.length > 0),
       'delete the hook': { isCovered: deletesHook },
-      'back to the previous approval': {
+      'back to the previous state': {
         isCovered: wanted !== null && (isAmong(before) || isReverse),
         leadsTo: before,
       },
@@ -151,16 +169,16 @@ export class Reader {
 
   #isInTime(when: string, approval: Approval, timeMs: number): boolean {
     const { lines, uses, approvedMs } = approval;
-    const apply = lines[0]!.text;
+    const apply = printed(lines, lines[0]!);
     if (when === 'until a vote changes it') return true;
     if (when === 'while the changes may be applied, and then until its next release')
-      return this.#helmRelease === approval || this.#isInTime(LINE.exec(apply)!.groups!['when']!, approval, timeMs);
-    const fromMs = when.endsWith('after the last change is applied')
-      ? (uses.findLast(({ deed }) => deed === APPLY || deed === 'again after a rollback')?.timeMs ?? Infinity)
-      : Math.max(timeAfter('from', when) ?? 0, approvedMs);
-    const endMs = timeAfter('until', when) ?? fromMs + durationAfter('for', when)!;
+      return this.#helmRelease === approval || this.#isInTime(apply.when, approval, timeMs);
+    const fromMs = when.endsWith('after applying')
+      ? (uses.findLast(({ deed }) => deed === APPLY || deed === REAPPLY)?.timeMs ?? Infinity)
+      : Math.max(timeAfter('(?:from|of)', when) ?? 0, approvedMs);
+    const endMs = timeAfter('until', when) ?? fromMs + durationAfter('(?:for|within)', when)!;
     const begunMs = uses.findLast((use) => use.timeMs <= endMs)?.timeMs ?? 0;
-    return fromMs <= timeMs && timeMs <= Math.max(endMs, begunMs + (durationAfter('gets up to', apply) ?? 0));
+    return fromMs <= timeMs && timeMs <= Math.max(endMs, begunMs + (durationAfter('gets up to', apply.clause) ?? 0));
   }
 
   #note(approval: Approval, deed: string, request: Admitted, leadsTo: readonly State[] | undefined): void {
