@@ -9,6 +9,7 @@ import { ROOT } from '../../tools/playground/paths.ts';
 
 const TIMEOUT_MS = 390_000;
 const STEPS = 9;
+const LINES_MAX = 120;
 
 interface Summary {
   readonly ok: boolean;
@@ -59,9 +60,12 @@ test(
     const told = code === 0 ? '' : `${output.stderr}\n${output.stdout.slice(-4_000)}`;
     expect({ code, told }).toEqual({ code: 0, told: '' });
     expect(output.stderr).toMatch(/A download is quicker[^]*no network/);
-    expect(shownBefore).toMatch(/^prod-shop .* prod-shop/m);
+    expect(shownBefore).toContain('the policy is in force');
     expect(shownBefore).toMatch(/alice .* cart +REFUSED/);
     expect(shownBefore).toMatch(/alice .* cart +ADMITTED/);
+    expect(output.stdout.trimEnd().split('\n').length, output.stdout).toBeLessThanOrEqual(LINES_MAX);
+    expect(output.stdout.match(/^Grants:/gm)).toHaveLength(1);
+    expect(output.stdout).not.toContain('--yes');
     const summary = JSON.parse(output.stdout.trimEnd().split('\n').at(-1) ?? '') as Summary;
     expect(summary.ok).toBe(true);
     expect(summary.steps.map(({ ok }) => ok)).toEqual(Array.from({ length: STEPS }, () => true));

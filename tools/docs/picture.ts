@@ -29,7 +29,7 @@ function scenesOf(transcript: string): string[] {
     const run = rest[index];
     if (run === undefined) throw new Error(`\`${start}\` is missing: give the output of a complete quickstart`);
     rest = rest.slice(index + 1);
-    const lines = run.output.map((line) => (shown.test(line) ? line : OMITTED));
+    const lines = run.output.map((line) => (shown.test(line) && line !== '...' ? line : OMITTED));
     return [`$ ${run.command}`, ...lines.filter((line, i) => line !== OMITTED || lines[i - 1] !== OMITTED)];
   };
   const refusal = next('kubectl apply -f web.yaml', /./);
@@ -39,8 +39,8 @@ function scenesOf(transcript: string): string[] {
     ...refusal,
     '',
     '# Each voter sees exactly the change, and signs it',
-    ...next(`kubectl chain vote ${id} `, /^(?:Policy:|proposal\/)| image: /),
-    ...next(`kubectl chain vote ${id} `, /^(?:proposal\/|Your vote)/),
+    ...next(`kubectl chain approve ${id} `, /^(?:Requested by:|Summary:|CREATE |proposal\/)| image:? /),
+    ...next(`kubectl chain approve ${id} `, /^(?:proposal\/|Your vote)/),
     ...next('kubectl apply -f web.yaml', /./),
     '',
     '# The plugin verifies the history itself; it trusts no node',

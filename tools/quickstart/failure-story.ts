@@ -18,27 +18,25 @@ export async function killStep(stage: Stage, playground: Playground): Promise<vo
   await playground.kill(ALPHA);
   stage.show("kill -9 <alpha's node>", '');
   const killedMs = performance.now();
-  await applyUntilAdmitted(stage, 'one-is-dead');
+  stage.show(...(await applyUntilAdmitted(stage, 'one-is-dead')));
   stage.figures['admittedAfterKillMs'] = Math.round(performance.now() - killedMs);
-  await stage.run('kubectl chain status', { code: [0, 1], stdout: [/degraded/] });
+  await stage.check('kubectl chain status', { code: [0, 1], stdout: [/degraded/] });
 
   await playground.kill(GAMMA);
   stage.show("kill -9 <gamma's node>", '');
-  stage.say('Two of the four nodes are down, one for each hook. Without a quorum, no change can be recorded:');
   const refused = await stage.run('kubectl create configmap two-are-dead -n dev --from-literal=a=1 --context alice', {
     code: 1,
+    shows: /not recorded|outcome unknown|failed calling webhook/,
     stderr: [/not recorded|outcome unknown|failed calling webhook/],
   });
   stage.figures['refusedWithoutQuorumMs'] = refused.ms;
   stage.expect(`it was refused within ${REFUSED_WITHIN_MS / 1000} s`, refused.ms < REFUSED_WITHIN_MS);
-  stage.say('Reading the cluster and the chain still works:');
-  await stage.run('kubectl get configmaps -n dev', { stdout: [/settings/] });
-  await stage.run('kubectl chain audit -n dev', { stdout: [/settings/] });
+  await stage.check('kubectl get configmaps -n dev', { stdout: [/settings/] });
+  await stage.check('kubectl chain audit -n dev', { stdout: [/settings/] });
 
   const startedMs = performance.now();
   for (const node of [ALPHA, GAMMA]) await playground.startNode(node, { isReady: false });
-  stage.show('chain-node start --config orgs/alpha/node.yaml &  chain-node start --config orgs/gamma/node.yaml &', '');
-  await stage.run('kubectl chain status --wait-for=healthy --timeout=60s', { stdout: [/healthy/] });
+  await stage.check('kubectl chain status --wait-for=healthy --timeout=60s', { stdout: [/healthy/] });
   stage.figures['healthyAfterRestartMs'] = Math.round(performance.now() - startedMs);
   await applyUntilAdmitted(stage, 'both-are-back');
   const after = await admitted(stage, 'dev');
@@ -46,18 +44,19 @@ export async function killStep(stage: Stage, playground: Playground): Promise<vo
     'no confirmed record is lost',
     [...before].every((entry) => after.has(entry)) && after.has('CREATE one-is-dead'),
   );
-  await stage.run('kubectl get configmap two-are-dead -n dev', { code: 1, stderr: [/NotFound/] });
+  await stage.check('kubectl get configmap two-are-dead -n dev', { code: 1, stderr: [/NotFound/] });
+  stage.conclude('both nodes are back, changes pass again, and no record is lost');
 }
 
 /** A change in the moment before the failover notices that a node has ended is refused, never lost. Then it is sent again. */
-async function applyUntilAdmitted(stage: Stage, name: string): Promise<void> {
+async function applyUntilAdmitted(stage: Stage, name: string): Promise<[line: string, output: string]> {
   const deadline = performance.now() + GO_ON_WITHIN_MS;
   for (;;) {
     const line = `kubectl create configmap ${name} -n dev --from-literal=a=1 --context alice`;
     // The time of sending counts: if one webhook fails, the other one waits 8 s for its attestation.
     const isLast = performance.now() > deadline;
-    const { code } = await stage.run(line, { code: [0, 1] });
-    if (code === 0) return;
+    const { code, shown } = await stage.check(line, { code: [0, 1] });
+    if (code === 0) return [line, shown];
     if (isLast) throw new StoryError(`${name} was not admitted within ${GO_ON_WITHIN_MS} ms`);
     await sleep(200);
   }
@@ -66,34 +65,35 @@ async function applyUntilAdmitted(stage: Stage, name: string): Promise<void> {
 /** Step 9. */
 export async function evidenceStep(stage: Stage, playground: Playground): Promise<void> {
   const audit = 'kubectl chain audit deployment/web -n prod-shop';
-  await stage.run(audit, { stdout: [/alice.*CREATE.*web.*ADMITTED/, /DELETE/, /REFUSED/] });
+  await stage.run(audit, { shows: /^INDEX| CREATE /, stdout: [/alice.*CREATE.*web.*ADMITTED/, /DELETE/, /REFUSED/] });
   const history = await stage.ask<ListJson<RecordJson>>(`${audit} --limit=1000 -o json`);
   stage.expect('the client verified that the history is complete', history.provenComplete === true);
   const record = history.items.find(({ operation, decision }) => operation === 'CREATE' && decision === 'ADMITTED');
   if (record === undefined || record.proposal === null)
     throw new StoryError('the approved change is not in the history');
   stage.expect('observers saw it stored', record.persisted === true);
-  await stage.run(`kubectl chain show ${record.index}`, {
+  await stage.check(`kubectl chain show ${record.index}`, {
     stdout: [/alice/, /Witnesses:/, /Height:/, /certified at height/],
   });
-  await stage.run(`kubectl chain show proposal/${record.proposal} --key dave`, {
+  await stage.check(`kubectl chain show proposal/${record.proposal} --key dave`, {
     stdout: [/bob: approve/, /carol: approve/],
   });
 
   await damagedStore(stage, playground, record.index);
+  stage.conclude(`chain-node fsck finds one changed byte of record ${record.index} in a copy of delta's store`);
   await lyingNode(stage, playground, audit);
+  stage.conclude("when delta's node claims that mallory made the change, the plugin rejects the answer");
 }
 
 async function damagedStore(stage: Stage, playground: Playground, record: number): Promise<void> {
   const { layout, state } = playground;
   const files = layout.org(state.nodes[DELTA]?.org ?? '');
   const copy = join(layout.dir, 'damaged');
-  stage.say(`Damage is detected. Here one byte of record ${record} is changed in a copy of delta's store:`);
   await playground.stopNode(DELTA);
   rmSync(copy, { recursive: true, force: true });
   await copyWithChangedByte(files.dataDir, copy, record);
-  await stage.run('chain-node fsck --config orgs/delta/node.yaml', { stdout: [/^no problems: height \d+/m] });
-  await stage.run('chain-node fsck --data-dir damaged --genesis orgs/delta/genesis.json', {
+  await stage.check('chain-node fsck --config orgs/delta/node.yaml', { stdout: [/^no problems: height \d+/m] });
+  await stage.check('chain-node fsck --data-dir damaged --genesis orgs/delta/genesis.json', {
     code: 1,
     stdout: [/\d+ problems?/],
   });
@@ -115,11 +115,8 @@ async function lyingNode(stage: Stage, playground: Playground, audit: string): P
     to: '"user":"mallory"',
   });
   try {
-    stage.say(
-      "Lies are detected. Here delta's node claims that mallory made the change. The client warns about the node and asks another one:",
-    );
     const endpoints = `--endpoint ${proxy.url} --endpoint https://127.0.0.1:${honest.ports.api}`;
-    const asked = await stage.run(`${audit} ${endpoints}`, {
+    const asked = await stage.check(`${audit} ${endpoints}`, {
       stdout: [/alice.*CREATE.*ADMITTED/],
       stderr: [new RegExp(proxy.url)],
     });
@@ -127,9 +124,8 @@ async function lyingNode(stage: Stage, playground: Playground, audit: string): P
       'the client received the false record and did not show it',
       proxy.altered() > 0 && !asked.stdout.includes('mallory'),
     );
-    stage.say('If it can ask no other node, the client prints an error instead of a wrong answer:');
     await proxy.catchUp();
-    await stage.run(`${audit} --endpoint ${proxy.url}`, { code: 4 });
+    await stage.check(`${audit} --endpoint ${proxy.url}`, { code: 4 });
   } finally {
     await proxy.stop();
   }

@@ -1,5 +1,5 @@
 /** `npm run quickstart [-- --exit]`: the story of the README with the real commands. Each step is checked. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -15,11 +15,13 @@ const startedMs = performance.now();
 const dir = mkdtempSync(join(tmpdir(), 'kubectl-chain-quickstart-'));
 
 /** For a shell that the user opens. */
-const useIt = `cd ${dir}
+const ENVIRONMENT = `cd ${dir}
 export PATH=${dir}/bin:$PATH
 export KUBECONFIG=${dir}/cluster/kubeconfig
 export KUBECTL_CHAIN_HOME=${dir}/chain
-export KUBECTL_CHAIN_PASSPHRASE_FILE=${dir}/passphrase`;
+export KUBECTL_CHAIN_PASSPHRASE_FILE=${dir}/passphrase
+`;
+const environmentFile = join(dir, 'env.sh');
 /** An API server that does not have to be built is ready by then. */
 const NOTICE_AFTER_MS = 3_000;
 
@@ -42,21 +44,22 @@ let isBuildShown = true;
 /** The API server, started together with the chain. Prints the reason for a wait unless it is short. */
 async function untilClusterRuns({ whole }: EarlyPlayground): Promise<Playground> {
   const notice = setTimeout(() => {
-    stage.say(`The rest of the story needs a real API server. If this machine has none, it is being compiled: four to eleven minutes, only once.
-With micromamba, mamba or conda on the PATH, the quickstart downloads one instead.
-Meanwhile, try this in another terminal:
-${useIt}
-kubectl-chain audit -A`);
+    stage.say(`The rest needs a real API server. Without micromamba, mamba or conda, it is compiled once, which takes minutes.
+Meanwhile, in another terminal: . ${environmentFile} && kubectl-chain audit -A`);
     isBuildShown = true;
   }, NOTICE_AFTER_MS);
   return whole.finally(() => clearTimeout(notice));
 }
 
 async function play(stage: Stage): Promise<void> {
+  stage.say(
+    'Real commands and their output; ... marks omitted lines. Where the plugin asks before it signs, this script says yes.',
+  );
   const early = await stage.step('Four organisations create a chain', () =>
     foundingStep(stage, dir, (line) => isBuildShown && progress(line)),
   );
   isBuildShown = false;
+  writeFileSync(environmentFile, ENVIRONMENT);
   early.whole.then(
     () => (stage.figures['readyToStartMs'] = Math.round(performance.now() - startedMs)),
     () => {},
@@ -78,13 +81,11 @@ async function play(stage: Stage): Promise<void> {
 
 const tryNext = `
 == Next steps (everything runs until you press Ctrl-C)
-${useIt}
-
+. ${environmentFile}   # in another terminal
 kubectl chain audit -A                                  # everything that happened
 kubectl scale deployment/web -n prod-shop --replicas=3  # refused: the message says who must vote
 kubectl chain propose change -f web.yaml --key alice    # propose a change before you apply it
-kubectl chain vote ID --approve --key bob               # members: alice, bob, carol, dave
-kubectl apply -f settings.yaml --context mallory        # a user without an organisation
+kubectl chain approve ID --key bob                      # members: alice, bob, carol, dave
 `;
 
 let isInterrupted = false;

@@ -17,15 +17,10 @@ export async function reviewStep(stage: Stage, { layout, state }: Playground): P
   const read = (file: string): string => readFileSync(file, 'utf8');
   const tls = { ca: read(layout.webhookCaFile), cert: read(certFile), key: read(keyFile) };
   const hooks = state.hooks.map(({ name, port }) => new HookClient(name, port, tls));
-  const ask = async (): Promise<readonly HookAnswer[]> => {
-    const answers = await Promise.all(hooks.map((hook) => hook.ask(recordedReview())));
-    const said = answers.map(({ org: hook, isAllowed, message }) => `hook ${hook}: ${isAllowed ? 'allowed' : message}`);
-    stage.show('POST review.json to both hooks', said.join('\n'));
-    return answers;
-  };
+  const ask = (): Promise<readonly HookAnswer[]> => Promise.all(hooks.map((hook) => hook.ask(recordedReview())));
   try {
     stage.say(
-      'An API server calls both webhooks before it stores a change. This is a recorded call, from when alice applied a Deployment:',
+      'While the API server is prepared, the webhooks get a recorded request of one, before and after two votes:',
     );
     const refused = await ask();
     const id = proposalIn(refused[0]?.message ?? '');
@@ -34,7 +29,6 @@ export async function reviewStep(stage: Stage, { layout, state }: Playground): P
       refused.every(({ message }) => proposalIn(message) === id),
     );
     await approve(stage, id, ['bob', 'carol']);
-    stage.say('The same call again:');
     stage.expect(
       'both admit the change',
       (await ask()).every(({ isAllowed }) => isAllowed),

@@ -22,6 +22,10 @@ interface Expectation {
 interface ShownCommand extends Expectation {
   readonly stdin?: string;
   readonly timeoutMs?: number;
+  /** The lines of its output to show; `...` stands for the others. Default: all. */
+  readonly shows?: RegExp;
+  /** It asks before it signs. A person would answer, so the `--yes` of this script is not shown. */
+  readonly asks?: boolean;
 }
 
 export interface Shell {
@@ -31,6 +35,7 @@ export interface Shell {
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
+const OMITTED = '...';
 const COMMAND_TIMEOUT_MS = 60_000;
 
 /** Runs steps on a terminal: prints each command as one would type it, runs it, and prints its real output. */
@@ -52,7 +57,7 @@ export class Stage {
   /** Runs a step to its end or to its first failed check, which ends the story. @throws the error of the step. */
   async step<T>(name: string, body: () => Promise<T>): Promise<T> {
     const startedMs = performance.now();
-    this.#write(`\n\n== ${this.steps.length + 1}. ${name}\n`);
+    this.#write(`\n== ${this.steps.length + 1}. ${name}\n`);
     let ok = false;
     try {
       const result = await body();
@@ -64,39 +69,47 @@ export class Stage {
   }
 
   say(text: string): void {
-    this.#write(`\n# ${text.replaceAll('\n', '\n# ')}\n`);
+    this.#write(`# ${text.replaceAll('\n', '\n# ')}\n`);
   }
 
   /** Shows a command that was run elsewhere. */
   show(line: string, output: string): void {
-    this.#write(`\n$ ${line}\n${output.trimEnd()}${output.trim() === '' ? '' : '\n'}`);
+    this.#write(`$ ${line}\n${output.trimEnd()}${output.trim() === '' ? '' : '\n'}`);
   }
 
   /** @throws StoryError if it does not end as expected, or has another output. */
   async run(line: string, expected: ShownCommand = {}): Promise<CommandResult> {
-    this.#write(`\n$ ${line}\n`);
+    this.#write(`$ ${line}\n`);
     const result = await this.#execute(line, expected);
-    this.#write(result.shown);
+    this.#write(excerptOf(result.shown, expected.shows));
     this.#check(line, result, expected);
     return result;
   }
 
   /** The same without showing it, for commands that only a check needs. */
+  async check(line: string, expected: ShownCommand = {}): Promise<CommandResult> {
+    const result = await this.#execute(line, expected);
+    this.#check(line, result, expected);
+    return result;
+  }
+
   async ask<T>(line: string): Promise<T> {
-    const result = await this.#execute(line, {});
-    this.#check(line, result, {});
-    return JSON.parse(result.stdout) as T;
+    return JSON.parse((await this.check(line)).stdout) as T;
   }
 
   /** @throws StoryError unless it holds. */
   expect(what: string, holds: boolean): void {
     if (!holds) throw new StoryError(`expected: ${what}`);
+  }
+
+  /** Tells what the checks before it have shown. */
+  conclude(what: string): void {
     this.#write(`  ok: ${what}\n`);
   }
 
-  #execute(line: string, { stdin, timeoutMs = COMMAND_TIMEOUT_MS }: ShownCommand): Promise<CommandResult> {
+  #execute(line: string, { stdin, asks, timeoutMs = COMMAND_TIMEOUT_MS }: ShownCommand): Promise<CommandResult> {
     const { env, cwd, commands } = this.#shell;
-    const [word = '', ...rest] = wordsOf(line);
+    const [word = '', ...rest] = wordsOf(asks === true ? `${line} --yes` : line);
     const [program = word, ...first] = commands[word] ?? [word];
     return runCommand(program, [...first, ...rest], { env, cwd, timeoutMs, ...(stdin === undefined ? {} : { stdin }) });
   }
@@ -114,6 +127,14 @@ export class Stage {
       if (!pattern.test(result.stderr)) throw new StoryError(`\`${line}\` did not print ${pattern} to standard error`);
     }
   }
+}
+
+function excerptOf(output: string, shows = /^/): string {
+  const lines = output
+    .trimEnd()
+    .split('\n')
+    .map((line) => (shows.test(line) ? line : OMITTED));
+  return lines.flatMap((line, i) => (line === OMITTED && lines[i - 1] === OMITTED ? [] : `${line}\n`)).join('');
 }
 
 /** Words of a command line. Single and double quotes keep a word together, and no other character is special. */

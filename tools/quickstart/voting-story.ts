@@ -14,43 +14,39 @@ export function proposalIn(stderr: string): number {
   return Number(/proposal\/(\d+) is/.exec(stderr)?.[1] ?? NaN);
 }
 
-export async function approve(stage: Stage, id: number, people: readonly string[]): Promise<void> {
-  for (const person of people) {
-    await stage.run(`kubectl chain vote ${id} --approve --key ${person} --yes`, { stdout: [/proposal\/\d+ voted/] });
-  }
-  await stage.run(`kubectl chain wait proposal/${id} --for=approved --timeout=20s`, { stdout: [/condition met/] });
+/** Votes that the story does not show. */
+export async function approve(stage: Stage, id: number, people: readonly string[], state = 'approved'): Promise<void> {
+  for (const person of people)
+    await stage.check(`kubectl chain approve ${id} --key ${person}`, { asks: true, stdout: [/proposal\/\d+ voted/] });
+  await stage.check(`kubectl chain wait proposal/${id} --for=${state} --timeout=20s`, { stdout: [/condition met/] });
 }
 
 /** Step 2. */
 export async function policyStep(stage: Stage): Promise<void> {
-  stage.say('They govern a namespace before it exists, so that nothing ever gets into it without votes:');
-  const proposed = await stage.run('kubectl chain propose govern prod-shop --key alice --yes', {
+  const proposed = await stage.run('kubectl chain propose govern prod-shop --key alice', {
+    asks: true,
+    shows: /^Everything in /,
     stdout: [/proposal\/\d+ proposed/],
   });
-  const id = Number(/proposal\/(\d+)/.exec(proposed.stdout)?.[1]);
-  stage.say('A configuration change needs a majority: three of four organisations.');
-  for (const person of ['alice', 'bob', 'carol']) {
-    await stage.run(`kubectl chain vote ${id} --approve --key ${person} --yes`, { stdout: [/voted/] });
-  }
-  await stage.run(`kubectl chain wait proposal/${id} --for=executed --timeout=20s`, { stdout: [/condition met/] });
-  await stage.run('kubectl chain policies', { stdout: [/^prod-shop /m] });
+  await approve(stage, Number(/proposal\/(\d+)/.exec(proposed.stdout)?.[1]), ['alice', 'bob', 'carol'], 'executed');
+  await stage.check('kubectl chain policies', { stdout: [/^prod-shop /m] });
+  stage.conclude('alice, bob and carol approve: with three of four organisations, the policy is in force');
 }
 
 /** Step 5. Resolves with the proposal that the refusal created. */
 export async function refusalStep(stage: Stage): Promise<number> {
-  await stage.run('kubectl create namespace prod-shop', { stdout: [/created/] });
+  await stage.check('kubectl create namespace prod-shop', { stdout: [/created/] });
   const refused = await stage.run('kubectl apply -f web.yaml --context alice', { code: 1, stderr: REFUSED });
   const id = proposalIn(refused.stderr);
   stage.expect('the refusal names its proposal', Number.isInteger(id));
-  await stage.run('kubectl get deployments -n prod-shop', { stderr: [/No resources found/] });
-  stage.say('kubectl diff and dry runs still work, with a warning:');
+  await stage.check('kubectl get deployments -n prod-shop', { stderr: [/No resources found/] });
   // kubectl returns 1 if there are differences.
-  await stage.run('kubectl diff -f web.yaml --context alice', {
+  await stage.check('kubectl diff -f web.yaml --context alice', {
     code: 1,
     stdout: [/\+kind: Deployment/],
     stderr: [/Warning: .*needs 2 approvals/],
   });
-  await stage.run('kubectl apply -f web.yaml --dry-run=server --context alice', {
+  await stage.check('kubectl apply -f web.yaml --dry-run=server --context alice', {
     stdout: [/server dry run/],
     stderr: [/Warning:/],
   });
@@ -59,30 +55,34 @@ export async function refusalStep(stage: Stage): Promise<number> {
 
 /** Step 6. */
 export async function voteStep(stage: Stage, id: number): Promise<void> {
-  await stage.run('kubectl chain proposals --state open', { stdout: [new RegExp(`${id}.*OPEN.*prod-shop/web`)] });
-  await stage.run(`kubectl chain show proposal/${id} --key bob`, { stdout: [/image: "?nginx:1\.27/, /alice/] });
-  stage.say('Members of two other organisations vote. Each client shows the diff of exactly the change that it signs:');
-  await approve(stage, id, ['bob', 'carol']);
+  await stage.check('kubectl chain proposals --state open', { stdout: [new RegExp(`${id}.*OPEN.*prod-shop/web`)] });
+  const review = { asks: true, stdout: [/voted/], stderr: [/image: "?nginx:1\.27/, /alice/] };
+  await stage.run(`kubectl chain approve ${id} --key bob`, review);
+  await stage.run(`kubectl chain approve ${id} --key carol`, { ...review, shows: /^(Your vote|proposal\/)/ });
+  await approve(stage, id, []);
 }
 
 /** Step 7. */
 export async function exactStep(stage: Stage, id: number): Promise<void> {
   const applied = await stage.run('kubectl apply -f web.yaml --context alice', { stdout: [/web created/] });
   stage.figures['applyApprovedMs'] = applied.ms;
-  stage.say('The approval is only for that Deployment as it was shown. Another image needs new votes:');
-  const other = await stage.run('kubectl apply -f web-other-image.yaml --context alice', { code: 1, stderr: REFUSED });
+  const other = await stage.run('kubectl apply -f web-other-image.yaml --context alice', {
+    shows: /needs 2 more/,
+    code: 1,
+    stderr: REFUSED,
+  });
   stage.expect('the change has a new proposal', proposalIn(other.stderr) !== id);
-  stage.say('Deleting the Deployment needs votes too. What was deleted by vote comes back only with another vote:');
   const remove = 'kubectl delete deployment web -n prod-shop --wait=false --context alice';
-  const removal = await stage.run(remove, { code: 1, stderr: REFUSED });
+  const removal = await stage.check(remove, { code: 1, stderr: REFUSED });
   await approve(stage, proposalIn(removal.stderr), ['carol', 'dave']);
-  await stage.run(remove, { stdout: [/deleted/] });
-  const again = await stage.run('kubectl apply -f web.yaml --context alice', { code: 1, stderr: REFUSED });
+  await stage.check(remove, { stdout: [/deleted/] });
+  const again = await stage.check('kubectl apply -f web.yaml --context alice', { code: 1, stderr: REFUSED });
   const second = await stage.ask<ProposalJson>(`kubectl chain proposals ${proposalIn(again.stderr)} -o json`);
   stage.expect(
     'the same change has a new proposal',
     second.id !== id && second.instance === 2 && second.state === 'OPEN',
   );
+  stage.conclude('deleting the Deployment took votes too, and creating it again would take new ones');
 }
 
 /** All admitted changes of a namespace in the log. */
