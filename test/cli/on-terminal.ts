@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
 
 export interface OnTerminal {
   readonly cwd: string;
@@ -11,6 +12,13 @@ export interface OnTerminal {
   /** Closes the terminal, which ends its program. */
   readonly signal?: AbortSignal;
 }
+
+/** What stays on a screen: no colours, and no line that was overwritten. */
+export const screenOf = (shown: string): string =>
+  stripVTControlCharacters(shown)
+    .split(/\r*\n/)
+    .map((line) => line.slice(line.lastIndexOf('\r') + 1))
+    .join('\n');
 
 /** Runs a program on its own terminal, which `script` (util-linux) creates. `shown` is everything that a person would see. */
 export function onTerminal(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished, test } from 'vitest';
 import { NODE, ROOT } from '../../tools/playground/paths.ts';
 import { stopPlayground } from '../../tools/playground/playground.ts';
-import { runCommand } from '../../tools/playground/run-command.ts';
+import { onTerminal, screenOf } from '../cli/on-terminal.ts';
 import { expectAsPrinted, scriptOf } from '../transcript.ts';
 
 const TIMEOUT_MS = 390_000;
@@ -22,12 +22,13 @@ test('the commands of docs/start/tutorial.md print what it shows', { timeout: TI
     .replaceAll('/tmp/tutorial', dir)
     // npm could install the packages again, under the other tests.
     .replaceAll('npm run --silent playground --', `'${NODE}' tools/playground/main.ts`);
-  const { stdout } = await runCommand('sh', ['-c', script], {
+  const { shown } = await onTerminal(['sh', '-c', script], {
     cwd: ROOT,
     // If the playground does not start, kubectl must not find the cluster of the developer.
-    env: { KUBECONFIG: join(folder, 'none'), KUBECTL_CHAIN_HOME: join(folder, 'none') },
-    timeoutMs: TIMEOUT_MS - 20_000,
+    env: { KUBECONFIG: join(folder, 'none'), KUBECTL_CHAIN_HOME: join(folder, 'none'), PAGER: 'cat' },
+    replies: { '[y/N] ': 'y' },
+    signal: AbortSignal.timeout(TIMEOUT_MS - 20_000),
   });
 
-  expectAsPrinted(page, stdout);
+  expectAsPrinted(page, screenOf(shown));
 });

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, copyFileSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
-import { onTerminal } from '../cli/on-terminal.ts';
+import { onTerminal, screenOf } from '../cli/on-terminal.ts';
 import type { Machine, Place } from './machine/machine.ts';
 import { localVolumes } from './machine/volumes.ts';
 
@@ -21,13 +20,6 @@ export interface Typing {
   /** Gets all that the terminal has shown so far. */
   readonly onShown?: (shown: string) => void;
 }
-
-/** What stays on a screen: no colours, and no line that was overwritten. */
-const screenOf = (shown: string): string =>
-  stripVTControlCharacters(shown)
-    .split(/\r*\n/)
-    .map((line) => line.slice(line.lastIndexOf('\r') + 1))
-    .join('\n');
 
 /** Creates volumes, and the files that `People` needs. The kubeconfig has an address of the API server that other hosts reach too. */
 export async function prepareSite(machine: Machine, folder: string, volumes: number): Promise<void> {

@@ -16,6 +16,7 @@ const USAGE = `usage: npm run playground -- COMMAND --dir D
           [--store etcd|chain] [--import FILE]   chain: no etcd, the API server uses node 0; FILE: from \`chain-node store import\`
           [--engine embedded|cometbft]   cometbft: the members vote for the move, and each node runs one
           [--fail-closed all|governed]   governed: without the chain, only what a policy can reach is refused
+  up      [--download]   download an older Kubernetes with a conda client instead of compiling it; the default without Go
   down                      stop everything and keep the data; \`up\` continues with it
   status                    print one JSON object; exit 1 if anything is down
   kill    --node K          kill -9
@@ -39,6 +40,7 @@ const OPTIONS = {
   import: { type: 'string' },
   rules: { type: 'string' },
   receipts: { type: 'boolean' },
+  download: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 } as const;
 
@@ -91,7 +93,7 @@ async function up(dir: string, values: Values): Promise<void> {
     onProgress,
     run: mustRun,
     // The download is an older Kubernetes, and scripts rely on the playground's version.
-    cluster: { mayDownload: findOnPath('go') === undefined },
+    cluster: { mayDownload: values.download === true || findOnPath('go') === undefined },
     signal: interrupted.signal,
     ...(values.company === true ? { company: {} } : {}),
     ...(values.orgs === undefined ? {} : { orgs: wholeNumber('orgs', values.orgs, EMBEDDED_VALIDATORS_MAX) }),

@@ -33,7 +33,7 @@ export async function runDemo(
   const voters = organisations.filter((org) => org !== ownOrganisation).slice(0, 2);
   for (const org of voters) {
     const key = keyName(trial, org);
-    echo(`kubectl chain vote ${proposal} --approve --key ${key} --yes`);
+    echo(`kubectl chain approve ${proposal} --key ${key}`);
     await vote(terminal, [proposal], { ...options, approve: true, key, yes: true, pager: false });
   }
   echo(typed);
