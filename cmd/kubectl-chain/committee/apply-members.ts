@@ -69,7 +69,8 @@ async function proposeAndVote(
   config: readonly ConfigChange[],
   options: FileOptions,
 ): Promise<number> {
-  const id = (await submitConfig(session, identity, config, options, ', and add your vote')) as number;
+  const asked = { ...options, offersVote: false } as const;
+  const id = (await submitConfig(session, identity, config, asked, ', and add your vote')) as number;
   const { proposal } = await loadProposal(session.reader, id, false);
   await signAsAuthor(session, identity, {
     proposal,
