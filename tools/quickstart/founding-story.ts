@@ -46,7 +46,7 @@ export async function foundingStep(stage: Stage, dir: string, say: (line: string
     'four nodes are ready',
     status.health === 'healthy' && status.nodes.filter(({ ready }) => ready).length === 4,
   );
-  stage.conclude(`${orgs.join(', ')} each run a node with their own keys`);
+  stage.conclude(`each of ${orgs.join(', ')} runs a node with its own keys`);
   return early;
 }
 

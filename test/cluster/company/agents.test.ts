@@ -50,7 +50,6 @@ async function reviewedRows(file: string, image: string): Promise<number> {
   const open = await openProposals();
   expect(open).toHaveLength(1);
   const { text } = await run('bob', `kubectl chain approve ${open[0]}`);
-  console.log('SCREEN', proposed.text, text);
   expect(text).toContain('Your vote decides');
   expect(await run('alice', `kubectl apply -f ${file}`)).toMatchObject({ code: 0 });
   await world.committee.until(Number(open[0]), ({ executed }) => executed === 1);
@@ -65,9 +64,8 @@ test('P1: the commands of docs/guides/agents.md print what it shows', async () =
   expect(steps).not.toEqual([]);
   for (const { who, command, shown } of steps) {
     const { code, text } = await run(who, command);
-    console.log('SCREEN', who, command, '\n', text);
-    expect.soft(code, `${who}$ ${command}\n${text}`).toBe(shown.some((line) => /^error/i.test(line)) ? 1 : 0);
-    expect.soft(text, `${who}$ ${command}`).toMatch(patternOf(shown));
+    expect(code, `${who}$ ${command}\n${text}`).toBe(shown.some((line) => /^error/i.test(line)) ? 1 : 0);
+    expect(text, `${who}$ ${command}`).toMatch(patternOf(shown));
   }
   expect(await openProposals()).toEqual([]);
 });
