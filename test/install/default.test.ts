@@ -164,7 +164,7 @@ function leaveLockOfDeadMachine(): void {
 
 test('P3: after the loss of the volume, a backup brings back the log, and members learn what is lost', async () => {
   expect(await alice('kubectl chain node backup acme.tar.gz')).toContain('private keys');
-  expect(await alice('kubectl chain status')).not.toMatch(/no (recent )?backup/);
+  expect(await bob('kubectl chain status')).not.toMatch(/no (recent )?backup/);
   await alice('kubectl create configmap forgotten');
   expect(await bob('kubectl chain audit configmap/forgotten -n default')).toContain('ADMITTED');
 
