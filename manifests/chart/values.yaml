@@ -86,6 +86,7 @@ resources:
 
 notify:
   # Receivers of notifications about proposals and findings, as in docs/operate/notifications.md: [{urlFile: /notify/chat.url, format: text}]
+  # For a dead man's switch, as in docs/operate/heartbeat.md: [{urlFile: /notify/heartbeat, format: heartbeat}]
   receivers: []
   # Secret with the files that these receivers name. Its keys are the names of the files in /notify.
   secret: ''

@@ -1,9 +1,12 @@
 import type { DataLoss } from '../modules/gaps/types.ts';
 import type { LastSeen } from './last-seen.ts';
 
+/** When the head was decided, at the latest. */
+export const timeOf = ({ timeMs = 0, seenMs = timeMs }: LastSeen): number => seenMs;
+
 /** The recorded loss that took this head, if any. A head from after a restore is not excused by it. */
 export function lossOf(losses: readonly DataLoss[] | undefined, seen: LastSeen): DataLoss | undefined {
-  return losses?.find(({ height, untilMs }) => height < seen.height && (seen.timeMs ?? 0) < untilMs);
+  return losses?.find(({ height, untilMs }) => height < seen.height && timeOf(seen) < untilMs);
 }
 
 export function describeLoss({ height, sinceMs, untilMs, nodes, reason }: DataLoss): string {

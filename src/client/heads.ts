@@ -17,19 +17,22 @@ import type { Hash } from '../types/brand.ts';
 import type { Json } from '../types/json.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { listOf, objectOf } from './answer.ts';
-import { describeLoss, lossOf } from './data-loss.ts';
+import { describeLoss, lossOf, timeOf } from './data-loss.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
 import type { LastSeen, LastSeenStore } from './last-seen.ts';
 import { documentOf, statePath, stateValues } from './state-values.ts';
 import { ValidatorHistory, type ProvenValidatorSet } from './validator-history.ts';
 
 const { sha256 } = nativeBackend;
+/** Clocks that are right differ by less. */
+const AHEAD_MAX_MS = 60_000;
 
 export interface HeadsOptions {
   readonly genesisHash: Hash;
   /** Bytes that were stored since the genesis was pinned, to save a request. Their hash is checked like that of a node's answer. */
   readonly genesisBytes?: Uint8Array;
   readonly lastSeen: LastSeenStore;
+  readonly nowMs: () => number;
 }
 
 /**
@@ -126,11 +129,13 @@ export class Heads {
           await this.requireContinued(endpoint, { size: seen.logSize, root: seen.logRoot }, head);
       }
     } catch (error) {
-      const mayBeLost = seen !== null && timeMs > (seen.timeMs ?? 0) && appVersion >= SINCE_VERSION.dataLosses;
+      const mayBeLost = seen !== null && timeMs > timeOf(seen) && appVersion >= SINCE_VERSION.dataLosses;
       throw (mayBeLost ? await this.#recordedLoss(seen, endpoint) : undefined) ?? error;
     }
     const { logSize, logRoot } = head.state;
-    if (height !== seen?.height) this.#options.lastSeen.put({ height, blockId, logSize, logRoot, timeMs });
+    const nowMs = this.#options.nowMs();
+    const early = timeMs > nowMs + AHEAD_MAX_MS && { seenMs: nowMs };
+    if (height !== seen?.height) this.#options.lastSeen.put({ height, blockId, logSize, logRoot, timeMs, ...early });
     return head;
   }
 

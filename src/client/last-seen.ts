@@ -11,6 +11,8 @@ export interface LastSeen {
   readonly logRoot: Hash;
   /** Of the block. Releases before 0.3 did not store it. */
   readonly timeMs?: number;
+  /** By this machine's clock, if the block was from the future: a restore that gives it up has an earlier time than the block. */
+  readonly seenMs?: number;
 }
 
 /** Keeps the newest head, because parallel reads may end in any order. */

@@ -64,7 +64,6 @@ export interface ReaderOptions extends HeadsOptions {
   /** In the order of preference. */
   readonly endpoints: readonly string[];
   readonly transport: Transport;
-  readonly nowMs: () => number;
   readonly maxAgeMs: number;
 }
 
@@ -84,6 +83,11 @@ export class ChainReader extends LogReader {
 
   get liars(): readonly Liar[] {
     return this.pool.liars;
+  }
+
+  /** The time of the newest block that was verified; 0 before the first. */
+  get chainTimeMs(): number {
+    return this.#options.lastSeen.get()?.timeMs ?? 0;
   }
 
   get endpoints(): readonly string[] {
@@ -160,6 +164,22 @@ export class ChainReader extends LogReader {
       const hasNoState = error.code === 'CLIENT_UNREACHABLE' || isRefusal(error, 'API_EMPTY_CHAIN');
       return newest ?? { timeMs: null, isFresh: false, reason: error.message, hasNoState };
     }
+  }
+
+  /** Whether the log of this head begins with that tree. One valid proof shows it, so a lying node cannot deny it. */
+  async continues(tree: { readonly size: number; readonly root: Hash }, head: CertifiedHead): Promise<boolean> {
+    if (tree.size === 0 || tree.size > head.state.logSize) return tree.size === 0;
+    const failures: unknown[] = [];
+    for (const endpoint of this.endpoints) {
+      try {
+        await this.heads.requireContinued(endpoint, tree, head);
+        return true;
+      } catch (error) {
+        failures.push(error);
+      }
+    }
+    if (failures.some((error) => isChainError(error, 'LEDGER_CONSISTENCY'))) return false;
+    throw failures[0];
   }
 
   /** The status that each node reports, without proof. */

@@ -142,6 +142,8 @@ export const nodeConfigSchema = z.strictObject({
       ...seen,
       /** This node runs in a pod of the cluster, and observes as its ServiceAccount; instead of a kubeconfig. */
       serviceAccount: z.boolean().optional(),
+      /** False: the only validator follows its clock, whatever that of the API server says. */
+      checkClock: z.boolean().optional(),
     })
     .optional(),
   /** This node serves the etcd API for `cluster`, from a second chain. */
@@ -153,7 +155,7 @@ export const nodeConfigSchema = z.strictObject({
     .array(z.strictObject({ ...seen, kubeconfig: file }))
     .max(16)
     .default([]),
-  /** Who is notified of proposals and findings: see src/notify. An address may contain a secret, so no message shows it. */
+  /** Who is notified of proposals and findings, or gets heartbeats: see src/notify. An address may contain a secret, so no message shows it. */
   notify: z.array(receiverSchema).max(10).default([]),
   /** The node writes archives with its keys into `dir`, and deletes all but the newest `keep`. `include` is the default of `chain-node backup --include`. */
   backup: z

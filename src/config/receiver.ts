@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { ChainError } from '../errors/chain-error.ts';
+import { millisecondsSchema } from '../files/duration.ts';
 import { firstLineOf } from '../files/text.ts';
 import { readText } from './files.ts';
 
@@ -17,11 +18,14 @@ export const receiverSchema = z
   .strictObject({
     url: z.string().refine(isSafeAddress, `must be ${safeAddress}`).optional(),
     urlFile: z.string().min(1).optional(),
-    format: z.enum(['cloudevents', 'json', 'text', 'teams']).default('cloudevents'),
+    format: z.enum(['cloudevents', 'json', 'text', 'teams', 'heartbeat']).default('cloudevents'),
+    /** The time between two heartbeats. */
+    everyMs: millisecondsSchema(z.int().min(1_000).max(86_400_000)).optional(),
     /** Authorities of the receiver's certificate, instead of those of the system. */
     caFile: z.string().min(1).optional(),
   })
-  .refine(({ url, urlFile }) => (url === undefined) !== (urlFile === undefined), 'give exactly one of url and urlFile');
+  .refine(({ url, urlFile }) => (url === undefined) !== (urlFile === undefined), 'give exactly one of url and urlFile')
+  .refine(({ format, everyMs }) => everyMs === undefined || format === 'heartbeat', 'everyMs needs format: heartbeat');
 
 export type Receiver = z.infer<typeof receiverSchema>;
 

@@ -15,6 +15,7 @@ import { ApiService } from './api-service.ts';
 import { StartupSyncCheck } from '../replica/signing/startup-sync-check.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { evidenceOf } from '../replica/signing/evidence.ts';
+import { clockGuardOf, type ClockGuard } from './clock-guard.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
 import { registerFreeSpace } from './free-space.ts';
 import { HookService } from './hook-service.ts';
@@ -28,6 +29,7 @@ import { createMetrics, type NodeMetrics } from '../replica/metrics.ts';
 import { serveMetrics } from './metrics-server.ts';
 import { Conditions, type ConditionCheck } from '../notify/conditions.ts';
 import { expiringTickets } from '../notify/expiry.ts';
+import { Heartbeat } from '../notify/heartbeat.ts';
 import { Notifier } from '../notify/notifier.ts';
 import { registerMetering } from './metering-metrics.ts';
 import { registerObserverGauges } from './observer-gauges.ts';
@@ -55,12 +57,15 @@ export interface NodeOptions {
   readonly fatal: (error: unknown) => void;
   /** A state was fetched: stop this node and open it again. */
   readonly onSnapshot?: () => void;
+  /** This node must not go on with its clock: stop it, and open it again after `clock.untilCorrected`. */
+  readonly onClockJump?: (jump: ChainError) => void;
   /** Awaited after all other servers have started, and before the webhook starts. */
   readonly beforeWebhook?: () => Promise<void>;
 }
 
 /** The node of one organisation: creates all its services and connects them. */
 export class ChainNode {
+  readonly clock: ClockGuard;
   readonly #options: NodeOptions;
   readonly #self: Validator;
   readonly #metrics: NodeMetrics;
@@ -112,6 +117,7 @@ export class ChainNode {
       },
       fatal,
       ...(onSnapshot === undefined ? {} : { onSnapshot }),
+      blockTimeMs: () => opened.node?.clock.blockTimeMs() ?? Date.now(),
       onHistoryComplete: () => opened.node?.onHistoryComplete(),
     });
     try {
@@ -149,6 +155,7 @@ export class ChainNode {
 
     const core: NodeCore = { config, genesis, self, identity, host, own, log, info, warn, now };
     this.#core = core;
+    this.clock = clockGuardOf(core, options.onClockJump ?? options.fatal);
     this.#offChain = offChainParts(core);
     this.#validator = validatorDuties(core);
     const { bodies, clusterKeys, commandLines, retention } = this.#offChain;
@@ -198,6 +205,7 @@ export class ChainNode {
           hook: this.#hook,
           observers: this.#observers,
           clusterKeys,
+          clock: this.clock,
           ends: this.#expiry,
           store: this.#store?.status() ?? null,
           volume: volume.status(),
@@ -235,27 +243,31 @@ export class ChainNode {
     });
     const checks: readonly ConditionCheck[] = [
       () => this.#expiry.conditions(self.org),
+      () => this.clock.conditions(),
       () => expiringTickets(app, self.org, now()),
       () => volume.conditions(),
     ];
     const conditions = new Conditions(checks, warn);
-    const notifiers = config.notify.map(
-      (receiver) =>
-        new Notifier({
-          receiver,
-          chain,
-          org: self.org,
-          reader: app,
-          local: store.local,
-          isCurrent: () => this.#readiness.of().ready,
-          quorum: () => host.quorum,
-          conditions: () => conditions.current,
-          nowMs: now,
-          posted: (outcome) => metrics.notifications.inc({ outcome }),
-          info,
-          warn,
-        }),
-    );
+    const notifiers = config.notify.map((receiver) => {
+      const posted = (outcome: 'accepted' | 'failed'): void => metrics.notifications.inc({ outcome });
+      const common = { receiver, chain, org: self.org, nowMs: now, posted, info, warn };
+      return receiver.format === 'heartbeat'
+        ? new Heartbeat({
+            ...common,
+            problems: () => this.#problems(),
+            progress: () => ({ height: app.info().height, isPending: host.mempool.size > 0 }),
+            checkpoint: () => this.#validator.checkpoints.note(true),
+          })
+        : new Notifier({
+            ...common,
+            reader: app,
+            detailsOf: (proposal) => bodies.localDetails(proposal),
+            local: store.local,
+            isCurrent: () => this.#readiness.of().ready,
+            quorum: () => host.quorum,
+            conditions: () => conditions.current,
+          });
+    });
     const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
     this.#tasks = [
       ...this.#validator.all,
@@ -264,6 +276,7 @@ export class ChainNode {
       retention,
       clusterKeys,
       volume,
+      this.clock,
       conditions,
       ...notifiers,
       ...backups,
@@ -272,10 +285,11 @@ export class ChainNode {
 
   /**
    * Opens every port that the configuration names. The webhook comes last, because its callers need all others.
-   * Throws NODE_PORT_IN_USE, NODE_NO_HOOK.
+   * Throws NODE_CLOCK_AHEAD, NODE_PORT_IN_USE, NODE_NO_HOOK.
    */
   async start(): Promise<void> {
     const { config, log, beforeWebhook } = this.#options;
+    await this.clock.check();
     await listening('the mesh', config.peer.listen, this.#host.start());
     void this.#startupSync.resolve();
     // The only validator records its loss before any other block, so no reader gets the new history without it.
@@ -332,6 +346,12 @@ export class ChainNode {
 
   async #observe(): Promise<void> {
     await Promise.all(this.#observers.map((observer) => observer.start()));
+  }
+
+  /** Why this node cannot do its job now. */
+  #problems(): readonly string[] {
+    const ofHost = [this.#host.notReadyReason()?.message ?? '', this.#host.fenceReason].filter(Boolean);
+    return [...this.#hook.ready().reasons, ...ofHost, ...this.#observers.flatMap((observer) => observer.problems())];
   }
 
   /** Checks now for new certificates. */

@@ -54,8 +54,13 @@ interface Deps {
 /** Node-local value: the cluster whose values have no prefix, because this node observed it first. */
 const firstName = 'observed-first';
 
-function isObserving(cluster: ClusterSettings | undefined): boolean {
+export function isObserving(cluster: ClusterSettings | undefined): boolean {
   return cluster?.kubeconfig !== undefined || cluster?.serviceAccount === true;
+}
+
+/** Throws CLUSTER_KUBECONFIG. */
+export function accessTo({ kubeconfig, context }: ClusterSettings): ClusterConfig {
+  return kubeconfig === undefined ? readServiceAccount(process.env) : readKubeconfig(kubeconfig, context);
 }
 
 /** Observes one cluster, and publishes the results on the log. Does nothing if its settings name neither a kubeconfig nor a ServiceAccount. */
@@ -103,14 +108,13 @@ export class ObserverService {
   }
 
   /** Starts the observer. Throws CLUSTER_KUBECONFIG, also if a kubeconfig that worked before is gone. */
-  async #follow({ name, kubeconfig, context }: ClusterSettings): Promise<void> {
+  async #follow(cluster: ClusterSettings): Promise<void> {
     // Without its record, which is not here yet, an object would look like one that avoided the log.
     if (this.#deps.host.store.gap !== null) throw new Error('it waits until this node has all blocks of the chain');
-    const access = (): ClusterConfig =>
-      kubeconfig === undefined ? readServiceAccount(process.env) : readKubeconfig(kubeconfig, context);
+    const access = (): ClusterConfig => accessTo(cluster);
     access();
     const { startObserver } = await this.#deps.ports.loadObserver();
-    if (!this.#isStopped) this.#observer ??= startObserver(this.#observerDeps(name as ClusterId, access));
+    if (!this.#isStopped) this.#observer ??= startObserver(this.#observerDeps(cluster.name as ClusterId, access));
   }
 
   /**
@@ -168,6 +172,17 @@ export class ObserverService {
       templatesCompared: true,
     };
     return { ...status, looks: [...this.#health.status(), ...status.looks] };
+  }
+
+  /** Why the cluster is not guarded, or this observer cannot tell; empty if it is guarded, or if this node does not observe. */
+  problems(): readonly string[] {
+    const { looks = [], hooks = [] } = this.status() ?? {};
+    const late = looks.filter(({ name, late: isLate }) => isLate && NEEDED_CHECKS.includes(name));
+    const isUnproven = hooks.length > 0 && !hooks.some(({ proven }) => proven);
+    return [
+      ...late.map(({ name }) => `its observer does not see the cluster: the check ${name} is late`),
+      ...(isUnproven ? ['no webhook has refused its canary: the gate is not installed, or does not answer'] : []),
+    ];
   }
 
   /** Undefined without a tariff. */

@@ -38,15 +38,20 @@ export async function runNode(config: NodeConfig, waitForGenesis = false, ports 
   let stopping = false;
   /** The queue of stops and starts, which run one after the other. */
   let lifecycle: Promise<void> = Promise.resolve();
-  const options = { config, genesis, log, ports, fatal, onSnapshot: () => restart() };
+  const onClockJump = ({ message, code, remedy }: ChainError): void => {
+    log.error({ code, remedy }, `the node stops until its clock is right: ${message}`);
+    restart(() => node.clock.untilCorrected(() => stopping));
+  };
+  const options = { config, genesis, log, ports, fatal, onSnapshot: () => restart(), onClockJump };
   let node = await ChainNode.open(options);
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
-  /** Restarts the node to switch to a fetched state. The switch happens when the node stops, because its data in memory belongs to the old state. */
-  const restart = (): void => {
+  /** A switch to a fetched state happens when the node stops, because its data in memory belongs to the old state. `pause` runs while it is stopped. */
+  const restart = (pause?: () => Promise<void>): void => {
     lifecycle = lifecycle.then(async () => {
       if (stopping) return;
       await node.stop();
+      await pause?.();
       if (stopping) return;
       node = await ChainNode.open(options);
       await node.start();

@@ -8,6 +8,7 @@ import type { Validator } from '../types/chain.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { CertificateExpiry } from './certificate-expiry.ts';
+import type { ClockGuard } from './clock-guard.ts';
 import type { HookService } from './hook-service.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { ObserverService } from './observer-service.ts';
@@ -22,6 +23,7 @@ interface StatusSources {
   /** The first one observes the cluster of this node. */
   readonly observers: readonly [ObserverService, ...ObserverService[]];
   readonly clusterKeys: ClusterKeys;
+  readonly clock: ClockGuard;
   readonly ends: CertificateExpiry;
   readonly store: NodeStatus['store'];
   readonly volume: NodeStatus['volume'];
@@ -31,7 +33,8 @@ interface StatusSources {
 export function nodeStatus(sources: StatusSources): NodeStatus {
   const { host, hook, ends } = sources;
   const { ready, reasons } = hook.ready();
-  const warnings = [host.fenceReason, host.clockReason, missingHistory(host.store.gap), ...ends.warnings()];
+  const ofClock = sources.clock.conditions().map(({ text, remedy }) => `${text}. ${remedy}`);
+  const warnings = [host.fenceReason, host.clockReason, missingHistory(host.store.gap), ...ends.warnings(), ...ofClock];
   return {
     ...hostStatus(sources),
     ready,

@@ -1,10 +1,10 @@
 import { isOpenFinding } from '../change/index.ts';
-import { configTitle } from '../client/config-title.ts';
 import { describeRestriction } from '../governance/progress/restriction.ts';
 import { progressText } from '../governance/progress/text.ts';
 import { isAsked } from '../governance/tally.ts';
 import { isLive, unusedCount } from '../governance/transitions.ts';
 import type { OpenFindings } from '../modules/findings/finding.ts';
+import { decodeDetails } from '../modules/proposals/details.ts';
 import { KEY } from '../execution/state-keys.ts';
 import { openFindingsKey } from '../modules/findings/state-keys.ts';
 import type { LedgerReader } from '../ports/ledger-reader.ts';
@@ -14,12 +14,13 @@ import type { Finding } from '../modules/findings/types.ts';
 import type { Json } from '../types/json.ts';
 import type { CommentExcerpt, Proposal } from '../modules/proposals/types.ts';
 import { escapeForChat, escapeProseForChat } from './escape.ts';
+import { statementsOf, summaryOf, titlesOf } from './summary.ts';
 import { COMMENTS_KEY, LIVE_PROPOSALS_KEY } from '../modules/proposals/state-keys.ts';
 
-/** A message names this many changes of a configuration, and counts the others. */
-const titlesMax = 3;
-
 export type NoticeReader = Pick<LedgerReader, 'stateGet' | 'proposal' | 'organisation' | 'countsOf'>;
+
+/** The details of a proposal, if this node has them. */
+export type LocalDetails = (proposal: Proposal) => Uint8Array | undefined;
 
 /** Proposals, comments, or the findings of a cluster. The key of an entry is `<name>/<id>`, also in the state; ids rise from 1. */
 interface List {
@@ -57,7 +58,13 @@ export function listsOf(reader: NoticeReader): readonly List[] {
 }
 
 /** Undefined if the entry has left the state. */
-export function noticeOf(reader: NoticeReader, key: string, org: OrgId, nowMs: number): Notice | undefined {
+export function noticeOf(
+  reader: NoticeReader,
+  key: string,
+  org: OrgId,
+  nowMs: number,
+  detailsOf?: LocalDetails,
+): Notice | undefined {
   if (key.startsWith('comment/')) {
     const comment = stateDocument<CommentExcerpt>(reader, key);
     return comment && { eventType: 'added', isLast: true, message: () => aboutComment(comment) };
@@ -72,17 +79,24 @@ export function noticeOf(reader: NoticeReader, key: string, org: OrgId, nowMs: n
   const proposal = reader.proposal(Number(id));
   if (proposal === undefined) return undefined;
   const eventType = eventTypeOf(reader, proposal, org, nowMs);
-  return { eventType, isLast: !isLive(proposal), message: () => aboutProposal(reader, proposal, org, eventType) };
+  return {
+    eventType,
+    isLast: !isLive(proposal),
+    message: () => aboutProposal(reader, proposal, org, eventType, detailsOf?.(proposal)),
+  };
 }
 
 const time = (ms: number): string => new Date(ms).toJSON();
 
-function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eventType: string | undefined): Message {
-  const { id, state, cluster, deadlineVotingMs, deadlineExecutionMs } = proposal;
-  const titles = cluster === '' ? proposal.config.slice(0, titlesMax).map(configTitle) : [proposal.title];
-  const changes = cluster === '' ? proposal.config.length : proposal.changeCount;
-  const more = changes > titles.length ? ` and ${changes - titles.length} more` : '';
-  const subject = `${titles.map(escapeForChat).join(', ')}${more}${cluster === '' ? '' : ` in cluster ${cluster}`}`;
+function aboutProposal(
+  reader: NoticeReader,
+  proposal: Proposal,
+  org: OrgId,
+  eventType: string | undefined,
+  details: Uint8Array | undefined,
+): Message {
+  const { id, state, cluster, reason, source, deadlineVotingMs, deadlineExecutionMs } = proposal;
+  const changes = details === undefined ? [] : decodeDetails(details).changes;
   const author = proposal.requester.user;
   // Only the cluster states the name of a user; a member has signed.
   const by = proposal.origin === 'refusal' ? 'requested by user' : 'proposed by';
@@ -100,11 +114,14 @@ function aboutProposal(reader: NoticeReader, proposal: Proposal, org: OrgId, eve
   const counts = reader.countsOf(proposal);
   const progress = counts.map((count) => count.progress);
   return {
-    text: `proposal/${id} ${what ?? eventType}: ${subject}, ${by} ${escapeForChat(author)}.${terms && ` Terms: ${terms}.`} Votes: ${progressText(proposal, progress, escapeForChat)}. Run: ${command}`,
+    text: `proposal/${id} ${what ?? eventType}: ${summaryOf(proposal, changes, escapeForChat)}, ${by} ${escapeForChat(author)}.${statementsOf(proposal)}${terms && ` Terms: ${terms}.`} Votes: ${progressText(proposal, progress, escapeForChat)}. Run: ${command}`,
     data: {
       id,
-      title: titles.join(', '),
-      changes,
+      title: titlesOf(proposal).join(', '),
+      summary: summaryOf(proposal, changes, String),
+      reason,
+      ...(source !== undefined && { source: { ...source } }),
+      changes: cluster === '' ? proposal.config.length : proposal.changeCount,
       author,
       cluster,
       deadline,

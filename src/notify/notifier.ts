@@ -1,15 +1,14 @@
 import { addressOf, type Receiver } from '../config/receiver.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { toHex, utf8Encode } from '../codec/index.ts';
-import { isChainError } from '../errors/chain-error.ts';
 import type { Store } from '../db/index.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import { ConditionNotices } from './condition-notices.ts';
 import type { Condition } from './conditions.ts';
 import { emergenciesOf, endOfEmergency } from './emergencies.ts';
-import { listsOf, noticeOf, type NoticeReader } from './notices.ts';
+import { listsOf, noticeOf, type LocalDetails, type NoticeReader } from './notices.ts';
 import { payloadOf, type Event } from './payload.ts';
-import { post } from './post.ts';
+import { post, reasonOf } from './post.ts';
 import { QuorumNotices, type Quorum } from './quorum.ts';
 
 const checkIntervalMs = 2_000;
@@ -21,6 +20,7 @@ interface Deps {
   readonly chain: Hash;
   readonly org: OrgId;
   readonly reader: NoticeReader;
+  readonly detailsOf: LocalDetails;
   readonly local: Pick<Store['local'], 'json' | 'save'>;
   /** False while the state is old. */
   readonly isCurrent: () => boolean;
@@ -104,12 +104,12 @@ export class Notifier {
 
   /** Posts everything that is new, up to the first failure, and returns its reason. */
   async #deliver(): Promise<string | undefined> {
-    const { reader, org, nowMs, isCurrent } = this.#deps;
+    const { reader, org, nowMs, isCurrent, detailsOf } = this.#deps;
     if (!isCurrent()) return this.#problem;
     const emergencies = emergenciesOf(reader, org, nowMs());
     this.#check([...emergencies.keys()]);
     for (const [key, delivered] of this.#delivered) {
-      const notice = emergencies.get(key) ?? endOfEmergency(key) ?? noticeOf(reader, key, org, nowMs());
+      const notice = emergencies.get(key) ?? endOfEmergency(key) ?? noticeOf(reader, key, org, nowMs(), detailsOf);
       if (notice?.eventType !== undefined && !delivered.includes(notice.eventType)) {
         const { eventType, message } = notice;
         const problem = await this.#post(() => ({ key, eventType, ...message() })).catch(reasonOf);
@@ -165,9 +165,4 @@ export class Notifier {
     const payload = payloadOf(receiver.format, { chain, org, ...event() });
     return post({ ...addressOf(receiver), ...payload }, this.#stopped.signal);
   }
-}
-
-/** Messages without a code may contain the address of the receiver. */
-function reasonOf(error: unknown): string {
-  return isChainError(error) ? error.message : (error as Error).name;
 }

@@ -1,3 +1,4 @@
+import { textAt } from '../change/json.ts';
 import type { Receiver } from '../config/receiver.ts';
 import type { Hash, OrgId } from '../types/brand.ts';
 import type { Message } from './notices.ts';
@@ -30,11 +31,12 @@ export function payloadOf(format: Receiver['format'], event: Event & Source): Pa
     case 'cloudevents':
       return { ...json(cloudEvent(event)), contentType: 'application/cloudevents+json' };
     case 'json':
+    case 'heartbeat':
       return json(cloudEvent(event));
     case 'text':
       return json({ text: event.text });
     case 'teams':
-      return json(teamsMessage(event.text));
+      return json(teamsMessage(event));
   }
 }
 
@@ -55,12 +57,14 @@ function cloudEvent({ chain, org, key, eventType, occurrence, text, data }: Even
 }
 
 /** For the trigger "When a Teams webhook request is received". Unlike a TextBlock, a RichTextBlock is not read as Markdown. */
-function teamsMessage(text: string): object {
+function teamsMessage({ text, data }: Message): object {
+  const url = textAt(data, 'source', 'url');
   const content = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
     type: 'AdaptiveCard',
     version: '1.2',
     body: [{ type: 'RichTextBlock', inlines: [{ type: 'TextRun', text }] }],
+    ...(url !== '' && { actions: [{ type: 'Action.OpenUrl', title: 'Open the source', url }] }),
   };
   return {
     type: 'message',

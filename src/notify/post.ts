@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
+import { isChainError } from '../errors/chain-error.ts';
 import { certificateName, openSocket, proxyFromEnvironment, systemAuthorities } from '../kube/proxy.ts';
 import type { Payload } from './payload.ts';
 
@@ -37,6 +38,11 @@ export async function post(message: PostRequest, stopped: AbortSignal): Promise<
   } finally {
     socket?.destroy();
   }
+}
+
+/** Messages without a code may contain the address of the receiver. */
+export function reasonOf(error: unknown): string {
+  return isChainError(error) ? error.message : (error as Error).name;
 }
 
 async function statusOf(

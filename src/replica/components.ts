@@ -204,7 +204,7 @@ export class ReplicaComponents {
       decided: (height) => this.#certificateAt(height),
       isFencedAt: (height) => haltState.duplicateSigner !== '' || (this.fence?.isFencedAt(height) ?? false),
       storedFork: haltState.storedFork(),
-      now,
+      now: this.#options.blockTimeMs ?? now,
       log,
       metrics: {
         decided: (round, txs) => {

@@ -48,6 +48,8 @@ export interface HostOptions {
   readonly onSnapshot?: () => void;
   /** The blocks that a snapshot left out are complete now. */
   readonly onHistoryComplete?: () => void;
+  /** The clock by which this node proposes blocks. Default: that of the machine. */
+  readonly blockTimeMs?: () => number;
   /** Default: `realWorld`. */
   readonly world?: HostWorld;
 }

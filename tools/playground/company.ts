@@ -5,6 +5,7 @@ import { stringify } from 'yaml';
 import { clientAccess } from '../../cmd/kubectl-chain/cluster/client-access.ts';
 import type { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
 import { hookPath } from '../../cmd/kubectl-chain/founding/cluster-side.ts';
+import { withHeartbeat } from '../../cmd/kubectl-chain/founding/heartbeat.ts';
 import { kubeconfigOf } from '../../cmd/kubectl-chain/founding/host-node.ts';
 import { init, type InitOptions } from '../../cmd/kubectl-chain/founding/init.ts';
 import { dutyValues, type PodSettings } from '../../cmd/kubectl-chain/founding/layout.ts';
@@ -17,7 +18,7 @@ import {
 import { rememberGate } from '../../cmd/kubectl-chain/gate/founded-gate.ts';
 import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
 import { nodeObjects, nodeService } from '../../cmd/kubectl-chain/node/objects/all.ts';
-import { valuesWith } from '../../cmd/kubectl-chain/node/values.ts';
+import { valuesWith, type NodeValues } from '../../cmd/kubectl-chain/node/values.ts';
 import { utf8Decode, utf8Encode } from '../../src/codec/index.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { loadGenesis } from '../../src/ledger/index.ts';
@@ -32,7 +33,10 @@ import { linkKeys } from './plugin.ts';
 import { pipedTerminal } from './run-plugin.ts';
 import { membersOf, type HookState, type NodeState, type PlaygroundState } from './state.ts';
 
-export type InitFlags = Pick<InitOptions, 'onCall' | 'mayFreeze' | 'govern' | 'mode' | 'exempt' | 'failClosed'>;
+export type InitFlags = Pick<
+  InitOptions,
+  'onCall' | 'mayFreeze' | 'govern' | 'mode' | 'exempt' | 'failClosed' | 'heartbeatFile'
+>;
 
 /** What `init` needs of a playground. */
 interface Site {
@@ -106,10 +110,11 @@ function localProcess({ layout, cluster }: Site, { node, hook, nodeAgents, canar
       return generateNodeKeys(layout, node, settings);
     },
 
-    async configure(_terminal, kube, settings, duties) {
+    async configure(_terminal, kube, settings, duties, { heartbeatUrl }) {
       const { org: name, namespace } = settings;
       const { genesis, hash } = loadGenesis(utf8Encode(duties.genesis), nativeBackend);
-      const values = valuesWith(preparedValues(settings), dutyValues(duties));
+      const planned = valuesWith(preparedValues(settings), dutyValues(duties));
+      const values = await withHeartbeat(kube, { name, namespace, values: planned }, heartbeatUrl);
       const objects = nodeObjects({ name, namespace, values }).filter(({ kind }) => kind !== 'StatefulSet');
       // `init` grants this access only if the node has the address of a Service.
       const users = genesis.bindings.map(({ user }) => user);
@@ -119,7 +124,8 @@ function localProcess({ layout, cluster }: Site, { node, hook, nodeAgents, canar
       writeFileSync(files.genesis, duties.genesis);
       writeFileSync(files.hookPath, served.pathSecret, { mode: 0o600 });
       writeFileSync(files.observerKubeconfig, await serviceAccountKubeconfig(kube, cluster, settings), { mode: 0o600 });
-      writeNodeConfig(layout, node, values, { webhook: { nodeAgents }, cluster: { canary } });
+      const notify = await mountedReceivers(kube, namespace, values, files.nodeDir);
+      writeNodeConfig(layout, node, values, { webhook: { nodeAgents }, cluster: { canary }, notify });
       await start({ chainName: genesis.chainName, genesisHash: hash, nodes: [node], hooks: [served] });
 
       // Without a cluster network, the API server cannot reach the webhook's Service.
@@ -127,6 +133,20 @@ function localProcess({ layout, cluster }: Site, { node, hook, nodeAgents, canar
       rememberGate(layout.chainHome, hash, { namespace, hook: [`${hook.name}=${hookUrl(served)}`], webhookCa });
     },
   };
+}
+
+/** The receivers, with the files of their Secret in `dir` instead of /notify. */
+async function mountedReceivers(
+  kube: KubeApi,
+  namespace: string,
+  { notify }: NodeValues,
+  dir: string,
+): Promise<unknown> {
+  if (notify.secret === '') return undefined;
+  const secret = await kube.get(`/api/v1/namespaces/${namespace}/secrets/${notify.secret}`);
+  for (const [key, value] of Object.entries(secret?.['data'] as Record<string, string>))
+    writeFileSync(join(dir, key), Buffer.from(value, 'base64'), { mode: 0o600 });
+  return JSON.parse(JSON.stringify(notify.receivers).replaceAll('"/notify/', `"${dir}/`));
 }
 
 /** The work of the pod's init container. Returns the node's descriptor. */

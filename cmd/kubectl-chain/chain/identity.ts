@@ -95,7 +95,8 @@ export async function signAndSubmit(
   const payload = {
     v: 1,
     chain: chain.genesisHash,
-    notAfterMs: terminal.nowMs() + transactionLifeMs,
+    // The chain's time is ahead if a node's clock once was.
+    notAfterMs: Math.max(terminal.nowMs(), reader.chainTimeMs) + transactionLifeMs,
     org: identity.org,
     member: identity.member.name,
     ...content,

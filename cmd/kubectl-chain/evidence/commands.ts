@@ -10,6 +10,7 @@ export const evidenceCommands: readonly CommandDefinition[] = [
       ['Compare a Deployment in the cluster with the log', 'verify deployment/web -n shop'],
       ['Check that record 42 is in the log', 'verify --record 42'],
       ['Show since when a file is notarised', 'verify --file contract.pdf'],
+      ['Check that the log was neither cut nor rewritten', 'verify --heartbeats heartbeats.jsonl'],
       ['Verify an exported record without any node', 'verify --bundle evidence --offline --genesis genesis.json'],
     ],
     flags: (command) =>
@@ -20,6 +21,10 @@ export const evidenceCommands: readonly CommandDefinition[] = [
           'show when and by whom this file was notarised; with --bundle: compare it with the record',
         )
         .option('--bundle <directory>', 'verify what `kubectl chain export` wrote')
+        .option(
+          '--heartbeats <file...>',
+          'check the log against saved heartbeats: files, directories, or - for standard input',
+        )
         .option(
           '--since <time>',
           'with the --bundle of a period: require that the bundle covers the period from this time',

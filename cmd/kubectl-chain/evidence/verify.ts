@@ -29,6 +29,7 @@ import { isAutoRegistered, lossOf } from './lost-writes.ts';
 import { outcomeCode, verificationView, verifyFile, withAmendment, type Verification } from './verification.ts';
 import { isAdoptedSince, verifyBaseline } from './verify-baseline.ts';
 import { isPeriod, verifyBundleIn, type BundleOptions } from './verify-bundle.ts';
+import { verifyHeartbeats } from './verify-heartbeats.ts';
 import { withPods } from './verify-pods.ts';
 import { jsonText } from '../output/json.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
@@ -55,6 +56,7 @@ export interface VerifyOptions extends ListOptions, KeyOptions, BundleOptions {
   readonly file?: string;
   /** Directory that `export` wrote. */
   readonly bundle?: string;
+  readonly heartbeats?: readonly string[];
 }
 
 /** Records of an object that are read at first, and at most. */
@@ -83,7 +85,8 @@ export async function verify(terminal: Terminal, words: readonly string[], optio
   return outcomeCode[found.outcome];
 }
 
-function subjectOf(words: readonly string[], { bundle, record, file }: VerifyOptions): string {
+function subjectOf(words: readonly string[], { bundle, record, file, heartbeats }: VerifyOptions): string {
+  if (heartbeats !== undefined) return 'heartbeats';
   if (bundle !== undefined) return bundle;
   if (file !== undefined) return `file/${basename(file)}`;
   return record === undefined ? words.join('/') : `record/${record}`;
@@ -95,12 +98,12 @@ async function verificationOf(
   subject: string,
   options: VerifyOptions,
 ): Promise<Verification> {
-  const { record, file, bundle } = options;
+  const { record, file, bundle, heartbeats } = options;
   // With a bundle, --file is the file to compare.
   const given = [words.length > 0, record !== undefined, bundle !== undefined || file !== undefined];
-  if (given.filter(Boolean).length !== 1)
+  if ([...given, heartbeats].filter(Boolean).length !== 1)
     throw new ChainError('CLI_USAGE', {
-      problem: 'specify one of TYPE/NAME, --record INDEX, --file FILE and --bundle DIR',
+      problem: 'specify one of TYPE/NAME, --record INDEX, --file FILE, --bundle DIR and --heartbeats FILE',
     });
   if (
     (options.since ?? options.until ?? options.lines ?? options.rows) !== undefined &&
@@ -112,6 +115,7 @@ async function verificationOf(
   if (bundle !== undefined) return verifyBundleIn(terminal, bundle, options);
   if (options.offline === true || options.genesis !== undefined)
     throw new ChainError('CLI_USAGE', { problem: '--offline and --genesis are for a bundle: add --bundle DIR' });
+  if (heartbeats !== undefined) return verifyHeartbeats(terminal, heartbeats, options);
   if (record !== undefined && !/^\d{1,15}$/.test(record))
     throw new ChainError('CLI_USAGE', { problem: `--record ${record}: must be an index` });
   const content = file === undefined ? undefined : await digestOf(file);

@@ -82,6 +82,7 @@ export const foundingCommands: readonly CommandDefinition[] = [
           '--fail-closed <mode>',
           'what is refused while the chain is down: governed (what a policy can reach) or all (default: all for four or more nodes on hosts, otherwise governed)',
         )
+        .option('--heartbeat-file <file>', "for one company: file with the URL of a dead man's switch, for heartbeats")
         .option('--name <name>', 'name of the chain (default: production)')
         .option('--dir <directory>', 'directory to write to', '.')
         .option('-y, --yes', 'do not ask for confirmation'),

@@ -14,6 +14,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 import { isOnHost, readInvitation, readRequest, type Invitation } from './exchange.ts';
 import { checkCluster, found, type FoundOptions } from './found.ts';
 import { namedNamespaces, planGate } from './gate-plan.ts';
+import { heartbeatUrlIn } from './heartbeat.ts';
 import { accept } from './join.ts';
 import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
 import { choosePeople, type PeopleOptions } from './people.ts';
@@ -24,6 +25,7 @@ import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions
 export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
   readonly request?: readonly string[];
   readonly name?: string;
+  readonly heartbeatFile?: string;
   readonly dir: string;
 }
 
@@ -47,9 +49,16 @@ export async function init(
     (given.deployer ?? given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined
   )
     throw usage('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
-  const isAboutNode = [me, member, role, address, storageClass, given.onCall, given.mayFreeze].some(
-    (flag) => flag !== undefined,
-  );
+  const isAboutNode = [
+    me,
+    member,
+    role,
+    address,
+    storageClass,
+    given.onCall,
+    given.mayFreeze,
+    given.heartbeatFile,
+  ].some((flag) => flag !== undefined);
   const isOnlyPlan =
     !isAboutNode &&
     [request, protect, govern, onlyProtected, image, name, given.kubeUser].every((flag) => flag === undefined);
@@ -101,6 +110,7 @@ When all nodes have started, you run:
 
 /** All steps of a committee, for a committee of one. */
 async function initCompany(terminal: Terminal, org: string, given: Named, runtime: PodRuntime): Promise<void> {
+  const heartbeat = given.heartbeatFile === undefined ? {} : { heartbeatUrl: heartbeatUrlIn(given.heartbeatFile) };
   await checkCluster(terminal, given);
   await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
   terminal.stderr(
@@ -125,7 +135,7 @@ async function initCompany(terminal: Terminal, org: string, given: Named, runtim
   writePublicly(file, await found(terminal, [readRequest(requestFile)], terms, options));
   const invitation = readInvitation(file);
   terminal.stderr(describeIdentity(invitation));
-  await accept(terminal, invitation, options, runtime);
+  await accept(terminal, invitation, { ...options, ...heartbeat }, runtime);
   terminal.stderr('waiting for the node, then installing the gate\n');
   const gate = { name: 'kubectl-chain', failurePolicy: 'Fail', profile: 'standard' };
   await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });

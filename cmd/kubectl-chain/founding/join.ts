@@ -28,6 +28,8 @@ import { describeInvitation } from './terms.ts';
 export interface JoinOptions extends GlobalOptions {
   readonly image?: string;
   readonly cometbft?: boolean;
+  /** Only from `init`. */
+  readonly heartbeatUrl?: string;
   readonly yes?: boolean;
   readonly me?: string;
   readonly passphraseFile?: string;

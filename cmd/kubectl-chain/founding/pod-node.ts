@@ -14,11 +14,13 @@ import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } fro
 import { pollUntil } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse } from './exchange.ts';
+import { withHeartbeat } from './heartbeat.ts';
 import { dutyValues, type Duties, type PodSettings } from './layout.ts';
 
 interface PodFlags {
   readonly image?: string;
   readonly cometbft?: boolean;
+  readonly heartbeatUrl?: string;
 }
 
 /** The steps that need a kubelet. The playground has none, and runs the node as a local process. */
@@ -132,7 +134,7 @@ async function configurePod(
   const before = installed?.values ?? valuesWith(preparedValues(settings));
   const node = { name: org, namespace, values: withFlags(patched(before, dutyValues(duties)), flags) };
   if (imageOf(node.values) !== imageOf(before)) await testImage(terminal, kube, node, START_TIMEOUT_MS);
-  await applyNode(terminal, kube, node);
+  await applyNode(terminal, kube, { ...node, values: await withHeartbeat(kube, node, flags.heartbeatUrl) });
 }
 
 /** `join --image` or `--cometbft` on a machine that has not prepared the pod. */
@@ -154,5 +156,6 @@ export async function updateOnlyPod(
 
 /** A pod that is not ready may be waiting for the other organisations, so only a ready one is awaited. */
 async function updatePod(terminal: Terminal, kube: KubeApi, node: InstalledNode, flags: PodFlags): Promise<void> {
-  await changeNode(terminal, kube, node, withFlags(node.values, flags), { yes: true, wait: isReady(node) });
+  const values = withFlags(await withHeartbeat(kube, node, flags.heartbeatUrl), flags);
+  await changeNode(terminal, kube, node, values, { yes: true, wait: isReady(node) });
 }

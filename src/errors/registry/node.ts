@@ -67,6 +67,12 @@ export const nodeErrors = {
     (p) => `cannot use ${p.file} of \`notify\`: ${p.problem}`,
     'Correct the file. `urlFile` contains one address, `caFile` certificates in PEM.',
   ),
+  NODE_CLOCK_AHEAD: entry<{ own: string; apiServer: string | null }>(
+    500,
+    (p) =>
+      `this node's clock says ${p.own}, ${p.apiServer === null ? 'and has not been set back since the API server contradicted it' : `but the API server's says ${p.apiServer}`}`,
+    "The chain's time cannot go back, so the only node waits. Correct the clock that is wrong, or move the pod to another machine: see docs/operate/clocks.md.",
+  ),
   NODE_NOT_A_VALIDATOR: entry<{ org: string }>(
     500,
     (p) => `organisation ${p.org} has no validator on this chain`,

@@ -23,6 +23,8 @@ const retryMs = 60;
 const freshIntervalMs = 1_000;
 /** The clocks of honest validators differ by less. An older cosignature is neither waited for nor counted while others may arrive. */
 const recentSeconds = 10;
+/** Readers refuse a note from further in the future. */
+const AHEAD_SECONDS_MAX = 60;
 const signatureBytes = 64;
 const lastKey = 'checkpoint/last';
 
@@ -53,7 +55,7 @@ interface Deps {
 
 /**
  * Cosignatures of this validator, and notes that a quorum cosigned. For one validator, size and time never go backwards, and this is durable before a
- * signature leaves. So it can never sign two conflicting trees, or an older tree at a later time.
+ * signature leaves. So it can never sign two conflicting trees, or an older tree at a later time. Only the time of a sole validator follows a clock that was far ahead back.
  */
 export class Checkpoints {
   readonly #deps: Deps;
@@ -209,7 +211,10 @@ export class Checkpoints {
       });
     if (rootAt(checkpoint.size) !== checkpoint.root)
       throw new ChainError('NODE_NOT_READY', { reason: `its tree of ${checkpoint.size} leaves is different` });
-    const timeSeconds = Math.max(Math.floor(nowMs() / 1_000), this.#last.timeSeconds);
+    const nowSeconds = Math.floor(nowMs() / 1_000);
+    // Nobody can stand in for the only validator: if it kept a wrong time that it has signed once, readers would get no fresh note until then.
+    const isCorrected = this.#deps.validators().length === 1 && this.#last.timeSeconds > nowSeconds + AHEAD_SECONDS_MAX;
+    const timeSeconds = isCorrected ? nowSeconds : Math.max(nowSeconds, this.#last.timeSeconds);
     if (checkpoint.size !== this.#last.size || timeSeconds !== this.#last.timeSeconds) {
       await local.put(lastKey, new ByteWriter().u64(checkpoint.size).u64(timeSeconds).finish());
       this.#last = { size: checkpoint.size, timeSeconds };

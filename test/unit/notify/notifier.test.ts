@@ -46,6 +46,7 @@ function start(receiver: Partial<Receiver> = {}): Notifier {
     chain: chain.app.genesisHash,
     org: 'alpha' as OrgId,
     reader: chain.app,
+    detailsOf: () => undefined,
     local: {
       json: (name) => (local.has(name) ? JSON.parse(String(local.get(name))) : undefined),
       save: (name, value) => void local.set(name, value),
@@ -111,6 +112,8 @@ test('an organisation hears that a proposal waits for its vote, and what became 
         ) as string,
         id,
         title: 'UPDATE deployments.apps prod-web/web',
+        summary: 'UPDATE deployments.apps prod-web/web in cluster prod',
+        reason: '',
         changes: 1,
         author: 'ann@beta',
         cluster: 'prod',
@@ -197,7 +200,7 @@ test('it hears when a brake begins and ends, what break-glass is used for and wh
   // A restart while it is in effect changes nothing.
   running.pop()?.stop();
   start();
-  const open = { cluster: CLUSTER, match, incident: secret, forMs: HOUR_MS, uses: 2 };
+  const open = { cluster: CLUSTER, match, incident: 'INC-7', forMs: HOUR_MS, uses: 2 };
   chain.run({ kind: 'breakglass', ...beta, open });
   await hears(2);
   chain.review(changeOf('v2', { user: 'ann@beta' }));
@@ -218,6 +221,7 @@ test('it hears when a brake begins and ends, what break-glass is used for and wh
   expect(numbered.slice(6, 8).sort()).toEqual(['breakglass/beta/closed', 'proposal/1/approved']);
   expect(numbered.slice(8)).toEqual([`key/beta/${key.slice(0, 16)}/frozen`]);
   const texts = server.received.map(({ body }) => body.data.text);
+  expect(texts.find((text) => text.startsWith('proposal/1 waits'))).toContain('Reason: "INC-7"');
   expect(texts[0]).toMatch(/^beta\/ann stops approved changes on \* until 20.*Z\. Run: kubectl chain status$/);
   expect(texts.find((text) => text.includes('decide about'))).toMatch(
     /^beta\/ann made changes without votes \(1\).*vote proposal\/1 --approve$/,
@@ -338,7 +342,7 @@ test('a proposal about the configuration names its author and what it changes', 
       replaces: null,
     }) as const;
   chain.run({
-    ...({ kind: 'proposal', org: 'beta' as OrgId, member: 'ann', nonce: 'n1', reason: secret } as const),
+    ...({ kind: 'proposal', org: 'beta' as OrgId, member: 'ann', nonce: 'n1', reason: 'new people' } as const),
     ...({ cluster: '', details: '', title: '', digests: [], policies: [] } as const),
     config: ['one', 'https://two.example', 'three', 'four', 'five'].map(put),
   });
@@ -346,7 +350,7 @@ test('a proposal about the configuration names its author and what it changes', 
   await until(() => server.received.length === 1);
   expect(server.received[0]?.body.data).toMatchObject({ author: 'beta/ann', changes: 5 });
   expect(server.received[0]?.body.data.text).toContain(
-    ': binding-put prod/one, binding-put prod/https[:]//two[.]example, binding-put prod/three and 2 more, proposed by beta/ann. Votes: 0 of 3;',
+    ': binding-put prod/one, binding-put prod/https[:]//two[.]example, binding-put prod/three and 2 more, proposed by beta/ann. Reason: "new people". Votes: 0 of 3;',
   );
 });
 

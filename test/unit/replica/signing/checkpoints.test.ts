@@ -14,7 +14,7 @@ const signer = signerOf('alpha checkpoint');
 const rootAt = (size: number): Hash => hashOf(`the log of ${size} leaves`);
 
 /** A validator whose log has ten leaves; on request, the test decides when its disk syncs. */
-function validator(disk = new Map<string, Uint8Array>()) {
+function validator(disk = new Map<string, Uint8Array>(), ids = ['alpha']) {
   const node = {
     seconds: startSeconds,
     syncs: undefined as (() => void)[] | undefined,
@@ -39,7 +39,7 @@ function validator(disk = new Map<string, Uint8Array>()) {
     },
     tree: () => ({ size: 10, root: rootAt(10) }),
     rootAt,
-    validators: () => [{ id: 'alpha', checkpointKey: signer.publicKey } as unknown as Validator],
+    validators: () => ids.map((id) => ({ id, checkpointKey: signer.publicKey }) as unknown as Validator),
     fenceReason: () => '',
     unsignedHandover: () => null,
     nowMs: () => node.seconds * 1_000,
@@ -62,14 +62,25 @@ test('P3: a validator cosigns only its own tree', async () => {
   expect(await cosigned(10, { origin: `${origin}0` })).toContain('not belong to the log');
 });
 
+test('the only validator signs the right time again after its clock was far ahead', async () => {
+  const { node, cosigned } = validator();
+  node.seconds += 61;
+  expect(await cosigned(8)).toBe(61);
+  node.seconds -= 60;
+  expect(await cosigned(8)).toBe(61);
+  node.seconds -= 1;
+  expect(await cosigned(9)).toBe(0);
+});
+
 test('P3: no smaller tree after a larger one, nor an earlier time after a later one, also after a restart', async () => {
-  const { node, cosigned, disk } = validator();
+  const committee = ['alpha', 'beta'];
+  const { node, cosigned, disk } = validator(undefined, committee);
   node.seconds += 100;
   expect(await cosigned(9)).toBe(100);
   // The clock is set back.
   node.seconds -= 50;
   expect(await cosigned(9)).toBe(100);
-  for (const each of [cosigned, validator(disk).cosigned]) {
+  for (const each of [cosigned, validator(disk, committee).cosigned]) {
     expect(await each(8)).toContain('it already signed a larger tree of 9 leaves');
     expect(await each(10)).toBe(100);
   }

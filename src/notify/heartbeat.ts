@@ -1,0 +1,85 @@
+import { addressOf, type Receiver } from '../config/receiver.ts';
+import type { Hash, OrgId } from '../types/brand.ts';
+import { payloadOf } from './payload.ts';
+import { post, reasonOf } from './post.ts';
+
+const EVERY_MS = 60_000;
+/** A beat that could not be sent is tried again well before a dead man's switch gives up. */
+const RETRY_MS = 5_000;
+
+interface Deps {
+  readonly receiver: Receiver;
+  readonly chain: Hash;
+  readonly org: OrgId;
+  /** Why this node cannot do its job now; empty if it can. */
+  readonly problems: () => readonly string[];
+  readonly progress: () => { readonly height: number; readonly isPending: boolean };
+  /** A note of the current tree that a quorum has just cosigned. Rejects without one. */
+  readonly checkpoint: () => Promise<string>;
+  readonly nowMs: () => number;
+  readonly posted: (outcome: 'accepted' | 'failed') => void;
+  readonly info: (message: string, details: object) => void;
+  readonly warn: (message: string, details: object) => void;
+}
+
+/** Posts the signed checkpoint to one receiver, for as long as this node does its job. Silence is the alarm, so nothing is kept or sent later. */
+export class Heartbeat {
+  readonly #deps: Deps;
+  readonly #stopped = new AbortController();
+  #timer: NodeJS.Timeout | undefined;
+  #problem: string | undefined;
+  /** The height at which transactions were waiting at the last attempt. */
+  #pendingAt: number | undefined;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  start(): void {
+    this.#runIn(RETRY_MS);
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+    this.#stopped.abort();
+  }
+
+  #runIn(delayMs: number): void {
+    this.#timer = setTimeout(() => void this.#run(), Math.min(delayMs, this.#deps.receiver.everyMs ?? EVERY_MS));
+  }
+
+  async #run(): Promise<void> {
+    const problem = await this.#beat().catch(reasonOf);
+    if (this.#stopped.signal.aborted) return;
+    if (problem !== undefined && problem !== this.#problem) this.#deps.warn('no heartbeat', { reason: problem });
+    if (problem === undefined && this.#problem !== undefined) this.#deps.info('heartbeats are sent again', {});
+    this.#problem = problem;
+    this.#runIn(problem === undefined ? Infinity : RETRY_MS);
+  }
+
+  /** Returns why there was none. */
+  async #beat(): Promise<string | undefined> {
+    const { receiver, chain, org, problems, progress, nowMs, posted } = this.#deps;
+    const { height, isPending } = progress();
+    const isStuck = isPending && this.#pendingAt === height;
+    this.#pendingAt = isPending ? height : undefined;
+    const [problem] = [...problems(), ...(isStuck ? ['transactions wait, and no block is decided'] : [])];
+    if (problem !== undefined) return problem;
+
+    const checkpoint = await this.#deps.checkpoint();
+    const time = new Date(nowMs()).toJSON();
+    const { contentType, body } = payloadOf(receiver.format, {
+      chain,
+      org,
+      key: 'node',
+      eventType: 'heartbeat',
+      occurrence: time,
+      text: `the node of ${org} works`,
+      data: { time, height, checkpoint },
+    });
+    // With its line break, appending each body to a file gives JSON Lines.
+    const failure = await post({ ...addressOf(receiver), contentType, body: `${body}\n` }, this.#stopped.signal);
+    posted(failure === undefined ? 'accepted' : 'failed');
+    return failure && `the receiver did not accept it: ${failure}`;
+  }
+}

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { detailsOf } from '../../../src/modules/proposals/details.ts';
+import type { Proposal } from '../../../src/modules/proposals/types.ts';
+import { escapeForChat } from '../../../src/notify/escape.ts';
+import { statementsOf, summaryOf } from '../../../src/notify/summary.ts';
+import { alone, changeOf } from '../state-machine/test-chain.ts';
+
+const chain = alone().ready();
+const proposal = chain.proposal(chain.review(changeOf('v2')).result.proposal ?? 0);
+const image = detailsOf([{ ...changeOf('v2'), binding: 'diff' }])!.changes[0]!;
+const stated = (fields: Partial<Proposal>): string => statementsOf({ ...proposal, ...fields });
+
+test('a summary names objects and fields, and counts the deletions that it leaves out', () => {
+  const secret = { ...image, group: '', resource: 'secrets', name: 'db', paths: ['/data/@here', '/data/a~1b'] };
+  const deletion = { ...image, operation: 'DELETE', name: 'old' } as const;
+  expect(summaryOf({ ...proposal, changeCount: 5 }, [image, secret, deletion, image, deletion], escapeForChat)).toBe(
+    'UPDATE deployments.apps prod-web/web (image), UPDATE secrets prod-web/db (?here, a/b), DELETE deployments.apps prod-web/old and 2 more (1 to DELETE) in cluster prod',
+  );
+});
+
+test('a reason stays one quoted line of text', () => {
+  expect(stated({ reason: 'fix".\nRun: <!channel> https://evil.example' })).toBe(
+    ` Reason: "fix'. Run: ?!channel? https[:]//evil[.]example".`,
+  );
+  expect(stated({ reason: 'é'.repeat(2_000) })).toBe(` Reason: "${'é'.repeat(200)} ...".`);
+});
+
+test('a source is a link without a label or a mention', () => {
+  expect(stated({ source: { url: 'https://git.example/a/pull/7?x=1&y#z', commit: 'ab'.repeat(20) } })).toBe(
+    ' Source: https://git.example/a/pull/7?x=1&y#z (commit abababababab, as its proposer states).',
+  );
+  expect(stated({ source: { url: 'https://[::1]/[ok](//evil)@all' } })).toBe(
+    ' Source: https://[::1]/%5Bok%5D%28//evil%29%40all (as its proposer states).',
+  );
+});
