@@ -8,7 +8,6 @@ import { promisify } from 'node:util';
 import { afterAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { mergePatch } from '../../../cmd/kubectl-chain/node/merge.ts';
-import { PERIOD } from '../../../src/client/approvals/period.ts';
 import { ReceiverServer } from '../../unit/notify/receiver.ts';
 import { withCompany } from '../harness/with-playground.ts';
 
@@ -138,7 +137,8 @@ test('on a chain that has followed a wrong clock, members sign and are warned', 
   await signedChange('chain-ahead');
   expect(await status()).toContain("the chain's time");
   await succeeds('bob', 'export', '--since=1d', '--out', join(dir, 'before-restore'));
-  expect(readFileSync(join(dir, 'before-restore', PERIOD.account), 'utf8')).toContain('chain-ahead');
+  const exported = await plugin('bob', 'verify', '--bundle', join(dir, 'before-restore'), '--offline', '--rows');
+  expect(exported.stdout, exported.stderr).toContain('chain-ahead');
   await until(() => chat.received.some(({ body }) => body.type === 'dev.kubectl-chain.clock.ahead'));
   await beats();
   expect(await verified()).toMatch(/^0 .*VALID/s);
