@@ -11,6 +11,7 @@ import { decideOrSpool } from './steps/decide-or-spool.ts';
 import { dryRun } from './steps/dry-run.ts';
 import { empty } from './steps/empty.ts';
 import { exclude } from './steps/exclude.ts';
+import { nodeConnection } from './steps/node-connection.ts';
 import { requireChange } from './steps/require-change.ts';
 import { ticket } from './steps/ticket.ts';
 import type { ReviewState, Step, StepContext } from './steps/step.ts';
@@ -18,7 +19,7 @@ import { withTimeout } from './with-timeout.ts';
 import { invalidAnswer, podUnreadAnswer, silentAnswer } from './messages.ts';
 
 /** In this order; the first answer counts. */
-const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun];
+const FIRST_STEPS: readonly Step[] = [canary, exclude, ticket, empty, dryRun, nodeConnection];
 const CLOSED_STEPS: readonly Step[] = [...FIRST_STEPS, requireChange, bootstrap, decide];
 /** The ledger gets this much less time than the API server, so that its own "unknown" still arrives. */
 const LEDGER_RESERVE_MS = 200;

@@ -107,6 +107,7 @@ export {
   isHookEntry,
 } from './gate/hook-entry.ts';
 export { canaryNamespace, isGated, soleNamespace } from './gate/gate-scope.ts';
+export { isNodeConnection } from './gate/node-connection.ts';
 export {
   FORMER_GUARD_VALIDATIONS,
   GUARD_NAME,

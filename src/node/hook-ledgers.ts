@@ -8,6 +8,7 @@ import { OpenZone } from '../../webhook/ledger/open-zone.ts';
 import { OutageDetector } from '../../webhook/ledger/outage-detector.ts';
 import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
 import type { TicketService } from '../../webhook/ledger/tickets.ts';
+import { isNodeConnection } from '../change/index.ts';
 import type { ErrorCode } from '../errors/registry.ts';
 import { ClusterScopes } from '../views/cluster-scopes.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
@@ -84,7 +85,11 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
   };
   const outage = (user: string): Outage => ({ ...missingNodes(deps), hasTicket: tickets.unused(user).length > 0 });
   return {
-    ledger: createAdmissionLedger({ ...stages, tickets, quorum: new QuorumCheck({ ...quorum, tickets, outage }) }),
+    ledger: {
+      ...createAdmissionLedger({ ...stages, tickets, quorum: new QuorumCheck({ ...quorum, tickets, outage }) }),
+      isNodeConnection: (request) =>
+        request.operation === 'CONNECT' && isNodeConnection(request, app.cluster(cluster), app.validators()),
+    },
     openZone: openZoneOf(deps, createAdmissionLedger({ ...stages, quorum: new QuorumCheck(quorum) })),
   };
 }

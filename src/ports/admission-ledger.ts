@@ -119,6 +119,8 @@ export interface AdmissionLedger {
   evaluate(change: AttestedChange): Evaluation;
   /** Policies that only warn, and would match the change if they were enforced. */
   warnedBy(attributes: ChangeAttributes): readonly Warned[];
+  /** Whether it is a port-forward to the pod of one of the chain's nodes. */
+  isNodeConnection?(attributes: ChangeAttributes): boolean;
   /** Key of the cluster with its id, or undefined while the node does not have it. Without it the node serves no webhook. */
   clusterKey(): { readonly keyId: Hash; readonly key: Uint8Array } | undefined;
   /** The version of the rules, which defines what is attested about a change. */

@@ -74,6 +74,8 @@ export const SINCE_VERSION = {
   addOns: 9,
   /** An approval admits what its list of grants says. */
   grants: 9,
+  /** Webhooks record no port-forward to a node's own pod, unless a policy is about it. */
+  nodeConnections: 9,
   /** A proposal can name its source, and its proposer can give up an unused approval. */
   pullRequests: 9,
   /** A member cannot obstruct a vote about himself, nor ratify his own acts; no vote leaves too few keys. */

@@ -17,5 +17,5 @@ export const empty: Step = ({ review: { change }, deadlineMs }, { records }) => 
     records,
   );
   // The spool puts its losses on the log.
-  return recorded.catch(() => ({ outcome: 'lost' }));
+  return recorded.catch(() => ({ outcome: 'lost' }) as const);
 };

@@ -25,4 +25,4 @@ export interface ReviewState {
 }
 
 /** Answers, or leaves the request to the next step. The last step always answers. */
-export type Step = (state: ReviewState, context: StepContext) => Answer | undefined | Promise<Answer>;
+export type Step = (state: ReviewState, context: StepContext) => Answer | undefined | Promise<Answer | undefined>;

@@ -33,6 +33,7 @@ import { describeProposal, type ProposalJson } from '../proposals/proposal-json.
 import { authorLine, proposalReview } from '../proposals/proposal-review.ts';
 import { proposalView } from '../proposals/proposal-view.ts';
 import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from '../proposals/proposal.ts';
+import { sourceText } from '../proposals/source.ts';
 import { baseWarnings, checkedBases } from '../proposals/stated-base.ts';
 import { proposalHighlights, proposalSummary } from '../proposals/summary/summary.ts';
 import { diffOrReason, fetchBody } from '../records/bodies.ts';
@@ -242,6 +243,7 @@ function recordText(record: RecordJson, emergency: EmergencyUse | null): string 
     ['Decision', record.undecided === undefined ? `${record.decision} ${record.code}` : shownDecision(record)],
     ['Proposal', record.proposal === null ? '' : `proposal/${record.proposal}`],
     ['Grant', grant === undefined ? '' : `${grant.name} of proposal/${grant.proposal}`],
+    ['Source', sourceText(record.source)],
     ['Incident', emergency?.incident ?? ''],
     ['Ratification', emergency?.ratification ?? ''],
     ['Reason', record.reason],

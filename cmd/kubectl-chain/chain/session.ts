@@ -84,7 +84,7 @@ export async function openSession(
         authorityOf: (endpoint) => published.authorityOf(endpoint),
         timeoutMs: timeoutMs === 0 ? 24 * 3_600_000 : timeoutMs,
       },
-      flagsOf(optionsForNodes(chain, context, options)),
+      flagsOf(optionsForNodes(firstEntryOf(config, chain), context, options)),
     ),
     lastSeen: lastSeen ?? fileLastSeen(lastSeenFile(home, chain.genesisHash), warn),
     nowMs: terminal.nowMs,
@@ -263,6 +263,15 @@ function chainFor({ chains }: HomeConfig, context: KubeContext, { chain: name }:
   if (only === undefined || anywhere.length > 1)
     throw new ChainError('CLIENT_NO_TRUST', { context: context.name === '' ? '(none)' : context.name });
   return only;
+}
+
+/** The entry of a further cluster has the endpoints of the first one, and so its pods. */
+function firstEntryOf({ chains }: HomeConfig, chain: PinnedChain): PinnedChain {
+  const isFirst = ({ name, genesisHash, endpoints }: PinnedChain): boolean =>
+    chain.name === `${name}-${chain.cluster}` &&
+    genesisHash === chain.genesisHash &&
+    endpoints.join() === chain.endpoints.join();
+  return chains.find(isFirst) ?? chain;
 }
 
 /** Nodes that are Services run in the cluster of the chain's own kube context, whatever the current context is. */

@@ -33,7 +33,7 @@ export async function proposeChange(terminal: Terminal, options: ProposeChangeOp
     const read = await readSource(there, { ...options, ...there.options }, stdin);
     const predict = async () => {
       const requests = await read.predict();
-      if (options.isTask === true) checkJob(there.options.clusterName ?? '', requests);
+      if (options.isTask === true) checkJob(terminal, there.options.clusterName ?? '', requests);
       return requests;
     };
     return { ...read, predict };
@@ -46,10 +46,17 @@ export async function proposeChange(terminal: Terminal, options: ProposeChangeOp
 }
 
 /** Throws CLI_USAGE. */
-function checkJob(cluster: string, [job, ...others]: readonly PredictedRequest[]): void {
+/** Observers read the result from the finished Pod. */
+const TASK_TTL_MIN_SECONDS = 60;
+
+function checkJob(terminal: Terminal, cluster: string, [job, ...others]: readonly PredictedRequest[]): void {
   const isJob = job?.resource.group === 'batch' && job.resource.resource === 'jobs';
-  const completions = (job?.object?.['spec'] as JsonObject | undefined)?.['completions'] ?? 1;
-  if (isJob && job.operation === 'CREATE' && completions === 1 && others.length === 0) return;
+  const { completions, ttlSecondsAfterFinished: ttl } = (job?.object?.['spec'] ?? {}) as JsonObject;
+  if (typeof ttl === 'number' && ttl < TASK_TTL_MIN_SECONDS)
+    terminal.stderr(
+      `warning: cluster ${cluster} may delete the Job before its result is read: leave out ttlSecondsAfterFinished\n`,
+    );
+  if (isJob && job.operation === 'CREATE' && (completions ?? 1) === 1 && others.length === 0) return;
   throw new ChainError('CLI_USAGE', {
     problem: `a task must be one new Job with one completion, which is not so in cluster ${cluster}. To run a Job again, give it another name`,
   });

@@ -3,7 +3,7 @@ import { canaryNamespace } from '../../../src/change/index.ts';
 import { canonicalText } from '../../../src/codec/index.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { recoveryNamespaces, requiredScope } from '../../../src/governance/zone.ts';
-import { clusterKey, userBindingKey } from '../../../src/execution/state-keys.ts';
+import { clusterKey, KEY, userBindingKey } from '../../../src/execution/state-keys.ts';
 import { votedCluster } from '../../../src/modules/committee/clusters.ts';
 import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../src/types/chain.ts';
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
@@ -19,6 +19,7 @@ export async function reviewCluster(
 ): Promise<PartialReview> {
   const inForce = await context.document<ClusterRecord>(clusterKey(cluster.name));
   const after = votedCluster(inForce, cluster);
+  const moves = context.isPending ? await movedNodes(context, inForce, after) : [];
   const review = await compare(context, {
     subject: `cluster ${cluster.name}`,
     inForce,
@@ -35,6 +36,7 @@ export async function reviewCluster(
     effects: (before) => ({
       weakenings: clusterWeakenings(before, votedCluster(before, cluster)),
       warnings: [
+        ...moves,
         ...when(
           before?.failClosed === 'governed' && cluster.failClosed === 'all',
           "while the chain is down, the cluster refuses also the writes that bring the chain's own pods back, such as an uncordon",
@@ -60,6 +62,30 @@ export async function reviewCluster(
   const operators = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce));
   return withStandIns(context, review, operatorEntries({ operators }), [cluster.name]);
 }
+
+/** A node serves one cluster. If it moves while another record still names it, that cluster's webhook loses it. */
+async function movedNodes(
+  context: ReviewContext,
+  before: ClusterRecord | undefined,
+  after: ClusterRecord,
+): Promise<readonly string[]> {
+  const added = missingIn(before === undefined ? [] : serving(before), serving(after));
+  const names = added.length === 0 ? [] : ((await context.document<readonly string[]>(KEY.clusters)) ?? []);
+  const warnings: string[] = [];
+  for (const name of names.filter((one) => one !== after.name))
+    for (const hook of (await context.document<ClusterRecord>(clusterKey(name)))?.hooks ?? []) {
+      const moved = hook.orgs.filter((org) => added.includes(org));
+      const effect =
+        moved.length === hook.orgs.length ? `governed changes in ${name} stop` : 'that webhook has fewer nodes';
+      if (moved.length > 0)
+        warnings.push(
+          `${moved.join(', ')} serves webhook ${hook.name} of cluster ${name}, and a node serves one cluster: when it moves, ${effect}. First vote it out of the record of ${name}, and run kubectl chain install there`,
+        );
+    }
+  return warnings;
+}
+
+const serving = ({ hooks }: ClusterRecord): readonly string[] => hooks.flatMap(({ orgs }) => orgs);
 
 const hookNames = ({ hooks }: ClusterRecord): readonly string[] => hooks.map(({ name }) => name);
 
@@ -87,7 +113,6 @@ function openedZone(before: ClusterRecord | undefined, after: ClusterRecord): re
 }
 
 function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly string[] {
-  const serving = ({ hooks }: ClusterRecord): readonly string[] => hooks.flatMap(({ orgs }) => orgs);
   return [
     ...when(
       after.hooks.length < before.hooks.length,

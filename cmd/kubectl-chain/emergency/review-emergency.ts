@@ -15,6 +15,7 @@ import { staleWarning, versionOf } from '../config/comparison.ts';
 import { recordAt, reviewRecord } from '../config/record-review.ts';
 import type { ReviewContext } from '../config/review-context.ts';
 import { exactDuration } from '../output/age.ts';
+import { overriddenVotes } from './overridden-votes.ts';
 
 export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brake-set'>): Promise<PartialReview> {
   const { org, untilMs, replaces } = change;
@@ -61,10 +62,13 @@ export async function reviewBreakGlass(
   for (const index of uses) records.push(await reviewRecord(context, index));
   return {
     title: configTitle(change),
-    warnings: when(
-      context.isPending && waiting?.uses.join() !== uses.join(),
-      `breakglass/${id} does not wait for this decision any more, so the proposal will fail`,
-    ),
+    warnings: [
+      ...(await overriddenVotes(context, uses)),
+      ...when(
+        context.isPending && waiting?.uses.join() !== uses.join(),
+        `breakglass/${id} does not wait for this decision any more, so the proposal will fail`,
+      ),
+    ],
     notes: [`these changes were made already; if they are not accepted, ${org} may not open break-glass again`],
     diff: yamlContext(await permissionAt(context, id)),
     records,

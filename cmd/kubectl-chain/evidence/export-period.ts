@@ -74,7 +74,7 @@ export async function exportPeriod(
     const source = new RecordingSource(reader, end, join(out, PERIOD.log), first);
     try {
       await writeDrafts(exporter, source.blocks({ from: first, to: last + 1 }), drafts);
-      const scope = { ...ALL_CHANGES, sinceMs, untilMs: lastMs, asOfMs: lastMs, head: end };
+      const scope = { ...ALL_CHANGES, sinceMs, untilMs: lastMs, asOfMs: lastMs, head: end, usesLaterReports: true };
       signed = await Report.with(source, scope, progress, () => reader.signedLog());
       if (hasEnded(signed)) await writeFile(join(out, PERIOD.account), source.lines(signed));
     } finally {

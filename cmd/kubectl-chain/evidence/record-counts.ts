@@ -11,22 +11,26 @@ const NONE = { records: 0, changes: 0, approved: 0, withoutVotes: 0, emergencies
 export class RecordCounts {
   readonly #counts = { ...NONE };
   readonly #retries: ReadonlySet<number>;
+  readonly #reads: ReadonlySet<string>;
   /** A change with a ticket is in the cluster from its first record on, even if no other node ever records it. */
   readonly #ticketsNotAdmitted = new Set<string>();
   readonly #undecided = new UndecidedWrites();
 
-  /** `retries`: records that are no change of their own. */
-  constructor(retries: ReadonlySet<number>) {
+  /** Neither is a change of its own. `reads`: as in `Report`. */
+  constructor(retries: ReadonlySet<number>, reads: ReadonlySet<string>) {
     this.#retries = retries;
+    this.#reads = reads;
   }
 
   add(record: LoggedRecord, approval: ProvenApproval | undefined): void {
     const [counts, { decision }, { payload }] = [this.#counts, record.leaf.result, record.transaction];
     counts.records += 1;
-    counts.undecided += this.#undecided.add(record).filter(({ admitted }) => admitted === undefined).length;
+    counts.undecided += this.#undecided
+      .add(record)
+      .filter(({ admitted, index, entry }) => admitted === undefined && !this.#reads.has(`${index}.${entry}`)).length;
     if (approval?.status === 'UNPROVEN') counts.unproven += 1;
     if (payload.kind === 'finding' && payload.holds && decision === 'DONE') counts.findingReports += 1;
-    if (decision === 'ADMITTED' && !this.#retries.has(record.index)) {
+    if (decision === 'ADMITTED' && !this.#retries.has(record.index) && !this.#reads.has(String(record.index))) {
       counts.changes += 1;
       for (const count of countsOf(record, approval?.status !== 'UNPROVEN')) counts[count] += 1;
     }

@@ -14,7 +14,8 @@ import { isTable, type OutputOptions } from '../output/print.ts';
 import { Report, type Summary } from '../report/collect.ts';
 import { eventsIn, opposedBy, oppositionOf } from '../report/events.ts';
 import { foundText } from '../report/findings.ts';
-import { openZoneLimit } from '../report/open-zones.ts';
+import { headline } from '../report/headline.ts';
+import { openZoneLimit } from '../report/gate/open-zones.ts';
 import { Progress } from '../report/progress.ts';
 import { ratificationText, timeOf } from '../report/row.ts';
 import { ALL_CHANGES, scopeUpTo } from '../report/scope.ts';
@@ -52,17 +53,17 @@ export async function verifyPeriod(
   const isText = isTable(options) && options.lines !== true && options.rows !== true;
   if (!hasAccount) return verifyWith(undefined);
   return ExportSource.with(folder, period, async (source) => {
-    // As of the end of the period, because the sender has chosen how far the export reaches beyond it.
+    // As of the end of the period, because the sender has chosen how far the export reaches beyond it. But an outage is reported only afterwards.
     const last = sinceMs > untilMs ? undefined : await source.blockAt(untilMs);
     if (last === undefined) return verifyWith(undefined);
-    const scope = { ...scopeUpTo(last), sinceMs, untilMs, asOfMs: untilMs };
+    const scope = { ...scopeUpTo(last), sinceMs, untilMs, asOfMs: untilMs, usesLaterReports: true };
     return Report.with(source, scope, new Progress(terminal), verifyWith);
   });
 
   async function verifyWith(report: Report | undefined): Promise<Verification> {
     const approvals = new PeriodApprovals(folder, period, hasAccount, report?.decisions);
     const { remarks, retries } = remarksOf(report);
-    const counts = new RecordCounts(retries);
+    const counts = new RecordCounts(retries, report?.reads ?? new Set());
     for await (const { block, records } of blocksIn(leaves()))
       for (const record of records) {
         const approval = approvals.next(record, block.timeMs);
@@ -153,12 +154,12 @@ function unresolvedText(account: Summary | undefined): readonly string[] {
   );
 }
 
-function accountText({ exceptions, bases, rejections, retractions, problems, openZones }: Summary): readonly string[] {
-  const kinds = Object.entries(exceptions).flatMap(([kind, count]) => when(count > 0, `${count} ${kind}`));
+function accountText(account: Summary): readonly string[] {
+  const { bases, rejections, retractions, problems, openZones } = account;
   const others = { rollback: bases.rollback, 'rejecting ballot': rejections, retraction: retractions };
   return [
     ...Object.entries(others).flatMap(([noun, count]) => when(count > 0, counted(count, noun))),
-    `exceptions: ${kinds.join(', ') || 'none'}`,
+    ...headline(account),
     ...problems,
     ...openZones.map(openZoneLimit),
   ];

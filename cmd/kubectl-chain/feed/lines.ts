@@ -48,6 +48,8 @@ function accountFields(account: Account = {}): object {
     policies,
     notes,
     retryOf,
+    ...(account.secondPerson !== undefined && { secondPerson: account.secondPerson }),
+    ...(account.source && { source: account.source }),
   };
 }
 

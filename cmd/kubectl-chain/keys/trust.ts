@@ -46,26 +46,44 @@ export async function addTrust(terminal: Terminal, name: string, options: TrustA
     throw new ChainError('CLI_USAGE', { problem: 'the genesis has no API address: use --endpoint' });
   const invited = invitationIn(text) === undefined ? '' : caBundleIn(options.genesis, text, 'apiCa');
   const caBundle = options.caBundle === undefined ? before?.caBundle || invited : caBundleOf(resolve(options.caBundle));
-  const cluster = options.clusterName ?? before?.cluster;
+  const own = entryName(config.chains, before, options) ?? name;
+  const replaced = config.chains.find((chain) => chain.name === own);
+  if (replaced !== undefined && replaced.genesisHash !== hash) throw new ChainError('CLI_TRUST_EXISTS', { name: own });
+  const cluster = options.clusterName ?? (replaced ?? before)?.cluster;
   const pinned: PinnedChain = {
-    name,
+    name: own,
     genesisHash: hash,
     endpoints,
     caBundle,
     ...(before?.caBundles === undefined || options.caBundle !== undefined ? {} : { caBundles: before.caBundles }),
-    kubeContexts: options.kubeContext ?? before?.kubeContexts ?? [],
+    kubeContexts: [...new Set([...(options.kubeContext ?? []), ...(replaced?.kubeContexts ?? [])])],
     ...(cluster === undefined ? {} : { cluster }),
   };
   writePrivately(genesisFile(home, hash), bytes);
-  const others = config.chains.filter((chain) => chain !== before);
+  const others = config.chains.filter((chain) => chain !== replaced);
   // Several chains may name a kube context, and the first one is used there: the one that got it last, not the one that got a new certificate.
-  const place = before === undefined ? others.length : config.chains.indexOf(before);
+  const place = replaced === undefined ? others.length : config.chains.indexOf(replaced);
   writeHomeConfig(home, {
     ...config,
     chains: others.toSpliced(options.kubeContext === undefined ? place : 0, 0, pinned),
   });
   terminal.stderr(`genesis ${hash}\nCompare this hash with the other organisations.\n`);
-  await printOutcome(terminal, options, `chain/${name}`, 'trusted', { genesisHash: hash });
+  if (own !== name) terminal.stderr(`note: chain/${name} stays as it is, so that its kube contexts keep working\n`);
+  await printOutcome(terminal, options, `chain/${own}`, 'trusted', { genesisHash: hash });
+}
+
+/** A further entry, if changing this one would take the chain, or their cluster, from contexts that use it now. */
+function entryName(
+  chains: readonly PinnedChain[],
+  before: PinnedChain | undefined,
+  { kubeContext = [], clusterName }: TrustAddOptions,
+): string | undefined {
+  if (before === undefined || kubeContext.length === 0) return undefined;
+  const forAnyContext = chains.filter(({ kubeContexts }) => kubeContexts.length === 0);
+  const servesAll = forAnyContext.length === 1 && forAnyContext[0] === before;
+  const hasOthers = before.kubeContexts.some((context) => !kubeContext.includes(context));
+  const isOtherCluster = clusterName !== undefined && clusterName !== before.cluster;
+  return servesAll || (hasOthers && isOtherCluster) ? `${before.name}-${clusterName ?? kubeContext[0]}` : undefined;
 }
 
 const view: View<PinnedChain> = {

@@ -57,6 +57,8 @@ export interface ProposalJson {
   readonly config: readonly ConfigChange[];
   /** All proposals of the same release, which are approved together; empty for a proposal for one cluster. */
   readonly release: readonly number[];
+  /** The release is a task. Absent in lists. */
+  readonly task?: true;
   /** Proposals of earlier releases that end when this one is approved. */
   readonly replaces: readonly number[];
   /** Names of the policies that the proposal must satisfy, separated by commas. */
@@ -192,6 +194,7 @@ export function describeProposal(loaded: LoadedProposal): ProposalJson {
     ...(details?.followUps && { followUps: details.followUps.map(followUpJson) }),
     config: proposal.config,
     release: proposal.release?.proposals ?? [],
+    ...(loaded.isTask === true && { task: true }),
     replaces: proposal.release?.replaces ?? [],
     policy: requirements.map(({ policy }) => policy).join(','),
     requirements: counts.map(({ requirement, count, progress }) => ({

@@ -56,6 +56,7 @@ export function proposalReview(
     ['Source', sourceText(proposal.source)],
     ...rejectionFields(proposal),
     ['Cluster', detail(proposal.cluster)],
+    ['Task', proposal.task ? 'each cluster runs this Job, and all members can read its termination message' : ''],
     ['Release', proposal.release.length > 1 ? `approved together: ${proposalNames(proposal.release)}` : ''],
     ['Replaces', proposal.replaces.length > 0 ? `what is left of ${proposalNames(proposal.replaces)}` : ''],
     ['Opened', detail(`${proposal.opened} at record ${proposal.record}`)],

@@ -8,6 +8,7 @@ import { digestsOf } from '../../../src/modules/proposals/details.ts';
 import { changeUseKey, LIVE_PROPOSALS_KEY, proposalKey } from '../../../src/modules/proposals/state-keys.ts';
 import { termsHashOf } from '../../../src/modules/proposals/terms.ts';
 import type { ChangeUse, Proposal, ProposalDetails } from '../../../src/modules/proposals/types.ts';
+import { taskKey } from '../../../src/modules/tasks/state-keys.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import type { Organisation } from '../../../src/types/chain.ts';
 import { documentOf } from '../chain/state-documents.ts';
@@ -37,6 +38,8 @@ export interface LoadedProposal {
   readonly commentTexts?: ReadonlyMap<number, string>;
   /** Those of `proposal.rejections` that a node still has; undefined if they were not requested. */
   readonly rejections?: readonly LoadedProposal[];
+  /** It is part of a task; undefined if that was not requested. */
+  readonly isTask?: boolean;
   /** See `usableSecondSteps`. */
   readonly secondSteps?: readonly number[];
   /** Its last state, if it has left the state of the chain. */
@@ -85,6 +88,7 @@ export async function loadProposals(
         lastInState,
         details,
         ...(inFull && {
+          isTask: await isTask(reader, proposal),
           commentTexts: await commentTexts(reader, proposal),
           rejections: await loadProposals(reader, proposal.rejections ?? [], false),
         }),
@@ -99,6 +103,11 @@ export async function loadProposals(
       return { ...loaded, uses: details === undefined ? [] : await archivedUses(reader, proposal, details) };
     }),
   );
+}
+
+async function isTask(reader: ChainReader, { release }: Proposal): Promise<boolean> {
+  const key = release && taskKey(release.proposals[0] ?? 0);
+  return key !== undefined && (await reader.state([key])).values.get(key) !== undefined;
 }
 
 async function organisationsOf(

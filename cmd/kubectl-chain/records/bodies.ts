@@ -2,11 +2,14 @@ import { renderDiff, verifyBody, type Attested, type VerifiedBody } from '../../
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../src/errors/chain-error.ts';
 import { tombstoneKey } from '../../../src/execution/state-keys.ts';
+import { proposalKey } from '../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
-import { withCommandLine } from './exec-command.ts';
+import { documentOf } from '../chain/state-documents.ts';
+import { hidesCommandLine, withCommandLine } from './exec-command.ts';
 
 /** Bodies that are requested at the same time. */
 const fetchedAtOnceMax = 8;
@@ -66,7 +69,11 @@ async function readableDiff(
   proposal: number | null,
   body: VerifiedBody,
 ): Promise<readonly string[]> {
-  if (proposal === null) return renderDiff(body);
+  if (proposal === null || !hidesCommandLine(attested, body)) return renderDiff(body);
+  const key = proposalKey(proposal);
+  const { kind } = documentOf<Proposal>((await session.reader.state([key])).values, key) ?? {};
+  if (kind !== 'change')
+    return [...renderDiff(body), '  (the command line is not kept: nodes have it only for a vote on that one command)'];
   try {
     return renderDiff(await withCommandLine(session, identity, proposal, attested, body));
   } catch (error) {

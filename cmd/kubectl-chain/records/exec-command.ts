@@ -12,6 +12,9 @@ import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
 
+export const hidesCommandLine = ({ attributes }: Attested, { whole }: VerifiedBody): boolean =>
+  attributes.operation === 'CONNECT' && whole.new !== null && isRedacted(whole.new['command']);
+
 /**
  * Replaces the keyed hash in the body of a `kubectl exec` with the command line; returns any other body unchanged. Only nodes of the cluster have the key to compare the two,
  * so f+1 nodes must return the same text: at least one of them is honest. Throws CLI_COMMAND_LINE.
@@ -20,11 +23,11 @@ export async function withCommandLine(
   session: Session,
   identity: Identity,
   proposal: number,
-  { attributes, bodyHash }: Attested,
+  attested: Attested,
   body: VerifiedBody,
 ): Promise<VerifiedBody> {
-  const { whole } = body;
-  if (attributes.operation !== 'CONNECT' || whole.new === null || !isRedacted(whole.new['command'])) return body;
+  if (!hidesCommandLine(attested, body)) return body;
+  const [{ attributes, bodyHash }, { whole }] = [attested, body];
   const { endpoints, needed } = await nodesWithClusterKey(session, identity.org, attributes.cluster);
   const content = { kind: 'command-request', proposal, hash: bodyHash } as const;
   const sign = (audience: Hash): Promise<Uint8Array> => signedRequest(session, identity, content, audience);

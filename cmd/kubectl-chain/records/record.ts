@@ -7,17 +7,16 @@ import { clusterKey, KEY } from '../../../src/execution/state-keys.ts';
 import { AMENDED_KEY, amendmentKey } from '../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../src/modules/amendments/types.ts';
 import type { ClusterRecord, Validator } from '../../../src/types/chain.ts';
-import type { UsedGrant } from '../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import type { Payload, TxResult } from '../../../src/types/transaction.ts';
 import { documentOf } from '../chain/state-documents.ts';
 import { ageOf } from '../output/age.ts';
 import type { View } from '../output/print.ts';
+import { proposalFields, type ProposalFields } from './proposal-fields.ts';
 import { bindingKeyOf, isHousekeeping, subjectOf, type State, type Subject } from './transaction-views.ts';
-import { usedGrants } from './used-grants.ts';
 
 /** A record in JSON for scripts; fields may be added, never removed. Strings are empty if there is no value. */
-export interface RecordJson extends Subject {
+export interface RecordJson extends Subject, ProposalFields {
   readonly index: number;
   /** Position in a record with several entries, from 0; otherwise null. */
   readonly entry: number | null;
@@ -32,8 +31,6 @@ export interface RecordJson extends Subject {
   readonly decision: TxResult['decision'];
   readonly code: string;
   readonly proposal: number | null;
-  /** Only if a grant admitted the change. After a rollback it names the release, and `proposal` the restored approval. */
-  readonly grant?: UsedGrant;
   readonly binding: string;
   readonly witnesses: readonly { readonly org: string; readonly index: number }[];
   /**
@@ -89,7 +86,7 @@ export async function describeRecords(
   const times = await reader.times(records);
   const witnesses = await reader.leaves([...new Set(missing)]);
   const { values, head } = await reader.state([...asked]);
-  const grants = head.header.appVersion < SINCE_VERSION.grants ? [] : await usedGrants(reader, records);
+  const fields = head.header.appVersion < SINCE_VERSION.grants ? [] : await proposalFields(reader, records);
   const amended = new Set(documentOf<readonly number[]>(values, AMENDED_KEY));
   const amendments = records.flatMap(({ index }) => (amended.has(index) ? [amendmentKey(index)] : []));
   const state: State = new Map([
@@ -97,10 +94,9 @@ export async function describeRecords(
     ...(amendments.length === 0 ? [] : (await reader.state(amendments)).values),
   ]);
   for (const leaf of witnesses) present.set(leaf.index, recordOf(leaf));
-  return records.flatMap((record, i) => {
-    const [lines, grant] = [describe(record, times.get(record.leaf.height) ?? 0, present, state), grants[i]];
-    return grant === undefined ? lines : lines.map((line) => ({ ...line, grant }));
-  });
+  return records.flatMap((record, i) =>
+    describe(record, times.get(record.leaf.height) ?? 0, present, state).map((line) => ({ ...line, ...fields[i] })),
+  );
 }
 
 type Persistence = Pick<RecordJson, 'persisted' | 'persistedBy' | 'notPersistedBy'>;
@@ -316,6 +312,7 @@ export const recordView: View<RecordJson> = {
       cell: ({ grant }) => (grant === undefined ? '' : `${grant.proposal}/${grant.name}`),
       isWide: true,
     },
+    { header: 'STATED-SOURCE', cell: ({ source }) => source?.url ?? '', isWide: true },
   ],
 };
 

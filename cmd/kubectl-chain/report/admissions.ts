@@ -1,4 +1,4 @@
-import { isObservedOnly, LAST_APPLIED_PATH } from '../../../src/change/index.ts';
+import { isNodeConnection, isObservedOnly, LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import type { LoggedRecord } from '../../../src/client/log-range.ts';
 import { basisOf, grantText, isWarned, reviewedAs, usedGrant } from '../../../src/governance/basis.ts';
 import { isAbout, matchedPolicies, warningPolicies } from '../../../src/governance/match.ts';
@@ -8,7 +8,7 @@ import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../../src/types/change.ts';
 import { when } from '../config/change-review.ts';
 import { resourceCell } from '../records/record.ts';
-import { approversOf, authorOf, selfApprovals } from './approvals.ts';
+import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
 import { Ballots } from './ballots.ts';
 import type { Decisions } from './decisions.ts';
 import { isNoOp, ObjectHistory } from './object-history.ts';
@@ -41,11 +41,15 @@ export class Admissions {
   }
 
   /** Undefined if the change did not get in. */
-  async ofMutation(
-    record: LoggedRecord,
-    { attestation }: MutationPayload,
-    timeMs: number,
-  ): Promise<Change | undefined> {
+  async ofMutation(record: LoggedRecord, payload: MutationPayload, timeMs: number): Promise<Change | undefined> {
+    const change = await this.#byBasis(record, payload, timeMs);
+    if (change === undefined) return undefined;
+    const { row } = change;
+    if (row.basis === 'no-policy') return { row: this.#unlessRead(row, payload.attestation.attributes) };
+    return { ...change, row: { ...row, secondPerson: row.secondPerson ?? false } };
+  }
+
+  async #byBasis(record: LoggedRecord, { attestation }: MutationPayload, timeMs: number): Promise<Change | undefined> {
     const [basis, { result }] = [basisOf(record), record.leaf];
     if (basis.kind === 'none') return undefined;
     const { attributes, bodyHash } = attestation;
@@ -109,8 +113,10 @@ export class Admissions {
       entry,
       policies: isNamed ? namesOf(matchedPolicies(policies.allAt(timeMs), attributes)) : [],
     };
-    if (undecided !== undefined)
-      return this.#rowOf(attributes, timeMs, { ...fields, basis: 'no-quorum', exception: 'no-quorum' });
+    if (undecided !== undefined) {
+      const row = this.#rowOf(attributes, timeMs, { ...fields, basis: 'no-quorum', exception: 'no-quorum' });
+      return row.policies.length > 0 ? { ...row, secondPerson: false } : this.#unlessRead(row, attributes);
+    }
     const what = isOperator
       ? 'an exempt operator'
       : paths.includes(LAST_APPLIED_PATH)
@@ -118,6 +124,16 @@ export class Admissions {
         : 'the control plane';
     const notes = [`a write of ${what}: recorded without a decision and without its content`];
     return this.#rowOf(attributes, timeMs, { ...fields, basis: isOperator ? 'exemption' : 'observed', notes });
+  }
+
+  /** For a request that no policy matches. Webhooks record reads under rules before 9, and without a quorum. */
+  #unlessRead(row: Row, attributes: ChangeAttributes): Row {
+    if (attributes.operation !== 'CONNECT') return row;
+    const [{ configuration }, timeMs] = [this.#decisions, Date.parse(row.time)];
+    const cluster = configuration.clusters.at(attributes.cluster, timeMs);
+    if (!isNodeConnection(attributes, cluster, configuration.validatorsAt(timeMs))) return row;
+    const notes = ['a connection to a node of the chain, which changes nothing'];
+    return { ...row, type: 'event', exception: null, basis: '', stored: '', readsChain: true, notes };
   }
 
   #rowOf(attributes: ChangeAttributes, timeMs: number, fields: Partial<Row>): Row {
@@ -187,7 +203,7 @@ export class Admissions {
         },
       };
     const votes = await this.#ballots.before(proposal, record.index);
-    const own = selfApprovals(proposal, votes);
+    const { hasSecondPerson, selfApprovals: own } = fourEyesOf(proposal, votes);
     const isChange = reviewedAs(basisOf(record)) === 'change';
     const use = isChange ? await this.history.useOf(record, attestation, proposal) : undefined;
     const [basis, earlier] = [stated ?? use?.basis ?? 'approval', use?.earlier];
@@ -202,7 +218,9 @@ export class Admissions {
       exception: own.length > 0 ? 'self-approved' : row.exception,
       author: basis === 'approval' ? authorOf(proposal) : row.author,
       approvers: approversOf(proposal, votes),
+      secondPerson: hasSecondPerson && basis !== 'helm-storage',
       reason: proposal.reason,
+      ...(proposal.source && { source: proposal.source }),
       policies: [...new Set([...proposal.requirements.map(({ policy }) => policy), ...row.policies])],
       ...(isObserved && stated !== undefined && { author: UNKNOWN_AUTHOR }),
       ...(isObserved && { basis: 'observed', appliedBy: UNKNOWN_AUTHOR }),

@@ -1,7 +1,8 @@
-import { countsAsApproval, isSamePerson, mayVote } from '../../../src/governance/author.ts';
-import type { Proposal } from '../../../src/modules/proposals/types.ts';
+import { consentingAuthors, countsAsApproval, isSamePerson, mayVote } from '../../../src/governance/author.ts';
+import { tally } from '../../../src/governance/tally.ts';
+import { idOf, rosterAtApproval } from '../../../src/governance/teams/roster.ts';
+import type { Proposal, Vote } from '../../../src/modules/proposals/types.ts';
 import { timeOf, type Approver } from './row.ts';
-import { rosterAtApproval } from '../../../src/governance/teams/roster.ts';
 
 /** Somebody who has left a team since is still an approver of what was admitted before. */
 const asApproved = (proposal: Proposal): Proposal => ({ ...proposal, roster: rosterAtApproval(proposal.roster) });
@@ -24,14 +25,31 @@ export function approversOf(proposal: Proposal, votes = proposal.votes): readonl
     }));
 }
 
-/** A note for each author whose own ballot counted as an approval. Proposers of a configuration always vote on it, so that counts only if nobody else approved. */
-export function selfApprovals(proposal: Proposal, votes = proposal.votes): readonly string[] {
-  const { kind, requester, claims, requirements } = proposal;
+export interface FourEyes {
+  /** Two people signed, or a member approved what another one had asked for. */
+  readonly hasSecondPerson: boolean;
+  /** A note if nobody but an author approved. */
+  readonly selfApprovals: readonly string[];
+}
+
+/** An author's signature on the proposal is consent, like a ballot. That of a `proposer` key is not, and a user name only says who asked. */
+export function fourEyesOf(proposal: Proposal, votes = proposal.votes): FourEyes {
+  const { requester, claims } = proposal;
+  const approving = countedApprovals(asApproved(proposal), votes);
+  const isAuthor = (vote: Vote): boolean => [requester, ...claims].some((author) => isSamePerson(author, vote));
+  const signers = new Set([...approving, ...consentingAuthors(proposal)].map(idOf));
+  const isAuthorKnown = requester.member !== null || claims.length > 0;
+  const hasSecondPerson = signers.size > 1 || (isAuthorKnown && !approving.every(isAuthor));
+  const own = hasSecondPerson ? [] : approving.filter(isAuthor);
+  return { hasSecondPerson, selfApprovals: own.map((vote) => `${idOf(vote)} is both author and approver`) };
+}
+
+/** The state does not say when a ballot was voided. If the others do not suffice, it must still have counted when the proposal was used. */
+function countedApprovals(proposal: Proposal, votes: readonly Vote[]): readonly Vote[] {
   const counted = votes.filter(
-    (vote) =>
-      vote.choice === 'approve' && requirements.some((one) => countsAsApproval(asApproved(proposal), one, vote)),
+    (vote) => vote.choice === 'approve' && proposal.requirements.some((one) => countsAsApproval(proposal, one, vote)),
   );
-  const own = counted.filter((vote) => [requester, ...claims].some((author) => isSamePerson(author, vote)));
-  if (kind === 'configuration' && own.length < counted.length) return [];
-  return own.map(({ org, member }) => `${org}/${member} is both author and approver`);
+  const valid = counted.filter(({ frozen }) => frozen !== true);
+  if (valid.length === counted.length || proposal.thresholds === undefined) return counted;
+  return tally({ ...proposal, votes }, () => 1).kind === 'approved' ? valid : counted;
 }

@@ -3,11 +3,13 @@ import type { MutationPayload, SpooledRecordPayload } from '../../../src/modules
 import { ticketName } from '../../../src/modules/emergency/tickets.ts';
 import type { ChangeAttributes } from '../../../src/types/change.ts';
 import { counted } from '../config/change-review.ts';
+import { objectionsTo } from '../proposals/objections.ts';
 import { undecidedText, UndecidedWrites, type UndecidedWrite } from '../records/undecided-writes.ts';
 import { Admissions, type Change } from './admissions.ts';
 import { NOT_OPENED, type Decisions } from './decisions.ts';
+import { Impersonations } from './impersonations.ts';
 import { RETRY_MS } from './object-history.ts';
-import { newRow, shortTime, timeText, type Ratification, type Row } from './row.ts';
+import { newRow, referenceOf, shortTime, timeText, type Ratification, type Row } from './row.ts';
 import { coversCluster, isInPeriod, type Scope } from './scope.ts';
 import type { Source } from './source/source.ts';
 
@@ -24,17 +26,21 @@ const ratifiedMs = ({ time }: Ratification): number => (time === null ? Infinity
 export class Changes {
   refused = 0;
   controlPlaneWrites = 0;
+  /** Connections to the chain's own nodes, by `referenceOf`. */
+  readonly reads = new Set<string>();
   readonly #source: Source;
   readonly #scope: Scope;
   readonly #decisions: Decisions;
   readonly #emit: (change: Change) => void;
   readonly #admissions: Admissions;
+  readonly #impersonations: Impersonations;
   /** Each webhook's node records the use of a ticket, possibly days apart. */
   readonly #ticketUses = new Set<string>();
   readonly #undecided = new UndecidedWrites();
   /** Rows that may still get retries, oldest first. */
   readonly #waiting: Waiting[] = [];
-  readonly #earlier: Row[] = [];
+  /** Changes that were recorded outside the period. */
+  readonly #outside: Row[] = [];
   /** By cluster and user. */
   readonly #exempt = new Map<
     string,
@@ -47,11 +53,12 @@ export class Changes {
     this.#decisions = decisions;
     this.#emit = emit;
     this.#admissions = new Admissions(source, decisions);
+    this.#impersonations = new Impersonations(decisions.findings, scope);
   }
 
   /**
    * Call this before `add`. A change with a ticket belongs to the period of its first record, which is the one that its ratification names. An emergency
-   * change that is still not ratified appears in every later period.
+   * change appears in every later period that begins before its ratification.
    */
   async recallEmergencies(before: number): Promise<void> {
     const listed = new Set<string>();
@@ -68,17 +75,31 @@ export class Changes {
       const request = `${id} ${payload.attestation.digest.diff}`;
       if (change === undefined || listed.has(request) || !this.#covers(payload.attestation.attributes)) continue;
       listed.add(request);
-      const row = this.#withRatification(change.row, record);
-      if (row.unresolved)
-        this.#earlier.push({
-          ...row,
-          type: 'event',
-          basis: '',
-          stored: '',
-          bodyHash: '',
-          notes: ['made before the period', ...row.notes],
-        });
+      if (ratifiedMs(ratification) >= this.#scope.sinceMs)
+        this.#addOutside(await this.#withRatification(change.row, record), 'made before the period');
     }
+  }
+
+  /** A change with a ticket reaches the log after the outage, so one of this period may be among the records from `after` on. */
+  async addLateTickets(after: number): Promise<void> {
+    const { head, usesLaterReports = false } = this.#scope;
+    const end = usesLaterReports && this.#source.isEarlierExport !== true ? Infinity : head.state.logSize;
+    for (const [index, { id, incident }] of this.#decisions.emergencyUses) {
+      if (index !== id || index < after || index >= end || !incident.startsWith('ticket ')) continue;
+      const record = await this.#source.record(index);
+      const { payload } = record.transaction;
+      if (payload.kind !== 'mutation' || payload.ticket === undefined) continue;
+      const { timeMs } = payload.ticket;
+      if (!isInPeriod(this.#scope, timeMs) || !this.#covers(payload.attestation.attributes)) continue;
+      const change = await this.#admissions.ofMutation(record, payload, timeMs);
+      if (change !== undefined)
+        this.#addOutside({ ...change.row, incident: id, unresolved: true }, 'recorded after the period');
+    }
+  }
+
+  #addOutside(change: Row, note: string): void {
+    const { secondPerson: _, ...row } = change;
+    this.#outside.push({ ...row, type: 'event', basis: '', stored: '', bodyHash: '', notes: [note, ...row.notes] });
   }
 
   async add(record: LoggedRecord, timeMs: number): Promise<void> {
@@ -113,7 +134,7 @@ export class Changes {
         notes: [`the last one on ${shortTime(last)} UTC`],
       }),
     );
-    return [...this.#earlier, ...sums];
+    return [...this.#outside, ...sums];
   }
 
   #flush(beforeMs: number): void {
@@ -132,17 +153,23 @@ export class Changes {
   #addSpooled({ entries }: SpooledRecordPayload, index: number, timeMs: number): void {
     for (const [entry, write] of entries.entries()) {
       if ('gap' in write || 'undecided' in write || !this.#covers(write.attributes)) continue;
-      const row = this.#admissions.ofSpooled(write, index, entry, timeMs);
+      const row = this.#impersonations.mark(this.#admissions.ofSpooled(write, index, entry, timeMs), write.attributes);
       this.controlPlaneWrites += 1;
       this.#countIfExempt(row);
-      if (this.#scope.withControlPlane || (row.basis === 'observed' && row.policies.length > 0))
+      if (
+        this.#scope.withControlPlane ||
+        row.exception !== null ||
+        (row.basis === 'observed' && row.policies.length > 0)
+      )
         this.#waiting.push({ change: { row }, timeMs, retries: [] });
     }
   }
 
   #addUndecided({ change, code, index, entry, witnesses, admitted }: UndecidedWrite, timeMs: number): void {
+    const spooled = this.#admissions.ofSpooled(change, index, entry, timeMs);
+    if (this.#isSkippedRead(spooled)) return;
     const row: Row = {
-      ...this.#admissions.ofSpooled(change, index, entry, timeMs),
+      ...spooled,
       // A write that the chain has admitted too has its row already, and counts once.
       ...(admitted !== undefined && { type: 'event', basis: '' }),
       notes: [
@@ -158,12 +185,22 @@ export class Changes {
     const change = await this.#admissions.ofMutation(record, payload, timeMs);
     if (change === undefined && isRefused) this.refused += 1;
     if (change === undefined || (!this.#isNewUse(payload) && !isRefused)) return;
-    let row = this.#withRatification(change.row, record);
+    if (this.#isSkippedRead(change.row)) return;
+    let row = this.#impersonations.mark(
+      await this.#withRatification(change.row, record),
+      payload.attestation.attributes,
+    );
     const spooled = this.#undecided.spooledIn(payload);
     if (spooled !== undefined)
       row = { ...row, notes: [...row.notes, `the same write as the one without a quorum in record ${spooled}`] };
     this.#countIfExempt(row);
     this.#waiting.push({ change: { ...change, row }, timeMs, retries: [], witnesses: record.leaf.result.witnesses });
+  }
+
+  #isSkippedRead(row: Row): boolean {
+    if (row.readsChain !== true) return false;
+    this.reads.add(referenceOf(row));
+    return !this.#scope.withControlPlane;
   }
 
   #isNewUse({ ticket, attestation }: MutationPayload): boolean {
@@ -172,15 +209,17 @@ export class Changes {
     return this.#ticketUses.add(`${ticketName(ticket)} ${attestation.digest.strict}`).size > known;
   }
 
-  #withRatification(row: Row, record: LoggedRecord): Row {
+  async #withRatification(row: Row, record: LoggedRecord): Promise<Row> {
     if (row.basis !== 'emergency') return row;
     const { id = record.index, incident = '', ratification = null } = this.#decisions.emergencyUseOf(record) ?? {};
     const unresolved = ratifiedMs(ratification ?? NOT_OPENED) > this.#scope.untilMs;
-    return { ...row, incident: id, reason: row.reason || incident, ratification, unresolved };
+    const opposed = this.#source.isEarlierExport === true ? [] : this.#decisions.opposed.values();
+    const notes = [...row.notes, ...(await objectionsTo(this.#source, record, Date.parse(row.time), opposed))];
+    return { ...row, incident: id, reason: row.reason || incident, ratification, unresolved, notes };
   }
 
   #countIfExempt(row: Row): void {
-    if (row.basis !== 'exemption') return;
+    if (row.basis !== 'exemption' || row.exception === 'finding') return;
     const key = `${row.cluster}/${row.appliedBy}`;
     const sum = this.#exempt.get(key) ?? { first: row, policies: new Set(), last: '', count: 0 };
     this.#exempt.set(key, sum);

@@ -2,17 +2,20 @@ import type { LoggedRecord, LogRange } from '../../../src/client/log-range.ts';
 import { matchesAnyGlob } from '../../../src/governance/pattern.ts';
 import { version } from '../../../src/version.ts';
 import { when } from '../config/change-review.ts';
+import { absentGates } from './gate/absent-gates.ts';
 import type { Change } from './admissions.ts';
 import { Changes } from './changes.ts';
 import type { VotedPolicy } from './configuration.ts';
 import { countsOf, type Counts } from './counts.ts';
 import { dataLosses } from './data-losses.ts';
 import { Decisions } from './decisions.ts';
+import { EarlyEnds } from './early-ends.ts';
+import { unenforcedTimes, type Span } from './gate/enforcement.ts';
 import { eventsIn, opposedBy, oppositionOf } from './events.ts';
 import { Findings } from './findings.ts';
 import { Observers } from './observers.ts';
-import { openGates } from './open-gates.ts';
-import { openZoneGaps } from './open-zones.ts';
+import { openGates } from './gate/open-gates.ts';
+import { openZoneGaps } from './gate/open-zones.ts';
 import type { Progress } from './progress.ts';
 import { recordingGaps } from './recording-gaps.ts';
 import { EXCEPTIONS, newRow, timeOf, timeText, type Exception, type Row } from './row.ts';
@@ -47,6 +50,8 @@ export interface Summary extends Counts {
   readonly retractions: number;
   /** In force at the end of the period. */
   readonly policies: readonly VotedPolicy[];
+  /** The parts of the period in which no policy refused anything that the report covers. */
+  readonly unenforced: readonly Span[];
   readonly refused: number;
   readonly controlPlaneWrites: number;
   /** Of the plugin. */
@@ -66,6 +71,9 @@ export class Report {
   readonly #observers = new Map<string, Observers>();
   /** Rows that are not changes of a cluster: people and incidents cause them, so there are few. */
   readonly #others: Row[] = [];
+  readonly #ends: EarlyEnds;
+  /** Connections to the chain's own nodes, by `referenceOf`. They are no changes. */
+  reads: ReadonlySet<string> = new Set();
   #summary: Summary | undefined;
 
   /** Runs `use` with the report, and then removes its files. */
@@ -88,6 +96,7 @@ export class Report {
     this.#source = source;
     this.scope = scope;
     this.decisions = decisions;
+    this.#ends = new EarlyEnds(decisions);
   }
 
   get summary(): Summary {
@@ -103,7 +112,8 @@ export class Report {
   *rowsOf(exception: Exception | null): Generator<Row> {
     const others = this.#others
       .filter((row) => row.exception === exception)
-      .map((row) => this.decisions.amended(row))
+      .map((row) => this.#ends.applyTo(this.decisions.amended(row)))
+      .filter(({ until }) => until === undefined || until === null || Date.parse(until) >= this.scope.sinceMs)
       .toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))
       .toReversed();
     for (const row of this.#spools.get(exception) ?? []) {
@@ -136,7 +146,9 @@ export class Report {
         else await changes.add(record, block.timeMs);
       progress.show('the log', index + 1 - read.from, read.to - read.from);
     }
+    await changes.addLateTickets(period.to);
     this.#others.push(...changes.finish());
+    this.reads = changes.reads;
     const retractions = this.#addVotes();
     const openZones = await this.#addBlindTimes();
     const problems = this.#addProblems();
@@ -160,6 +172,7 @@ export class Report {
       policies: configuration.policies
         .allAt(scope.untilMs)
         .filter(({ spec }) => scope.cluster === null || matchesAnyGlob(spec.clusters, scope.cluster)),
+      unenforced: unenforcedTimes(configuration, scope),
       refused: changes.refused,
       controlPlaneWrites: changes.controlPlaneWrites,
       version,
@@ -177,6 +190,7 @@ export class Report {
   async #addEvents(record: LoggedRecord, timeMs: number): Promise<void> {
     const { payload } = record.transaction;
     this.#others.push(...eventsIn(record, timeMs, this.scope));
+    this.#ends.add(record, timeMs);
     if (payload.kind === 'observation') this.#observers.get(payload.cluster)?.add(payload, record.index, timeMs);
     if (payload.kind === 'finding') this.#findings.add(payload);
     const opposed = opposedBy(record);
@@ -194,11 +208,10 @@ export class Report {
   /** Returns the number of retractions. */
   #addVotes(): number {
     for (const lapse of this.decisions.lapses.values()) this.#addIfCovered(lapse);
-    const votes = this.decisions.configuration.changes.filter(({ change, row }) => {
-      const timeMs = Date.parse(row.time);
-      // A brake that was extended before the period may still hold in it.
-      return overlapsPeriod(this.scope, timeMs, Math.max(timeMs, change.type === 'brake-set' ? change.untilMs : 0));
-    });
+    const votes = this.decisions.configuration.changes.filter(({ row: { time, until } }) =>
+      // An access or a brake from before the period may still hold in it.
+      overlapsPeriod(this.scope, Date.parse(time), Date.parse(until ?? time)),
+    );
     for (const { row } of votes) this.#others.push(row);
     return votes.filter(({ change }) => change.type === 'amendment-put' && change.action === 'retract').length;
   }
@@ -213,7 +226,9 @@ export class Report {
       const gaps = await openZoneGaps(source, scope, cluster, configuration);
       if (gaps !== undefined) openZones.push(cluster);
       this.#others.push(...observers.gaps(), ...(gaps ?? []));
-      this.#others.push(...(await openGates(source, scope, cluster)));
+      const absent = await absentGates(source, scope, cluster, this.decisions);
+      this.#others.push(...absent.rows, ...(await openGates(source, scope, cluster)));
+      this.#problems.push(...absent.problems);
     }
     this.#others.push(...unrecorded.rows, ...(await this.#findings.rows(source, scope, findings)));
     const lost = await dataLosses(source, scope);

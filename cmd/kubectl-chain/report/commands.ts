@@ -20,7 +20,7 @@ export const reportCommands: readonly CommandDefinition[] = [
         .option('--until <time>', 'end: a duration ago, the end of a day (UTC) or an RFC 3339 time (default: now)')
         .option('-o, --output <format>', 'output format: table, csv, html or jsonl')
         .option('--no-headers', 'print the table or CSV without headers')
-        .option('--all', 'also list the writes of the control plane, which are otherwise only counted')
+        .option('--all', 'also list the writes of the control plane, and recorded connections to the nodes')
         .option('--max-diffs <n>', 'with -o html and a key: maximum number of diffs in the page (default 2000)')
         .option('--as-of <time>', 'use only what the log had at this time, to make an earlier report again')
         .option('--verify <file>', 'instead of printing the report, compare it with this file'),

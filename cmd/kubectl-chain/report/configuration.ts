@@ -41,7 +41,7 @@ import { tariffWeakenings } from '../metering/review-tariff.ts';
 import { configPolicyWeakenings, paramsWeakenings } from '../parameters/review-params.ts';
 import { canonical, policyChangeWeakenings } from '../policies/review-policy.ts';
 import { reviewStore } from '../store/review-store.ts';
-import { approversOf, authorOf, selfApprovals } from './approvals.ts';
+import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
 import { newRow, timeOf, timeText, type Row } from './row.ts';
 import { Versions } from './versions.ts';
 import { grantText } from '../emergency/review-access.ts';
@@ -52,10 +52,16 @@ export function inForceMs({ deadlineExecutionMs, openedMs, votes }: Proposal): n
   return deadlineExecutionMs ?? Math.max(openedMs, ...votes.map(({ atMs }) => atMs));
 }
 
-export interface VotedPolicy extends Policy {
+interface Voted {
   readonly since: string;
-  /** Null for a policy of the genesis. */
+  /** Null for the genesis. */
   readonly proposal: number | null;
+}
+
+/** One version of a policy. */
+export interface VotedPolicy extends Policy, Voted {
+  /** When the policy was added, or last changed its mode. */
+  readonly origin: Voted;
 }
 
 interface Effect {
@@ -121,10 +127,10 @@ export class Configuration {
   /** Who observed the cluster then, and how many of them had to agree. */
   observersAt(cluster: string, timeMs: number): Pick<ClusterRecord, 'observers'> & { readonly needed: number } {
     const observers = this.clusters.at(cluster, timeMs)?.observers ?? [];
-    return { observers, needed: observersNeeded(this.#validatorsAt(timeMs).length, { observers }) };
+    return { observers, needed: observersNeeded(this.validatorsAt(timeMs).length, { observers }) };
   }
 
-  #validatorsAt(timeMs: number): readonly Validator[] {
+  validatorsAt(timeMs: number): readonly Validator[] {
     return this.sets.findLast(({ fromMs }) => fromMs <= timeMs)?.validators ?? [];
   }
 
@@ -159,8 +165,11 @@ export class Configuration {
         const { name } = change;
         const [spec] = change.type === 'policy-put' ? canonical(change.spec) : [];
         const vote = { since: timeOf(Math.max(timeMs, this.#createdMs)), proposal: proposal === 0 ? null : proposal };
-        const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec), ...vote };
-        const isSole = this.#validatorsAt(timeMs).length === 1;
+        const last = this.policies.at(name, timeMs);
+        const origin =
+          last !== undefined && (last.spec.mode === 'warn') === (spec?.mode === 'warn') ? last.origin : vote;
+        const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec), ...vote, origin };
+        const isSole = this.validatorsAt(timeMs).length === 1;
         const before = this.policies.put(name, timeMs, policy)?.spec;
         return {
           title: `${spec === undefined ? 'remove' : before === undefined ? 'add' : 'change'} policy ${name}`,
@@ -227,12 +236,12 @@ export class Configuration {
           this.votesRequired.put(descriptor.org, timeMs, descriptor.votesRequired);
           return { weakenings: joinWeakenings(descriptor) };
         }
-        const before = this.#validatorsAt(timeMs - 1).find(({ org }) => org === descriptor.org);
+        const before = this.validatorsAt(timeMs - 1).find(({ org }) => org === descriptor.org);
         return { weakenings: replacementWeakenings(before, descriptor.validator) };
       }
       case 'validator-remove': {
         this.#leaveTeams(timeMs, (id) => id.startsWith(`${change.org}/`));
-        const before = this.#validatorsAt(timeMs - 1);
+        const before = this.validatorsAt(timeMs - 1);
         const shrinks = before.some(({ org }) => org === change.org);
         return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
       }
@@ -276,9 +285,15 @@ const OWN_EXCEPTIONS: { readonly [T in ConfigChange['type']]?: Row['exception'] 
   'access-grant': 'access',
 };
 
+/** Of what a vote allows or stops only for a time. */
+function endOf(change: ConfigChange, timeMs: number): Pick<Row, 'until'> {
+  if (change.type === 'access-grant') return { until: timeOf(timeMs + change.forMs) };
+  return change.type === 'brake-set' && change.untilMs !== 0 ? { until: timeOf(change.untilMs) } : {};
+}
+
 function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
   const { title = configTitle(change), weakenings = [], notes = [], diff = [] } = effect;
-  const own = selfApprovals(proposal);
+  const own = fourEyesOf(proposal).selfApprovals;
   const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
   return newRow('configuration', inForceMs(proposal), {
     exception: OWN_EXCEPTIONS[change.type] ?? exception,
@@ -289,6 +304,8 @@ function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
     reason: proposal.reason,
     policies: proposal.requirements.map(({ policy }) => policy),
     proposal: proposal.id,
+    ...(proposal.source && { source: proposal.source }),
+    ...endOf(change, inForceMs(proposal)),
     notes: [...weakenings, ...own, ...notes],
     diff,
   });

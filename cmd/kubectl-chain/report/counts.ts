@@ -2,6 +2,11 @@ import { BASIS_TEXT, EXCEPTIONS, type Basis, type Exception, type Row } from './
 
 export interface Counts {
   readonly changes: number;
+  /** Of the changes, those that a policy is about. */
+  readonly governed: number;
+  readonly withSecondPerson: number;
+  /** The other governed changes, by their exception, or else their basis. `one-person`: one member approved, and no member is known as the author. */
+  readonly withoutSecondPerson: Readonly<Record<string, number>>;
   /** Of the changes, those that had the votes of a proposal. */
   readonly approved: number;
   /** Of the changes, those that are exceptions. */
@@ -28,6 +33,8 @@ const zeros = <K extends string>(keys: readonly K[]): Record<K, number> =>
 export function countsOf(rows: Iterable<Row>): Counts {
   const counts = zeros([
     'changes',
+    'governed',
+    'withSecondPerson',
     'approved',
     'exceptional',
     'notStored',
@@ -38,6 +45,7 @@ export function countsOf(rows: Iterable<Row>): Counts {
   const [exceptions, bases] = [zeros(EXCEPTIONS), zeros(Object.keys(BASIS_TEXT) as Basis[])];
   const incidents = new Set<number>();
   const unresolved: Row[] = [];
+  const withoutSecondPerson: Record<string, number> = {};
   for (const row of rows) {
     const { type, exception, basis, operation, proposal, stored, incident } = row;
     counts[type === 'change' ? 'changes' : type === 'event' ? 'events' : 'configurationChanges'] += 1;
@@ -47,9 +55,15 @@ export function countsOf(rows: Iterable<Row>): Counts {
     if (row.unresolved) unresolved.push(row);
     if (type !== 'change') continue;
     if (basis !== '') bases[basis] += 1;
+    if (row.secondPerson !== undefined) counts.governed += 1;
+    if (row.secondPerson === true) counts.withSecondPerson += 1;
+    if (row.secondPerson === false) {
+      const why = exception ?? (row.approvers.length > 0 && basis !== 'helm-storage' ? 'one-person' : basis);
+      withoutSecondPerson[why] = (withoutSecondPerson[why] ?? 0) + 1;
+    }
     if (exception !== null) counts.exceptional += 1;
     else if (proposal !== null && basis !== 'helm-storage') counts.approved += 1;
     if (stored === 'no') counts.notStored += 1;
   }
-  return { ...counts, exceptions, bases, incidents: incidents.size, unresolved };
+  return { ...counts, withoutSecondPerson, exceptions, bases, incidents: incidents.size, unresolved };
 }

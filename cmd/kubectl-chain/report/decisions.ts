@@ -10,6 +10,7 @@ import { findingKey, openFindingsKey } from '../../../src/modules/findings/state
 import type { Finding } from '../../../src/modules/findings/types.ts';
 import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import { when } from '../config/change-review.ts';
+import { isOpposed } from '../proposals/objections.ts';
 import { amendmentText } from '../records/record.ts';
 import { approversOf } from './approvals.ts';
 import { Configuration, inForceMs } from './configuration.ts';
@@ -40,6 +41,10 @@ const idsBetween = (first: number, last: number): number[] =>
 export class Decisions {
   /** By the index of the record. */
   readonly emergencyUses = new Map<number, EmergencyUse>();
+  /** By the record that opened it: when the chain began the vote on its uses. */
+  readonly breakGlassEnds = new Map<number, number>();
+  /** Proposals of changes that somebody voted against. */
+  readonly opposed = new Map<number, Proposal>();
   /** Proposals that have left the state, and that no node has archived. */
   readonly missing = new Set<number>();
   /** By proposal. */
@@ -148,6 +153,7 @@ export class Decisions {
         if (isLive(proposal)) this.#live.add(proposal.id);
         else this.#live.delete(proposal.id);
         if (proposal.kind === 'configuration') this.#aboutConfiguration.set(proposal.id, proposal);
+        if (isOpposed(proposal)) this.opposed.set(proposal.id, proposal);
         const lapse = lapseOf(proposal);
         if (lapse !== undefined) this.lapses.set(proposal.id, lapse);
       }
@@ -176,6 +182,7 @@ export class Decisions {
         votes.map(({ proposal }) => proposal),
         headMs,
       );
+      if (first.openedMs <= headMs) this.breakGlassEnds.set(id, first.openedMs);
       for (const use of change.uses) this.emergencyUses.set(use, { id, incident: first.reason, ratification });
     }
   }

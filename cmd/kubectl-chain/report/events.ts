@@ -6,7 +6,7 @@ import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import { scopeText } from '../cluster/scope.ts';
 import { counted, when } from '../config/change-review.ts';
 import { approversOf, authorOf } from './approvals.ts';
-import { newRow, timeText, type Row } from './row.ts';
+import { newRow, timeOf, timeText, type Row } from './row.ts';
 import { coversCluster, isInPeriod, overlapsPeriod, type Selection } from './scope.ts';
 
 /** The exceptions that one record shows, and that are not changes. They are about whole clusters, so `--namespace` hides none. */
@@ -26,6 +26,7 @@ export function eventsIn(
       const isMeant = scope.cluster === null || matchesAnyGlob(clusters, scope.cluster);
       return event(isMeant && overlapsPeriod(scope, timeMs, timeMs + forMs), {
         exception: 'brake',
+        until: timeOf(timeMs + forMs),
         cluster: clusters.join(','),
         object: `brake on ${scopeText(match)}`,
         reason,
@@ -38,6 +39,7 @@ export function eventsIn(
       return event(coversCluster(scope, cluster) && overlapsPeriod(scope, timeMs, timeMs + forMs), {
         exception: 'break-glass',
         incident: record,
+        until: timeOf(timeMs + forMs),
         cluster,
         object: `break-glass opened for ${scopeText(match)}`,
         reason: incident,
@@ -131,5 +133,6 @@ function eventOf(proposal: Proposal | undefined, timeMs: number, fields: Partial
   // The log names only the first change of a proposal.
   const namespace = changeCount === 1 ? (/^\S+ \S+ ([^/]+)\//.exec(title)?.[1] ?? '') : '';
   const policies = requirements.map(({ policy }) => policy);
-  return newRow('event', timeMs, { cluster, namespace, object, policies, ...fields });
+  const source = proposal?.source && { source: proposal.source };
+  return newRow('event', timeMs, { cluster, namespace, object, policies, ...source, ...fields });
 }

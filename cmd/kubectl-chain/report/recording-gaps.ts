@@ -18,13 +18,14 @@ export async function recordingGaps(source: Source, scope: Scope): Promise<Searc
   for (const record of count.isComplete ? [] : await source.gapMarks()) {
     count.add(record);
     const { payload } = record.transaction;
-    if (payload.kind !== 'spooled-record' || record.index >= scope.head.state.logSize) continue;
+    const isLater = record.index >= scope.head.state.logSize;
+    if (payload.kind !== 'spooled-record' || (isLater && scope.usesLaterReports !== true)) continue;
     const { node, cluster } = payload;
     for (const [entry, mark] of payload.entries.entries()) {
       if (!('gap' in mark)) continue;
       const isStart = mark.gap === 'open';
       // The clock of the node may be ahead.
-      const atMs = Math.min(mark.atMs, await source.timeOf(record));
+      const atMs = isLater ? mark.atMs : Math.min(mark.atMs, await source.timeOf(record));
       const lost = `${mark.count ?? 'an unknown number of'} writes are missing`;
       const row = newRow('event', atMs, {
         exception: 'unobserved',

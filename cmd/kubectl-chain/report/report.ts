@@ -7,7 +7,8 @@ import { exitCode } from '../terminal/exit-code.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { Report } from './collect.ts';
 import { diffsOf, hasContent } from './diffs.ts';
-import { openZoneLimit } from './open-zones.ts';
+import { headline } from './headline.ts';
+import { openZoneLimit } from './gate/open-zones.ts';
 import { diffLine } from './page/markup.ts';
 import { pagePieces, type Piece } from './page/page.ts';
 import { Progress } from './progress.ts';
@@ -54,6 +55,8 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
       if (file === undefined) {
         await print(session, identity, pieces, identity ? rowsWithDiff(made, Number(maxDiffs)) : new Set(), progress);
         const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
+        if (output !== 'table' || options.headers === false)
+          for (const line of headline(made.summary)) terminal.stderr(`note: ${line}\n`);
         terminal.stderr(summaryNote(made));
         if (output !== 'table') terminal.stderr(`note: to verify it: kubectl chain report ${flags} --verify FILE\n`);
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
@@ -119,7 +122,10 @@ function summaryNote({ summary }: Report): string {
   const gates = Object.entries(summary.gates).map(
     ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
   );
-  const verdict = summary.openZones.length === 0 ? ': proven complete' : ': proven complete for the log only';
+  const verdict =
+    summary.openZones.length + exceptions['gate-open'] === 0
+      ? ': proven complete'
+      : ': proven complete for the log only';
   return [
     `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
     controlPlaneWrites === 0

@@ -1,3 +1,4 @@
+import type { ProposalSource } from '../../../src/modules/proposals/types.ts';
 import type { UsedGrant } from '../../../src/types/grant.ts';
 
 /** The kinds of exception, in the order of the report. */
@@ -73,7 +74,7 @@ export interface Row {
   readonly unresolved: boolean;
   /** Block time, RFC 3339. */
   readonly time: string;
-  /** Only of a gap, a loss, a finding or an open gate, which begins at `time`; null if it has not ended. Gaps go by the observers' clocks. */
+  /** Only of what lasts from `time` on; null if it has not ended. Gaps go by the observers' clocks. For a brake, a break-glass or an access, it is the latest possible end. */
   readonly until?: string | null;
   readonly record: number | null;
   /** Further records of the same request, which the API server had reviewed again. */
@@ -92,10 +93,16 @@ export interface Row {
   /** For the first use of an approval, who signed or requested the proposal; otherwise the member to whom `appliedBy` was bound then, or else that user. */
   readonly author: string;
   readonly approvers: readonly Approver[];
+  /** Only of a governed change: whether two people had agreed to it before it got in. */
+  readonly secondPerson?: boolean;
+  /** Only on a port-forward to a node's own pod, with which the plugin reads the chain. */
+  readonly readsChain?: true;
   /** Of the proposal, or the incident. */
   readonly reason: string;
   readonly policies: readonly string[];
   readonly proposal: number | null;
+  /** Where the proposal comes from, if its proposer says so. Nobody has checked it. */
+  readonly source?: ProposalSource;
   /** Only if a grant admitted the change. */
   readonly grant?: UsedGrant;
   /** The Kubernetes user of the request. */

@@ -36,6 +36,8 @@ export interface Scope {
   /** The log up to `head` has no record in that namespace, so its name may be misspelt. */
   readonly isNamespaceUnseen?: boolean;
   readonly withControlPlane: boolean;
+  /** Gaps, impersonations and changes with tickets also count if they reached the log after `head`. For an export, whose content cannot grow. */
+  readonly usesLaterReports?: boolean;
 }
 
 export const ALL_CHANGES = { cluster: null, namespace: null, withControlPlane: false } as const;

@@ -1,8 +1,10 @@
 import { visibleLines } from '../../../src/codec/visible-text.ts';
 import { jsonText } from '../output/json.ts';
 import { apiVersion } from '../output/print.ts';
+import { sourceText } from '../proposals/source.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Report } from './collect.ts';
+import { headline } from './headline.ts';
 import { approverText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
 
 type Column = readonly [header: string, cell: (row: Row) => string];
@@ -33,7 +35,9 @@ const TABLE: readonly Column[] = [
   [
     'REASON',
     (row) =>
-      [unresolvedCell(row), row.reason, ratificationText(row), ...row.notes].filter((text) => text !== '').join('; '),
+      [unresolvedCell(row), row.reason, sourceText(row.source), ratificationText(row), ...row.notes]
+        .filter((text) => text !== '')
+        .join('; '),
   ],
 ];
 /** A longer cell moves the rest of its line, and does not widen all others. */
@@ -54,7 +58,8 @@ export function* tableLines(report: Report, withHeaders: boolean): Generator<str
       .map((cell, i) => cell.padEnd(widths[i] ?? 0))
       .join('   ')
       .trimEnd()}\n`;
-  if (withHeaders && !isEmpty) yield line(headers);
+  if (withHeaders) yield `${headline(report.summary).join('\n')}\n`;
+  if (withHeaders && !isEmpty) yield `\n${line(headers)}`;
   for (const row of report.rows()) yield line(cellsOf(row));
 }
 
@@ -90,6 +95,9 @@ const CSV: readonly Column[] = [
   ['Entry', ({ entry }) => numberCell(entry)],
   ['Basis', ({ basis }) => basis],
   ['Unresolved', unresolvedCell],
+  ['Second person', ({ secondPerson }) => (secondPerson === undefined ? '' : secondPerson ? 'yes' : 'no')],
+  ['Source (stated by the proposer)', ({ source }) => textCell(source?.url ?? '')],
+  ['Commit (stated by the proposer)', ({ source }) => textCell(source?.commit ?? '')],
 ];
 
 /** RFC 4180. Without the byte order mark, Excel does not read it as UTF-8. */

@@ -14,7 +14,10 @@ import type { Piece } from './page/page.ts';
 import type { Row } from './row.ts';
 
 const DIFFS_AT_ONCE = 50;
-const EARLIER_HEADER = /,Record,Entry$| STORED +REASON$/;
+const EARLIER_HEADERS = [
+  ['0.2.0', /,Record,Entry$| STORED +REASON$/],
+  ['0.3.0', /,Basis,Unresolved$| BASIS +REASON$/],
+] as const;
 const STATED_VERSION =
   /(?:^<meta name="generator" content="kubectl-chain |"kind":"ReportSummary".*"version":")(\d[\w.+-]{0,40})"/;
 
@@ -63,7 +66,8 @@ export async function verifyReport(
 
 /** An honest report of another release differs first in its version, or in a header without the later columns. */
 function otherRelease(line: number, expected: string, found: string): string | undefined {
-  if (line === 1 && EARLIER_HEADER.test(found)) return 'kubectl chain 0.2.0';
+  const earlier = line === 1 ? EARLIER_HEADERS.find(([, header]) => header.test(found)) : undefined;
+  if (earlier !== undefined) return `kubectl chain ${earlier[0]}`;
   const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
   return own === undefined || stated === undefined || own === stated ? undefined : `kubectl chain ${stated}`;
 }

@@ -7,7 +7,7 @@ import { identityOf, signedRequest } from '../chain/identity.ts';
 import { withReadSession, type Session } from '../chain/session.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
 import { printList } from '../output/print.ts';
-import { newestTasks, taskView } from './tasks.ts';
+import { newestTasks, NO_RESULT, taskView } from './tasks.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -26,9 +26,9 @@ export async function tasks(terminal: Terminal, word: string | undefined, option
     const found = all.find(({ task }) => [String(task), `task/${task}`].includes(word));
     if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `task ${word}` });
     if (options.value !== true) return printList(terminal, options, taskView, [found]);
-    if (found.result === '')
-      throw new ChainError('CLI_NOT_FOUND', { what: `a result of more than half of the clusters of task ${word}` });
-    const text = await valueOf(session, found.result, options);
+    if (found.state !== 'counted')
+      throw new ChainError('CLI_NO_RESULT', { task: found.task, reason: NO_RESULT[found.state] });
+    const text = await valueOf(session, found.result as Hash, options);
     terminal.stdout(terminal.isStdoutTerminal ? `${text.split('\n').map(printable).join('\n')}\n` : text);
   });
 }

@@ -88,12 +88,20 @@ function stateOf(task: Task, proposals: readonly Proposal[]): TaskJson['state'] 
 }
 
 export function taskWarnings(tasks: readonly TaskJson[]): readonly string[] {
-  return tasks.flatMap(({ task, title, contradictedBy }) =>
-    contradictedBy.length === 0
-      ? []
-      : [`task ${task} (${title}): ${contradictedBy.join(', ')} reported another result; kubectl chain tasks ${task}`],
-  );
+  return tasks.flatMap(({ task, title, state, contradictedBy }) => {
+    if (state !== 'different' && contradictedBy.length === 0) return [];
+    const what = state === 'different' ? NO_RESULT.different : `${contradictedBy.join(', ')} reported another result`;
+    return [`task ${task} (${title}): ${what}; kubectl chain tasks ${task}`];
+  });
 }
+
+/** Why a task has no result that counts. */
+export const NO_RESULT: Readonly<Record<Exclude<TaskJson['state'], 'counted'>, string>> = {
+  voting: 'it is not approved yet',
+  running: 'more than half of the clusters must report the same result, and some have not reported yet',
+  different: 'the clusters reported different results, and none has a majority',
+  ended: 'it was not approved, or no cluster ran it in time',
+};
 
 export const taskView: View<TaskJson> = {
   kind: 'Task',

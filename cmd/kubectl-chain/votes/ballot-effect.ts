@@ -12,6 +12,9 @@ import { grantOf } from '../../../src/modules/access/coverage.ts';
 const EPOCH_POLL_INTERVAL_MS = 200;
 const EPOCH_POLLS_MAX = 50;
 
+const OVERRULED =
+  'warning: your rejection does not stop it, because it still has its approvals. An approver can reject it, its proposer can withdraw it, and kubectl chain brake stops it for a time';
+
 interface BallotEffect {
   /** For scripts. */
   readonly fields?: { readonly state: Proposal['state']; readonly progress: string; readonly deciding: boolean };
@@ -33,6 +36,7 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
   const next = nextStep(proposal, deciding);
   const lines = [
     `proposal/${id}: ${progress}`,
+    ...(isOverruled(proposal, record) ? [OVERRULED] : []),
     ...(next === undefined ? [] : [`${deciding ? 'Your vote decides: ' : ''}proposal/${id} ${next}`]),
   ];
   return {
@@ -40,6 +44,11 @@ export async function ballotEffect(session: Session, before: Proposal, record: n
     text: lines.map((line) => `${printable(line)}\n`).join(''),
   };
 }
+
+const isOverruled = ({ state, kind, unused, votes }: Proposal, record: number): boolean =>
+  state === 'APPROVED' &&
+  (kind === 'configuration' || unused === 'READY') &&
+  votes.some(({ leaf, choice }) => leaf === record && choice === 'reject');
 
 /** With receipts, a configuration takes effect some blocks after the deciding ballot. The voter's next command may rely on it, so this waits. */
 function loadAfterBallot({ reader, terminal }: Session, id: number, record: number): Promise<LoadedProposal> {

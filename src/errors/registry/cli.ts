@@ -20,6 +20,11 @@ export const cliErrors = {
     (p) => `${p.what} was not found${p.isUnconfirmed === true ? ' (unconfirmed: the node may be behind)' : ''}`,
     'List what exists: `kubectl chain audit`, `kubectl chain proposals`.',
   ),
+  CLI_NO_RESULT: entry<{ task: number; reason: string }>(
+    404,
+    (p) => `task ${p.task} has no result that counts: ${p.reason}`,
+    'See what each cluster reported: kubectl chain tasks ID -o yaml. To run the Job again, give it another name.',
+  ),
   CLI_NOT_ARCHIVED: entry<{ proposal: number }>(
     404,
     (p) => `proposal/${p.proposal} has ended and left the state, and no node that answered has it in its archive`,

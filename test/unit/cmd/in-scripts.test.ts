@@ -122,8 +122,32 @@ test('the endpoints of a chain are kept, each with its own authority, when somet
   const chains = config.chains.map((chain) => ({ ...chain, caBundles: { [endpoint]: 'own.crt' } }));
   writeHomeConfig(home, { ...config, chains });
   expect(await add('--kube-context', 'kind')).toMatchObject({ code: 0 });
-  const kept = { endpoints: [endpoint], caBundles: { [endpoint]: 'own.crt' }, kubeContexts: ['kind'] };
-  expect(readHomeConfig(home).chains).toMatchObject([kept]);
+  const kept = { endpoints: [endpoint], caBundles: { [endpoint]: 'own.crt' } };
+  expect(readHomeConfig(home).chains).toMatchObject([
+    { ...kept, kubeContexts: ['kind'] },
+    { ...kept, kubeContexts: [] },
+  ]);
+});
+
+test('a further kube context takes neither the chain nor the cluster from the earlier ones', async () => {
+  const file = join(world.home, 'genesis.json');
+  writeFileSync(file, genesisBytes(newChain().chain.genesis));
+  for (const flags of ['a --cluster-name=main', 'b', 'depot --cluster-name=depot', 'depot --cluster-name=depot'])
+    await world.run(
+      'trust',
+      'add',
+      'ours',
+      '--genesis',
+      file,
+      '--endpoint',
+      endpoint,
+      '--kube-context',
+      ...flags.split(' '),
+    );
+  expect(readHomeConfig(join(world.home, 'chain')).chains).toMatchObject([
+    { name: 'ours-depot', kubeContexts: ['depot'], cluster: 'depot' },
+    { name: 'ours', kubeContexts: ['b', 'a'], cluster: 'main' },
+  ]);
 });
 
 test('certificates that cat joined without a line break are still two', () => {

@@ -10,7 +10,15 @@ import { Groups, groupsOf } from './groups.ts';
 import { dataLine, html } from './markup.ts';
 import { policySection } from './policies.ts';
 import { SCRIPT } from './script.ts';
-import { exceptionSection, figureSection, filterOptions, objectionSection, unresolvedSection } from './sections.ts';
+import {
+  exceptionSection,
+  figureSection,
+  filterOptions,
+  headlineSection,
+  isCaveat,
+  objectionSection,
+  unresolvedSection,
+} from './sections.ts';
 import { STYLE } from './style.ts';
 import { amount, effectOf, GLOSSARY, labelOf, placeOf, titleOf, whoOf } from './words.ts';
 
@@ -24,7 +32,9 @@ export function* pagePieces(report: Report): Generator<Piece> {
   const period = `${shortTime(summary.since)} to ${shortTime(summary.until)} UTC`;
   const where = summary.namespace === null ? 'All namespaces' : `Namespace ${summary.namespace}`;
   const [groups, chart] = [new Groups(), new Chart(report.scope)];
+  const caveats = new Set<Row['exception']>();
   for (const row of report.rows()) {
+    if (isCaveat(row, summary)) caveats.add(row.exception);
     groups.add(row);
     chart.add(row);
   }
@@ -38,9 +48,10 @@ export function* pagePieces(report: Report): Generator<Piece> {
 <header><h1>Change report</h1>
 <p class="period">${period}</p>
 <p>${html(`${where} of cluster${summary.clusters.length === 1 ? '' : 's'} ${summary.clusters.join(', ')}, from the log "${summary.chain}".`)} It shows what was known on ${shortTime(summary.asOf)}. All times are UTC.</p>
+${headlineSection(summary)}
 <nav><a href="#policies">Policies</a> <a href="#figures">Figures</a> <a href="#exceptions">Exceptions</a> <a href="#objections">Rejections</a> <a href="#changes">Full list</a> <a href="#terms">Terms</a> <a href="#verify">How to verify this page</a></nav></header>
 <main>
-${unresolvedSection(summary, groups)}
+${unresolvedSection(summary, groups, caveats)}
 ${policySection(report)}
 ${figureSection(summary, groups, chart.markup())}
 ${exceptionSection(summary, groups)}
@@ -105,6 +116,8 @@ function shownRow(row: Row): readonly unknown[] {
       row.appliedBy,
       lines([ratificationText(row), ...row.notes]),
       lines(details),
+      row.source?.url ?? '',
+      row.source?.commit ?? '',
       row.diff.join('\n'),
     ],
   ];

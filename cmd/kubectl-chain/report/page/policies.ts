@@ -1,11 +1,11 @@
 import { approversText } from '../../../../src/governance/approvers.ts';
 import type { Team } from '../../../../src/types/chain.ts';
-import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import type { Trait } from '../../../../src/types/change.ts';
 import { when } from '../../config/change-review.ts';
 import { shortTime } from '../row.ts';
-import type { Report, Summary } from '../collect.ts';
+import type { Report } from '../collect.ts';
+import type { VotedPolicy } from '../configuration.ts';
 import { html, htmlLines, table } from './markup.ts';
 import { amount, capitalised } from './words.ts';
 
@@ -25,24 +25,14 @@ const AUTHOR_RULES = {
   none: 'The author may approve.',
 } as const;
 
-/** Whether any policy refuses changes without approval in what the report covers. */
-export function isEnforced({ policies, clusters, namespace }: Summary): boolean {
-  const reaches = ({ namespaces = ['*'], scopes }: Selector): boolean =>
-    namespace === null || (scopes === undefined && matchesAnyGlob(namespaces, namespace));
-  return policies.some(
-    ({ spec }) =>
-      spec.mode !== 'warn' && clusters.some((name) => matchesAnyGlob(spec.clusters, name)) && spec.match.some(reaches),
-  );
-}
-
 export function policySection({ summary, scope, decisions: { configuration } }: Report): string {
   const { validators = [] } = configuration.sets.findLast(({ fromMs }) => fromMs <= scope.untilMs) ?? {};
   const voters = validators.map(
     ({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
   );
   const teams = configuration.teams.allAt(scope.untilMs);
-  const rows = summary.policies.map(({ name, since, proposal, spec }) => [
-    `<b>${html(name)}</b><small>since ${shortTime(since)}, ${proposal === null ? 'from the start' : `by proposal/${proposal}`}</small>`,
+  const rows = summary.policies.map(({ name, spec, origin, ...last }) => [
+    `<b>${html(name)}</b><small>since ${voteText(origin)}</small>${last.proposal === origin.proposal ? '' : `<small>last changed ${voteText(last)}</small>`}`,
     htmlLines([
       ...spec.match.map(selectorSentence),
       ...when(!spec.clusters.includes('*'), `Only in cluster ${spec.clusters.join(', ')}.`),
@@ -59,6 +49,9 @@ ${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
 <p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`;
   return `<section id="policies"><h2>Policies in force</h2>\n${content}</section>`;
 }
+
+const voteText = ({ since, proposal }: VotedPolicy['origin']): string =>
+  `${shortTime(since)}, ${proposal === null ? 'from the start' : `by proposal/${proposal}`}`;
 
 function approversOf({ require }: PolicySpec, teams: readonly Team[], isSole: boolean): readonly string[] {
   const { approvers, excludeAuthor } = require;

@@ -3,7 +3,7 @@ export const SCRIPT = String.raw`
 'use strict';
 const PAGE_ROWS = 100;
 const PRINTED_ROWS_MAX = 5000;
-const FIELDS = 'groups label time basis effect reference title place author approvers reason policy appliedBy notes details diff hasContent'.split(' ');
+const FIELDS = 'groups label time basis effect reference title place author approvers reason policy appliedBy notes details source commit diff hasContent'.split(' ');
 const byId = (id) => document.getElementById(id);
 const number = (count) => count.toLocaleString('en-US');
 const isIn = (row, group) => row.groups.split(' ').includes(group);
@@ -43,6 +43,12 @@ function addDetails(line, row) {
   line.after(details);
 }
 
+function addSource(cell, { source, commit }) {
+  const link = add(add(cell, 'div'), 'a', source);
+  if (/^https?:\/\//.test(source)) Object.assign(link, { href: source, rel: 'noopener noreferrer' });
+  add(cell, 'small', (commit === '' ? '' : 'at ' + commit.slice(0, 12) + ', ') + 'according to the proposer');
+}
+
 function addRow(body, row) {
   const line = add(body, 'tr');
   add(line, 'td', row.time);
@@ -55,7 +61,9 @@ function addRow(body, row) {
   for (const text of [row.basis, row.author]) add(line, 'td', text);
   const approvers = add(line, 'td');
   for (const [, member, time] of row.approvers.matchAll(/^(.*) \((.*)\)$/gm)) add(add(approvers, 'div', member), 'small', time);
-  for (const text of [row.reason, row.policy, row.appliedBy]) add(line, 'td', text);
+  const reason = add(line, 'td', row.reason);
+  if (row.source !== '') addSource(reason, row);
+  for (const text of [row.policy, row.appliedBy]) add(line, 'td', text);
   add(line, 'td', row.effect, { yes: '', 'not checked': 'quiet' }[row.effect] ?? 'caution');
   headers.forEach((header, i) => (line.cells[i].dataset.label = header));
   button.setAttribute('aria-expanded', row.isOpen);

@@ -1,10 +1,11 @@
 import { when } from '../../config/change-review.ts';
+import { sourceText } from '../../proposals/source.ts';
+import { headline } from '../headline.ts';
 import { numberText } from '../progress.ts';
-import { BASIS_TEXT, ratificationText, shortTime, type Basis, type Row } from '../row.ts';
+import { BASIS_TEXT, ratificationText, shortTime, type Basis, type Exception, type Row } from '../row.ts';
 import type { Summary } from '../collect.ts';
 import { linkTo, type Group, type Groups } from './groups.ts';
 import { html, htmlLines, table } from './markup.ts';
-import { isEnforced } from './policies.ts';
 import {
   amount,
   BY_SEVERITY,
@@ -20,8 +21,20 @@ import {
 const UNRESOLVED_SHOWN_MAX = 100;
 const BASES = Object.keys(BASIS_TEXT) as readonly Basis[];
 
-/** Only this section may be green, and only if nothing is unresolved. */
-export function unresolvedSection(summary: Summary, groups: Groups): string {
+/** The gate was absent or bypassed, or nobody can say that it was not. */
+const UNGUARDED: readonly (Exception | null)[] = ['finding', 'gate-open', 'gap', 'unobserved'];
+
+/** Whether this exception keeps a page from being green although it is settled: the gate did not hold, or it reaches beyond the period. */
+export function isCaveat({ exception, time, until }: Row, period: Pick<Summary, 'since' | 'until'>): boolean {
+  const isBeyond = time < period.since || until === null || (until ?? time) > period.until;
+  return exception !== null && (UNGUARDED.includes(exception) || isBeyond);
+}
+
+export const headlineSection = (summary: Summary): string =>
+  `<section id="headline" class="period">${htmlLines(headline(summary).map(capitalised))}</section>`;
+
+/** Only this section may be green. `caveats`: the kinds of the rows for which `isCaveat` holds. */
+export function unresolvedSection(summary: Summary, groups: Groups, caveats: ReadonlySet<Exception | null>): string {
   const rank = ({ exception }: Row): number =>
     exception === null ? BY_SEVERITY.length : BY_SEVERITY.indexOf(exception);
   const rows = summary.unresolved.toSorted((a, b) => rank(a) - rank(b));
@@ -34,16 +47,23 @@ export function unresolvedSection(summary: Summary, groups: Groups): string {
     const { length } = rows.filter(({ exception }) => exception === kind);
     return when(length > 0, `<b>${EXPLAINED[kind][0]}: ${numberText(length)}.</b> ${EXPLAINED[kind][1]}`);
   });
+  const named = BY_SEVERITY.filter((kind) => caveats.has(kind)).map((kind) => EXPLAINED[kind][0].toLowerCase());
   const [style, title, text] =
     rows.length > 0
       ? ['bad', `${amount(rows.length, 'item')} unresolved at the end of the period`, kinds.join('</p><p>')]
-      : isEnforced(summary)
-        ? ['good', 'Nothing unresolved at the end of the period', others]
-        : [
+      : summary.unenforced.length > 0
+        ? [
             'unguarded',
-            'No policy enforced approvals here at the end of the period',
+            'No policy enforced approvals here during some or all of the period',
             `Nothing is unresolved. ${others}`,
-          ];
+          ]
+        : caveats.size > 0
+          ? [
+              'unguarded',
+              'The controls were not in place, or not in their normal state, throughout',
+              `See: ${named.join(', ')}. Nothing is unresolved. ${others}`,
+            ]
+          : ['good', 'Nothing unresolved at the end of the period', others];
   return `<section id="unresolved"><div class="verdict ${style}"><h2>${title}</h2><p>${text}</p></div>
 ${rows.length === 0 ? '' : rowTable('unresolved', rows.slice(0, UNRESOLVED_SHOWN_MAX), rows.length)}</section>`;
 }
@@ -140,6 +160,7 @@ function rowTable(group: Group, rows: readonly Row[], count: number): string {
     const facts = [
       capitalised(ratificationText(row)),
       ...notes,
+      ...when(row.source !== undefined, `source: ${sourceText(row.source)}`),
       ...when(approvers.length > 0, `approved by ${approvers.map(({ member }) => member).join(', ')}`),
       ...when(row.type !== 'configuration' && policies.length > 0, `policy ${policies.join(', ')}`),
     ];

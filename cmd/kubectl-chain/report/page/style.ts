@@ -10,6 +10,7 @@ h2 + p:not(:last-child), h3 + p, .verdict { break-after: avoid; }
 a { color: var(--blue); }
 nav a { margin-right: 16px; }
 .period { font-size: 18px; }
+#headline { margin: 14px 0; font-weight: 600; }
 .quiet, small { color: var(--quiet); }
 small { display: block; font-size: 0.9em; }
 .caution { color: var(--amber); font-weight: 600; }

@@ -25,16 +25,13 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   ],
   'gate-open': [
     'Gate not fully installed',
-    'The gate did not protect all that the policies cover, so changes could get in without approval.',
+    'Observers had seen no gate, or it did not protect all that the policies cover, so changes could get in without approval.',
   ],
   access: [
     'Access for an incident',
     'A vote allowed one person to enter, restart or scale applications for a limited time. The voters approved the access, not each use of it.',
   ],
-  'self-approved': [
-    'Self-approved',
-    'The author was one of the approvers of a change, or the only approver of a change of the rules.',
-  ],
+  'self-approved': ['Self-approved', 'Nobody but its author approved the change.'],
   weakened: ['Weakened rules', 'A vote changed the rules so that they demand less than before.'],
   warned: [
     'Only warned',
@@ -68,6 +65,8 @@ export const GLOSSARY: readonly Explained[] = [
     'Log, chain',
     'The history of changes and votes. Each organisation keeps a copy on its own server (node); more than two thirds of them (a quorum) sign each addition.',
   ],
+  ['Governed change', 'A change that a policy is about.'],
+  ['Second person', 'Two people signed the change before it got in, or a member approved what another had asked for.'],
   ['Proposal', 'A numbered request for approval. Voters are named as organisation/person.'],
   ['Observer', "An organisation's program that compares the cluster with the log."],
   ['Open zone', 'What no policy covers. It can be changed even while the gate is down.'],

@@ -19,9 +19,11 @@ import { decodeLeaf, decodeTransaction, type LoadedGenesis } from '../../../../s
 import { parseDocument } from '../../../../src/execution/documents.ts';
 import { KEY } from '../../../../src/execution/state-keys.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
+import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { Json } from '../../../../src/types/json.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { BlockEnd } from '../scope.ts';
 import { DiskMap } from '../spool.ts';
 import { linesIn } from './log-file.ts';
@@ -49,6 +51,7 @@ export class ExportSource implements Source {
   /** Some ends of blocks in `log.jsonl`, with the first byte of their line. */
   readonly #marks: (BlockEnd & { readonly start: number })[] = [];
   readonly #gapMarks = new Set<number>();
+  readonly #gateSightings = new Set<number>();
 
   /** `checkLeaves` must have accepted the log. */
   static async with<T>(folder: string, period: Period, use: (source: ExportSource) => Promise<T>): Promise<T> {
@@ -65,6 +68,13 @@ export class ExportSource implements Source {
   private constructor(folder: string, period: Period) {
     this.#folder = folder;
     this.#period = period;
+  }
+
+  /** No such release knew rules 9. */
+  get isEarlierExport(): boolean {
+    const { leaf } = this.#period.last;
+    const mayBe = leaf.kind === 'block' && leaf.leaf.block.appVersion < SINCE_VERSION.grants;
+    return mayBe && !this.#provenAt.keys().some((key) => key.startsWith(expectedHooksKey('')));
   }
 
   async genesis(): Promise<LoadedGenesis> {
@@ -111,9 +121,17 @@ export class ExportSource implements Source {
     return end.timeMs;
   }
 
-  async gapMarks(): Promise<readonly LoggedRecord[]> {
+  gapMarks(): Promise<readonly LoggedRecord[]> {
+    return this.#recordsAt(this.#gapMarks);
+  }
+
+  gateSightings(): Promise<readonly LoggedRecord[]> {
+    return this.#recordsAt(this.#gateSightings);
+  }
+
+  async #recordsAt(indexes: ReadonlySet<number>): Promise<readonly LoggedRecord[]> {
     const found: LoggedRecord[] = [];
-    for (const index of [...this.#gapMarks].toSorted((a, b) => a - b)) found.push(await this.record(index));
+    for (const index of [...indexes].toSorted((a, b) => a - b)) found.push(await this.record(index));
     return found;
   }
 
@@ -155,7 +173,7 @@ export class ExportSource implements Source {
       to: Infinity,
     })) {
       for (const record of records) {
-        this.#noteGap(record);
+        this.#note(record);
         start += record.bytes.length + 1;
       }
       if (index - (this.#marks.at(-1)?.index ?? -Infinity) >= LEAVES_PER_MARK)
@@ -164,8 +182,9 @@ export class ExportSource implements Source {
     }
   }
 
-  #noteGap(record: LoggedRecord): void {
+  #note(record: LoggedRecord): void {
     if (marksGap(record)) this.#gapMarks.add(record.index);
+    if (record.transaction.payload.kind === 'guard-seen') this.#gateSightings.add(record.index);
   }
 
   async #readAccount(): Promise<void> {
@@ -188,8 +207,7 @@ export class ExportSource implements Source {
     const leaf = { index: proven.index, bytes: verifyProvenLeaf(proven, this.#period.log) };
     this.#proven.set(leaf.index, leaf.bytes);
     const decoded = decodeProven(PERIOD.account, () => decodeLeaf(leaf.bytes));
-    if (decoded.kind !== 'block')
-      return this.#noteGap(decodeProven(PERIOD.account, () => recordIn(leaf)) as LoggedRecord);
+    if (decoded.kind !== 'block') return this.#note(decodeProven(PERIOD.account, () => recordIn(leaf)) as LoggedRecord);
     const { height, timeMs } = decoded.leaf.block;
     this.#ends.push({ index: leaf.index, height, timeMs });
   }

@@ -78,6 +78,16 @@ export class NodeSource implements Source {
     return this.reader.archived(ids);
   }
 
+  async gateSightings(): Promise<readonly LoggedRecord[]> {
+    const found: LoggedRecord[] = [];
+    for (let before: number | null = this.head.state.logSize; before !== null;) {
+      const page = await this.reader.records({ kind: 'guard-seen', before: String(before) });
+      found.push(...page.records);
+      before = page.next;
+    }
+    return found.toReversed();
+  }
+
   /** No index has them, so this reads the log up to the last one that the state counts. */
   async gapMarks(): Promise<readonly LoggedRecord[]> {
     const count = await GapCount.of(this, this.head.header.timeMs);

@@ -61,6 +61,12 @@ export class RecordingSource extends NodeSource {
     return found;
   }
 
+  override async gateSightings(): Promise<readonly LoggedRecord[]> {
+    const found = await super.gateSightings();
+    for (const { index } of found) this.#keepLeaf(index);
+    return found;
+  }
+
   override async state(keys: readonly string[]): Promise<StateValues['values']> {
     const all = new Map<string, Uint8Array | undefined>();
     for (let at = 0; at < keys.length; at += PER_REQUEST) {

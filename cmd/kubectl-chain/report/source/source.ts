@@ -6,6 +6,8 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 
 /** Everything that the account of a period reads: from nodes, or from an export. Each answer is proven. */
 export interface Source {
+  /** An export of 0.3 or earlier, which has no proofs about gates, objections and late tickets. */
+  readonly isEarlierExport?: boolean;
   genesis(): Promise<LoadedGenesis>;
   validatorSets(): Promise<readonly TimedSet[]>;
   /** The size of the log at this time. */
@@ -17,6 +19,8 @@ export interface Source {
   timeOf(record: LoggedRecord): Promise<number>;
   /** The records that mark a gap of a spool, oldest first. A source can omit some, so callers must compare them with the state. */
   gapMarks(): Promise<readonly LoggedRecord[]>;
+  /** The records in which observers said that they saw a gate, oldest first. A source that omits one only makes a gate look absent for longer. */
+  gateSightings(): Promise<readonly LoggedRecord[]>;
   /** As of the last block or any later one, so callers must ignore what happened after that block. */
   state(keys: readonly string[]): Promise<StateValues['values']>;
   /** Like `state`, also for those that have left it; without those that the source lacks. */

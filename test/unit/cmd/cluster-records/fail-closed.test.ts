@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
+import { genesisOf, ORGS, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';
 import { cleanUp, keyFile, newWorld, pin } from '../fake-terminal.ts';
@@ -41,6 +41,20 @@ test('reviews say what stays open and what can lock the cluster', async () => {
   const review = await propose('policy', '-f', file, '--dry-run');
   expect(review).toContain('it names the namespace ledger: cluster prod refuses');
   expect(review).toContain('it matches the namespace kube-system only by a wildcard');
+});
+
+test('the review of a second cluster warns if it takes a node from the first', async () => {
+  const { chain, propose, home } = newProposer();
+  const reviewWith = (orgs: readonly string[]): Promise<string> => {
+    const [file, spec] = [join(home, 'depot.json'), { hooks: [{ name: 'a', orgs }], observers: ORGS }];
+    const depot = { apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'depot' }, spec };
+    writeFileSync(file, JSON.stringify(depot));
+    return propose('cluster', '-f', file, '--dry-run');
+  };
+  const { hooks } = chain.genesis.clusters[0]!;
+  expect(await reviewWith(hooks[0]!.orgs)).toContain('when it moves, governed changes in prod stop');
+  const idle = ORGS.filter((org) => hooks.every(({ orgs }) => !orgs.some((one) => one === org)));
+  expect(await reviewWith(idle)).toMatch(/^(?!.*when it moves).*depot/);
 });
 
 test.each<[string, ChainOptions, string]>([

@@ -24,7 +24,7 @@ import { Audited } from '../report/quarter.ts';
 cleanUp();
 const { chain, world } = Audited.found();
 const { genesisHash } = chain.app;
-const { block } = decodeLeaf(chain.source.readLeaf(1)!).leaf as BlockLeaf;
+const { block } = decodeLeaf(chain.source.readLeaf(chain.app.info().state.logSize - 1)!).leaf as BlockLeaf;
 const blockWith = (fields: object): Uint8Array => canonicalJson({ v: 1, block: { ...block, ...fields } });
 const LATER = blockWith({ appVersion: APP_VERSION_NEWEST + 1 });
 

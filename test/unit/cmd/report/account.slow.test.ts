@@ -32,6 +32,7 @@ weakened      -          alpha/ann            -  member-put beta/bob
 weakened      -          alpha/ann            -  remove policy lax
 weakened      -          alpha/ann            -  finding-ratify prod/2
 weakened      -          alpha/ann            -  2 tickets for alpha/ann
+gate-open     -          unknown              ~  had seen no gate in cluster prod
 gate-open     -          unknown              -  gate of cluster prod was not installed
 gap           -          unknown              -  in the open zone of cluster prod
 unobserved    -          node_alpha           ~  no longer recorded
@@ -197,7 +198,9 @@ describe('a sender', { timeout: 300_000 }, () => {
       const found = await verdictOn((copy) =>
         writeFileSync(join(copy, 'account.jsonl'), lines.toSpliced(i, 1).join('')),
       );
-      if (found.outcome === 'MATCH') expect(found.account).toEqual(account);
+      // Without this entry it is an export of 0.3, and the verdict says what that lacks.
+      if (lines[i]?.includes('"guard/') === true) expect(found.account?.exceptions.unobserved).toBe(3);
+      else if (found.outcome === 'MATCH') expect(found.account).toEqual(account);
     }
   });
 

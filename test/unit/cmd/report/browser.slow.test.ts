@@ -109,7 +109,9 @@ test('it is green only if nothing is unresolved and a policy is enforced', async
   clean.approved();
   const verdicts: unknown[] = [];
   for (const flag of ['-A', '-n=staging', '-n=prod-wbe'])
-    verdicts.push(/class="verdict (\w+)"/.exec((await clean.world.run('report', '-o=html', flag)).out)?.[1]);
+    verdicts.push(
+      /class="verdict (\w+)"/.exec((await clean.world.run('report', '-o=html', '--since=150s', flag)).out)?.[1],
+    );
   expect(verdicts).toEqual(['good', 'unguarded', 'bad']);
 });
 

@@ -23,7 +23,7 @@ import { decide } from '../../modules/committee/set-changes.ts';
 import { fix, issue, use } from '../../modules/emergency/tickets.ts';
 import { findingBy, found, ratify } from '../../modules/findings/findings.ts';
 import { reportBy, zonedGenesis, type Steps } from '../../modules/gaps/reports.ts';
-import { Audited, DAY_MS } from './quarter.ts';
+import { Audited, DAY_MS, sightings } from './quarter.ts';
 import { closeAccess, grantAccess, restart } from '../../modules/access/grants.ts';
 
 const MUTATORS = { group: 'admissionregistration.k8s.io', resource: 'mutatingwebhookconfigurations' };
@@ -41,7 +41,9 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
   const genesis = genesisOf({ appVersion: 8, policies, params: { proposalRetentionMs: 60_000 } });
   const onCall = (one: Member): Member => (one.name === 'ann' ? { ...one, roles: ['member', 'emergency'] } : one);
   const orgs = genesis.orgs.map((org) => ({ ...org, members: org.members.map(onCall) }));
-  const chain = alone({ ...genesis, orgs, clusters: zonedGenesis().clusters }).ready();
+  const chain = alone({ ...genesis, orgs, clusters: zonedGenesis().clusters });
+  chain.block(...sightings(chain));
+  chain.ready();
   const audited = new Audited(chain);
   const app = new GovernedObject({ chain });
   const newest = (): number => chain.app.liveProposals().at(-1)?.id ?? 0;
@@ -163,6 +165,7 @@ export function everyEvent(): { audited: Audited; since: string; until: string }
   vote({ type: 'policy-delete', name: 'lax', replaces: chain.policies().find(({ name }) => name === 'lax')!.digest });
   find({});
   expect(ratify(chain, 2)).toBe('EXECUTED');
+  chain.block(...sightings(chain, 1));
   const downMs = chain.nowMs;
   chain.advance(60_000);
   canaries([['unproven', downMs], ['proven', chain.nowMs]]); // prettier-ignore

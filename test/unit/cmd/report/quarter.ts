@@ -1,11 +1,20 @@
 import type { Summary } from '../../../../cmd/kubectl-chain/report/collect.ts';
 import type { Row } from '../../../../cmd/kubectl-chain/report/row.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
-import { CLUSTER, genesisOf, persisted, type ChainOptions, type TestChain } from '../../state-machine/test-chain.ts';
+import type { Genesis } from '../../../../src/types/chain.ts';
+import {
+  CLUSTER,
+  genesisOf,
+  hashOf,
+  persisted,
+  START_MS,
+  TestChain,
+  type ChainOptions,
+} from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { decide } from '../../modules/committee/set-changes.ts';
 import { findingBy, found } from '../../modules/findings/findings.ts';
-import { attested, newChain, updateRequest, type Written } from '../chain-fixtures.ts';
+import { attested, keys, updateRequest, type Written } from '../chain-fixtures.ts';
 import { newWorld, pin, type Ran, type World } from '../fake-terminal.ts';
 
 export const DAY_MS = 86_400_000;
@@ -18,6 +27,25 @@ const policy = (namespace: string, approvals: number, more: object = {}): object
   require: { approvals },
   ...more,
 });
+
+/** The reports of two observers that they see the gate. */
+export function sightings(chain: TestChain, sequence = 0): readonly Uint8Array[] {
+  const hooks = chain.genesis.clusters[0]!.hooks.map(({ name }) => ({
+    name,
+    hash: hashOf(name),
+    client: hashOf('url'),
+  }));
+  const seen = { kind: 'guard-seen', cluster: CLUSTER, sequence, hooks, throughVersion: '9' } as const;
+  return chain.genesis.validators.slice(0, 2).map(({ id }) => chain.sign({ ...seen, node: id }));
+}
+
+/** A chain whose cluster has had its gate from the first moment. */
+export function gated(genesis: Genesis): readonly [TestChain, FakeNode] {
+  const chain = new TestChain(genesis);
+  const key = { kind: 'cluster-key', node: 'alpha' as ValidatorId, cluster: CLUSTER, keyId: keys.keyId } as const;
+  chain.block(chain.sign(key), ...sightings(chain));
+  return [chain, new FakeNode(chain)];
+}
 
 /** The plugin and a node of a chain. */
 export class Audited {
@@ -47,8 +75,7 @@ export class Audited {
         one.name === 'ann' ? { ...one, roles: ['member', 'emergency'] as const } : one,
       ),
     }));
-    const { chain, node } = newChain({ ...genesis, orgs });
-    return new Audited(chain, node);
+    return new Audited(...gated({ ...genesis, orgs }));
   }
 
   written(namespace: string, user = 'ann@alpha', image = `web:${++this.#changes + 1}`): Written {
@@ -93,8 +120,9 @@ export class Audited {
     this.chain.advance(ms).block();
   }
 
+  /** By default from the first block on: no gate was seen before that. */
   async report(...flags: string[]): Promise<Ran & { summary: Summary; rows: Row[] }> {
-    const ran = await this.world.run('report', '-o=jsonl', ...flags);
+    const ran = await this.world.run('report', '-o=jsonl', `--since=${new Date(START_MS + 1).toISOString()}`, ...flags);
     if (ran.out === '') throw new Error(ran.err);
     const [summary, ...rows] = ran.out
       .trimEnd()

@@ -251,9 +251,9 @@ describe('a period with exceptions', () => {
     expect(out).toContain(`"${MARKUP.replaceAll('"', '""')}"`);
   });
 
-  test('as a table has a line for each row', async () => {
-    const lines = (await world.run('report')).out.trimEnd().split('\n');
-    expect(lines).toHaveLength(1 + (await audited.report()).rows.length);
+  test('as a table has a line for each row, after its headline', async () => {
+    const lines = (await world.run('report')).out.trimEnd().split('\n').slice(3);
+    expect(lines).toHaveLength(1 + (await audited.report('--since=30d')).rows.length);
     expect(lines[2]).toMatch(/^break-glass .* alpha\/ann .* INC-4711: checkout is down; ratified on /);
   });
 });

@@ -157,6 +157,20 @@ test('three different results give no result that counts', async () => {
   expect(await state()).toBe('running');
   show(['0', '1', '2']);
   expect(await state()).toBe('different');
+  for (const words of [['status'], ['tasks', '1', '--value']])
+    expect((await world.run(...words)).err).toContain('the clusters reported different results');
+});
+
+test('a review says that it is a task, and a rejection that stops nothing says so', async () => {
+  expect((await propose(CLUSTERS, { ttlSecondsAfterFinished: 0 })).err).toContain('before its result is read');
+  for (const id of [1, 2, 3]) made.chain.held(id);
+  for (const id of [1, 2, 3]) for (const org of ['beta', 'gamma']) made.chain.vote(org, id);
+  const reject = async (who: string): Promise<string> => {
+    const { out, err } = await world.run('reject', '2', '--reason=no', '--yes', '--key', keyFile(world, who));
+    return out + err;
+  };
+  expect(await reject('ann of delta')).toMatch(/Task: +each cluster runs this Job[^]*your rejection does not stop it/);
+  expect(await reject('ann of beta')).toMatch(/^(?![^]*does not stop it)[^]*has lost its approval/);
 });
 
 test('a Job that is proposed already needs another name, and a withdrawn task has ended', async () => {

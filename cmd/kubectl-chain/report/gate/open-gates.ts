@@ -1,8 +1,8 @@
-import { scopeHistoryKey, scopePeriodKey } from '../../../src/modules/findings/state-keys.ts';
-import type { ScopeHistory, ScopePeriod } from '../../../src/modules/findings/types.ts';
-import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
-import { overlapsPeriod, type Scope } from './scope.ts';
-import { documentsOf, type Source } from './source/source.ts';
+import { scopeHistoryKey, scopePeriodKey } from '../../../../src/modules/findings/state-keys.ts';
+import type { ScopeHistory, ScopePeriod } from '../../../../src/modules/findings/types.ts';
+import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from '../row.ts';
+import { overlapsPeriod, type Scope } from '../scope.ts';
+import { documentsOf, type Source } from '../source/source.ts';
 
 /** The times in which observers saw that the installed gate did not cover what the policies require. */
 export async function openGates(source: Source, scope: Scope, cluster: string): Promise<readonly Row[]> {

@@ -1,10 +1,10 @@
-import { gapsOf, type Gap } from '../../../src/modules/gaps/gaps.ts';
-import { timelineKey } from '../../../src/modules/gaps/state-keys.ts';
-import type { CanaryReportPayload, CanaryTimeline, LoggedTimeline } from '../../../src/modules/gaps/types.ts';
-import type { Configuration } from './configuration.ts';
-import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
-import { overlapsPeriod, type Scope } from './scope.ts';
-import { documentsOf, type Source } from './source/source.ts';
+import { gapsOf, type Gap } from '../../../../src/modules/gaps/gaps.ts';
+import { timelineKey } from '../../../../src/modules/gaps/state-keys.ts';
+import type { CanaryReportPayload, CanaryTimeline, LoggedTimeline } from '../../../../src/modules/gaps/types.ts';
+import type { Configuration } from '../configuration.ts';
+import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from '../row.ts';
+import { overlapsPeriod, type Scope } from '../scope.ts';
+import { documentsOf, type Source } from '../source/source.ts';
 
 export const openZoneLimit = (cluster: string): string =>
   `cluster ${cluster} fails closed only for what policies govern: the log may lack other writes, above all during a gap`;
@@ -44,12 +44,16 @@ export async function openZoneGaps(
  * Follows the links between an observer's reports, so that no node can omit one. `throughMs` may come from a heartbeat after the scope's head, but
  * only from a punctual one: then the observer was not overdue before it either.
  */
-async function timelineAsOf(source: Source, { head }: Scope, logged: LoggedTimeline): Promise<CanaryTimeline> {
+async function timelineAsOf(
+  source: Source,
+  { head, usesLaterReports }: Scope,
+  logged: LoggedTimeline,
+): Promise<CanaryTimeline> {
   const reports: CanaryReportPayload[] = [];
   let { throughMs } = logged;
   for (let link: CanaryReportPayload['previous'] = logged; link !== null;) {
     const report = await reportAt(source, link.leaf);
-    if (link.leaf < head.state.logSize) reports.push(report);
+    if (usesLaterReports === true || link.leaf < head.state.logSize) reports.push(report);
     else throughMs = report.previous?.throughMs ?? 0;
     link = report.previous;
   }
