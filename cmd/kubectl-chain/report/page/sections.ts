@@ -60,7 +60,7 @@ export function unresolvedSection(summary: Summary, groups: Groups, caveats: Rea
         : caveats.size > 0
           ? [
               'unguarded',
-              'The controls were not in place, or not in their normal state, throughout',
+              'The gate is not proven for all of the time, or an exception reaches beyond the period',
               `See: ${named.join(', ')}. Nothing is unresolved. ${others}`,
             ]
           : ['good', 'Nothing unresolved at the end of the period', others];

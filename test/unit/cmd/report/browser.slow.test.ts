@@ -21,7 +21,7 @@ beforeAll(async () => {
   ensurePackages({ [CHROMIUM]: 'chromium', '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf': 'fonts-dejavu-core' });
   browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--disable-gpu', '--disable-quic'] });
   html = (await world.run('report', '-o=html', '--key', keyFile(world, 'eve of beta'))).out;
-  rowCount = (await audited.report()).rows.length;
+  rowCount = (await audited.report('--since=30d')).rows.length;
 });
 afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 afterAll(() => browser.close());
@@ -113,6 +113,19 @@ test('it is green only if nothing is unresolved and a policy is enforced', async
       /class="verdict (\w+)"/.exec((await clean.world.run('report', '-o=html', '--since=150s', flag)).out)?.[1],
     );
   expect(verdicts).toEqual(['good', 'unguarded', 'bad']);
+});
+
+test("it links to the source of a change, as its proposer's statement", async () => {
+  const other = Audited.found({ appVersion: 9 });
+  const [{ chain }, { change }] = [other, other.written('prod-web')];
+  const url = "https://git.example/7?a='onclick='b'&c";
+  chain.propose('alpha', [change], { source: { url } });
+  for (const org of ['beta', 'gamma']) chain.held(1).vote(org, 1);
+  chain.review(change);
+  const { page, events } = await open((await other.world.run('report', '-o=html')).out);
+  expect([await page.getAttribute('#rows a', 'href'), events]).toEqual([url, []]);
+  expect(await page.innerText('#rows')).toContain('according to the proposer');
+  expect(await page.innerText('#headline')).toMatch(/^1 governed change: 1 with a second person/);
 });
 
 test('each figure leads to as many rows, and a telephone shows all columns', async () => {
