@@ -10,3 +10,12 @@ export function isOpenFinding({ state }: Pick<Finding, 'state'>): boolean {
 export function isRepairable(kind: FindingKind): boolean {
   return kind !== 'failed-open' && kind !== 'unasked' && kind !== 'impersonation' && kind !== 'refused-write';
 }
+
+/** The subject of an `unasked` finding about a gate that was removed and installed again while no observer looked. */
+export const GATE_SUBJECT = 'gate';
+
+/** When what a finding reports may have begun. For a gate that was removed unseen, `coverage` says when an observer last saw it. */
+export function findingBeganMs({ kind, subject, openedMs, reports }: Finding): number {
+  if (kind !== 'unasked' || subject !== GATE_SUBJECT) return openedMs;
+  return Math.min(openedMs, ...reports.flatMap(({ coverage }) => coverage?.sinceMs ?? []));
+}

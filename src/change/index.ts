@@ -38,7 +38,7 @@ export {
   type OwnerReference,
   type ControllerPrecondition,
 } from './exclusions/controller-precondition.ts';
-export { isOpenFinding, isRepairable } from './finding-state.ts';
+export { findingBeganMs, GATE_SUBJECT, isOpenFinding, isRepairable } from './finding-state.ts';
 export { operatorExclusion } from './exclusions/operator-writes.ts';
 export {
   builtInOperator,

@@ -1,8 +1,10 @@
 import type { ChangeAttributes } from '../types/change.ts';
 import type { Scope } from '../modules/emergency/types.ts';
+import type { ZoneRule } from '../types/zone.ts';
 import { contentsOf, deletesDependents } from './contents.ts';
 import { isAbout, policyMatches, STRICT_GROUPS } from './match.ts';
 import type { Policy } from './policy.ts';
+import { matchesRules, UPDATE_INTENT, zoneRule, type ZoneRequest } from './zone-rules.ts';
 
 /**
  * Why nobody may get these changes without votes; undefined if they may. Whoever may change access rules, webhooks, kinds or namespaces can do
@@ -44,4 +46,26 @@ function isAlwaysVoted(change: ChangeAttributes): boolean {
 function isPrivileged(group: string, resource: string): boolean {
   const isIdentity = group === 'certificates.k8s.io' || (group === '' && resource === 'serviceaccounts');
   return isIdentity || STRICT_GROUPS.includes(group) || deletesDependents(group, resource);
+}
+
+/**
+ * What a member in the recovery set may do while the chain is down. Only writes that leave an object for observers to compare: no connection, token or
+ * binding. No eviction either, because the node takes one on the open route for a drain.
+ */
+export const REPAIRS = zoneRule({
+  operations: ['CREATE', 'UPDATE', UPDATE_INTENT, 'DELETE'],
+  resources: ['*/*/', '*/*/scale'],
+});
+
+/** What break-glass never covers (`isPrivileged`), and the old form of a Pod's binding. */
+export const NO_REPAIRS: ZoneRule = zoneRule({
+  resources: [
+    ...[...STRICT_GROUPS, 'apiregistration.k8s.io', 'certificates.k8s.io'].map((group) => `${group}/*/*`),
+    ...['namespaces', 'serviceaccounts', 'bindings'].map((resource) => `/${resource}/*`),
+  ],
+});
+
+export function isRepair(users: readonly string[] | undefined, request: ZoneRequest): boolean {
+  const isListed = request.user !== undefined && users?.includes(request.user) === true;
+  return isListed && matchesRules([REPAIRS], request) && !matchesRules([NO_REPAIRS], request);
 }

@@ -15,9 +15,12 @@ export function coversScope(outer: GateScope, inner: GateScope): boolean {
 
 function coversZone(outer: Zone, inner: Zone): boolean {
   const outside = [...outer.always, ...outer.governed];
+  const opensNoMore =
+    outer.recovery.every((rule) => containsRule(inner.recovery, rule)) &&
+    (outer.recoveryUsers ?? []).every((user) => inner.recoveryUsers?.includes(user));
   return (
     inner.always.every((rule) => containsRule(outer.always, rule)) &&
     inner.governed.every((rule) => containsRule(outside, rule)) &&
-    (inner.governed.length === 0 || outer.recovery.every((rule) => containsRule(inner.recovery, rule)))
+    (inner.governed.length === 0 || opensNoMore)
   );
 }

@@ -25,7 +25,10 @@ export const withVariants = (rule: ZoneRule): ZoneRule => ({
 export type ZoneRequest = Pick<
   ChangeAttributes,
   'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name' | 'trait'
->;
+> & {
+  /** Absent: anybody who is not in the recovery set. */
+  readonly user?: string;
+};
 
 export function ruleOf(globsOf: (field: keyof ZoneRule) => readonly string[]): ZoneRule {
   return {

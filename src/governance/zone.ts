@@ -5,6 +5,7 @@
 import type { ClusterRecord } from '../types/chain.ts';
 import type { Operation } from '../types/change.ts';
 import type { GateScope, Zone, ZoneRule } from '../types/zone.ts';
+import { isRepair } from './emergency.ts';
 import { freesDrains, freesEvictions, freesReports } from './free-writes.ts';
 import { isClusterScoped, isEnforcedIn, partsOf, selectedResources } from './match.ts';
 import { matchesAnyGlob, matchesGlob } from './pattern.ts';
@@ -39,7 +40,10 @@ const POD_STREAMS = ['/pods/exec', '/pods/attach', '/pods/portforward'];
 const GOVERNED_CHARS_MAX = 12_000;
 const ALWAYS_CHARS_MAX = 7_000;
 
-type ZonedCluster = Pick<ClusterRecord, 'name' | 'namespaces' | 'failClosed' | 'chainNamespace' | 'driverNamespaces'>;
+type ZonedCluster = Pick<
+  ClusterRecord,
+  'name' | 'namespaces' | 'failClosed' | 'chainNamespace' | 'driverNamespaces' | 'recoveryUsers'
+>;
 
 /** What the gate of this cluster must cover under these policies. */
 export function requiredScope(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]): GateScope {
@@ -50,7 +54,8 @@ export function requiredScope(cluster: ZonedCluster, policies: readonly Pick<Pol
 /** Whether the gate fails closed for this request. Without a zone it does for all. */
 export function isClosed(zone: Zone | undefined, request: ZoneRequest): boolean {
   if (zone === undefined || matchesRules(zone.always, request)) return true;
-  return matchesRules(zone.governed, request) && !matchesRules(zone.recovery, request);
+  const isRecovery = matchesRules(zone.recovery, request) || isRepair(zone.recoveryUsers, request);
+  return matchesRules(zone.governed, request) && !isRecovery;
 }
 
 export function recoveryNamespaces({ chainNamespace, driverNamespaces = [] }: ZonedCluster): readonly string[] {
@@ -98,6 +103,7 @@ function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]
   const selectors = specs.flatMap(({ match }) => match);
   const governed = specs.flatMap((spec) => spec.match.flatMap((selector) => objectRules(selector, spec)));
   const namespaces = recoveryNamespaces(cluster);
+  const recoveryUsers = [...new Set(cluster.recoveryUsers)].sort();
   return {
     governed: compactRules(governed, GOVERNED_CHARS_MAX),
     recovery: [zoneRule({ namespaces: namespaces.toSorted() }), zoneRule({ resources: RECOVERY_RESOURCES })],
@@ -111,6 +117,7 @@ function zoneOf(cluster: ZonedCluster, policies: readonly Pick<Policy, 'spec'>[]
         resources: RBAC_RESOURCES.filter((resource) => matchesAnyGlob(rule.resources, resource)),
       })),
     ].flatMap((rules) => compactRules(rules, ALWAYS_CHARS_MAX)),
+    ...(recoveryUsers.length > 0 && { recoveryUsers }),
   };
 }
 

@@ -165,6 +165,8 @@ function checkClusters({ appVersion, clusters, orgs }: Genesis): void {
       throw new ChainError('LEDGER_GENESIS_NAMESPACES', { path: `${path}/namespaces`, appVersion });
     if (hasZoneFields(cluster) && appVersion < SINCE_VERSION.zones)
       throw new ChainError('LEDGER_GENESIS_ZONES', { path, appVersion });
+    if (cluster.recoveryUsers !== undefined && appVersion < SINCE_VERSION.recoveryUsers)
+      throw new ChainError('LEDGER_GENESIS_RECOVERY_USERS', { path: `${path}/recoveryUsers`, appVersion });
     checkHooks(`${path}/hooks`, cluster.hooks, known);
     const observers = new FirstSeen();
     cluster.observers.forEach((org, k) => {

@@ -139,7 +139,9 @@ export interface Undecided {
 export interface OpenZoneLedger {
   /** By the state of this node, whichever entry the API server has called. */
   contains(
-    request: Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name'>,
+    request: Pick<ChangeAttributes, 'operation' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name'> & {
+      readonly user?: string;
+    },
   ): boolean;
   /** As `AdmissionLedger.decide`, but spends no ticket. Undefined if a governed write has no outcome by the deadline. */
   decide(...change: Parameters<AdmissionLedger['decide']>): Promise<AdmissionOutcome | Undecided | undefined>;

@@ -103,6 +103,12 @@ export const operatorSchema: z.ZodType<OperatorWrites> = z.strictObject({
   reason: z.string().min(1).max(OPERATOR_REASON_MAX),
 });
 
+/** Others can act under the names of ServiceAccounts and of the control plane, and a control character has no place in a match condition. */
+const personalUser = z
+  .string()
+  .max(USER_MAX)
+  .regex(/^(?!system:)[^\p{Cc}\p{Cs}]+$/u, "a person's user name, which does not begin with system:");
+
 /** The fields of a cluster's record that say what its gate covers. */
 export const gateScopeShape = {
   namespaces: someOf(label).exactOptional(),
@@ -110,6 +116,7 @@ export const gateScopeShape = {
   chainNamespace: label.exactOptional(),
   // May be empty, because a vote that leaves it out keeps it.
   driverNamespaces: z.array(label).max(OPERATOR_LIST_MAX).exactOptional(),
+  recoveryUsers: z.array(personalUser).max(OPERATOR_LIST_MAX).exactOptional(),
 };
 
 const isNoRecordHook = (hook: string): boolean => hook !== RECORD_HOOK;

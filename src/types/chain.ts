@@ -122,6 +122,8 @@ export interface ClusterRecord {
   readonly chainNamespace?: string;
   /** Where network and storage drivers run, other than `kube-system`. Part of the recovery set. */
   readonly driverNamespaces?: readonly string[];
+  /** The Kubernetes users whose repairs are part of the recovery set, while their members are on call. From version 9 on. */
+  readonly recoveryUsers?: readonly string[];
 }
 
 /** Maps a Kubernetes user to a member, or a service account (its full user name) to its organisation. */

@@ -70,6 +70,8 @@ export interface ObserverStatus {
   readonly openZoneProven?: boolean;
   /** False if the installed webhooks exempt other writes of operators than the committee voted. */
   readonly operatorsInstalled: boolean;
+  /** The users in the recovery set whom the installed webhooks do not have yet. Absent if there are none. */
+  readonly recoveryUsersMissing?: readonly string[];
   /** When the first CA certificate in the installed webhooks expires. Absent without one. */
   readonly authoritiesEndMs?: number;
   /** False if the node is configured not to compare objects of controllers with the templates of their owners. */

@@ -80,4 +80,6 @@ export const SINCE_VERSION = {
   pullRequests: 9,
   /** A member cannot obstruct a vote about himself, nor ratify his own acts; no vote leaves too few keys. */
   recusal: 9,
+  /** The recovery set can include the writes of members who are on call. */
+  recoveryUsers: 9,
 } as const;

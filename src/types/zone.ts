@@ -15,6 +15,8 @@ export interface Zone {
   readonly recovery: readonly ZoneRule[];
   /** What is closed even in the recovery set. */
   readonly always: readonly ZoneRule[];
+  /** The users whose repairs count as part of `recovery`, sorted. Absent if there are none. */
+  readonly recoveryUsers?: readonly string[];
 }
 
 /** What a gate covers. */

@@ -1,10 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isGated } from '../change/index.ts';
+import { nativeBackend } from '../crypto/index.ts';
 import type { Policy } from '../governance/policy.ts';
 import { matchesRules, type ZoneRequest } from '../governance/zone-rules.ts';
 import { requiredScope } from '../governance/zone.ts';
 import type { ReadDocuments } from '../execution/documents.ts';
 import { clusterKey } from '../execution/state-keys.ts';
+import { withUsersOnCall } from '../modules/emergency/on-call.ts';
 import { knownScopes, scopeHistoryOf } from '../modules/findings/scope-periods.ts';
 import { scopeHistoryKey, scopePeriodKey } from '../modules/findings/state-keys.ts';
 import type { ScopeHistory, ScopePeriod } from '../modules/findings/types.ts';
@@ -23,6 +25,7 @@ export class ClusterScopes {
   readonly #policies: () => readonly Policy[];
   /** Periods never change, so each is read once. */
   readonly #periods: ScopePeriod[] = [];
+  #record: { readonly text: string; readonly value: ClusterRecord } | undefined;
   #sources: readonly unknown[] = [];
   #current: GateScopes = { first: {}, confirmed: {}, required: {} };
 
@@ -33,12 +36,15 @@ export class ClusterScopes {
     this.#policies = policiesOf(reader);
   }
 
-  /** The same object until the record, a policy or the history changes. */
+  /** The same object until the record, a policy, the history or those on call change. */
   current(): GateScopes {
     const [text, policies] = [stateText(this.#reader, clusterKey(this.#cluster)), this.#policies()];
-    const sources = [text, policies, stateText(this.#reader, scopeHistoryKey(this.#cluster))];
-    if (text !== undefined && sources.some((source, i) => source !== this.#sources[i])) {
-      const record = JSON.parse(text) as ClusterRecord;
+    if (text === undefined) return this.#current;
+    if (text !== this.#record?.text) this.#record = { text, value: JSON.parse(text) as ClusterRecord };
+    const record = withUsersOnCall(this.#docs, nativeBackend.sha256, this.#record.value);
+    const history = stateText(this.#reader, scopeHistoryKey(this.#cluster));
+    const sources = [text, policies, history, record.recoveryUsers?.join('\n')];
+    if (sources.some((source, i) => source !== this.#sources[i])) {
       this.#current = { ...knownScopes(this.#docs, record), required: requiredScope(record, policies) };
       this.#sources = sources;
     }

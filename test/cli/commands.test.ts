@@ -236,8 +236,7 @@ describe('an emergency', () => {
   step('bob', 'kubectl chain breakglass open configmap -n shop --incident INC-7', /breakglass\/\d+ opened/, CONFIRMS);
   step('bob', 'kubectl create configmap maintenance -n shop', /maintenance created/);
   step('bob', 'kubectl chain breakglass close', /breakglass\/acme closed/, CONFIRMS);
-  step('bob', 'kubectl chain breakglass tickets configmap -n shop --count 1 --for 1d', PROPOSED, CONFIRMS);
-  votesPass();
+  step('bob', 'kubectl chain breakglass tickets configmap -n shop --count 1 --for 1d', /--may-repair MEMBER/, REFUSED);
   step('carol', 'kubectl chain brake deployment -n shop --reason "odd images"', /brake\/acme engaged/, CONFIRMS);
   step('carol', 'kubectl chain propose brake --release acme', PROPOSED, CONFIRMS);
   step('alice', 'kubectl chain uninstall', /"kubectl-chain" deleted/, CONFIRMS);
@@ -290,6 +289,9 @@ describe('a second organisation', () => {
     server('erin', 'chain-node start --config beta/node.yaml', /node started/);
     // It waits until beta is a validator. To go on, it needs webhooks in pods.
     step('alice', 'kubectl chain enlist beta --request beta.request.json', /webhook a is not at a Service/, REFUSED);
+    step('bob', 'kubectl chain breakglass tickets configmap -n shop --count 1 --for 1d', PROPOSED, CONFIRMS);
+    step('erin', 'kubectl chain approve $P', /approve/, { replies: { '[y/N] ': 'y', 'Passphrase ': PASSPHRASE } });
+    votesPass();
   });
 
   describe('without a quorum', () => {

@@ -13,7 +13,7 @@ export function section(page: string, title: string): string {
 }
 
 /** There is no terminal, so `--yes` answers the questions that the page shows. */
-export async function play(people: People, text: string): Promise<void> {
+export async function play(people: Pick<People, 'run'>, text: string): Promise<void> {
   assert.notDeepEqual(stepsOf(text), []);
   for (const { who, command, shown } of stepsOf(text)) {
     const printed = shown.filter((line) => !line.endsWith('[y/N] y'));

@@ -30,12 +30,19 @@ export async function freePorts(count: number): Promise<number[]> {
   return [...ports];
 }
 
-/** The same for two consecutive ports. */
-export async function freePortPair(): Promise<readonly [number, number]> {
+/** The first of `count` consecutive ports. */
+export async function freePortRange(count: number): Promise<number> {
   for (;;) {
     const [first = 0] = await freePorts(1);
-    if (await reserve(first + 1)) return [first, first + 1];
+    let reserved = 1;
+    while (reserved < count && (await reserve(first + reserved))) reserved += 1;
+    if (reserved === count) return first;
   }
+}
+
+export async function freePortPair(): Promise<readonly [number, number]> {
+  const first = await freePortRange(2);
+  return [first, first + 1];
 }
 
 async function reserve(port: number): Promise<boolean> {

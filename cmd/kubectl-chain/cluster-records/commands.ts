@@ -27,6 +27,7 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
       ['Propose a new or changed cluster record', 'propose cluster -f cluster.yaml'],
       ['Propose to exempt the writes of the EKS control plane', 'propose cluster --platform eks'],
       ['Propose that only what a policy can reach depends on the chain', 'propose cluster --fail-closed governed'],
+      ['Propose that bob, who is on call, may repair while the node is down', 'propose cluster --may-repair bob'],
     ],
     flags: (command) =>
       fileFlags(proposalFlags(command))
@@ -43,7 +44,9 @@ export const clusterRecordCommands: readonly CommandDefinition[] = [
           '--driver-namespace <name>',
           'add the namespace of a network or storage driver to the recovery set; repeat for several',
           collect,
-        ),
+        )
+        .option('--may-repair <member...>', 'members on call who may change governed objects while the chain is down')
+        .option('--revoke-repair <member...>', 'take that back from these members or Kubernetes users'),
     run: async (terminal, _words, options) => (await import('./propose-cluster.ts')).proposeCluster(terminal, options),
   },
   {

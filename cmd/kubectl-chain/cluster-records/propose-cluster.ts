@@ -1,20 +1,28 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { decodeWith } from '../../../src/codec/index.ts';
+import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { hasZoneFields } from '../../../src/ledger/genesis-rules.ts';
-import { clusterKey } from '../../../src/execution/state-keys.ts';
+import { clusterKey, userBindingKey, userBindingsKey } from '../../../src/execution/state-keys.ts';
 import { namespacesProblem } from '../../../src/modules/committee/clusters.ts';
 import { gateScopeShape, operatorSchema } from '../../../src/schema/chain.ts';
 import { LABEL_PATTERN } from '../../../src/schema/scalars.ts';
-import { FAIL_CLOSED_MODES, type ClusterRecord, type OperatorWrites } from '../../../src/types/chain.ts';
+import {
+  FAIL_CLOSED_MODES,
+  type ClusterRecord,
+  type OperatorWrites,
+  type UserBinding,
+} from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
 import { appVersionInForce } from '../chain/app-version.ts';
+import { organisations } from '../chain/identity.ts';
 import { clusterOf, type Session } from '../chain/session.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { documentOf, listedDocuments } from '../chain/state-documents.ts';
 import { choosePlatform, missingExemptions } from './choose-platform.ts';
 import { checkOperators } from './operator-exemptions.ts';
+import { chosenRecoveryUsers, type RepairOptions } from './recovery-users.ts';
 import {
   documentHeader,
   metadata,
@@ -74,7 +82,7 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
   });
 }
 
-interface ClusterFlags extends FileOptions {
+interface ClusterFlags extends FileOptions, RepairOptions {
   readonly platform?: string;
   readonly failClosed?: string;
   readonly addNamespace?: readonly string[];
@@ -84,7 +92,9 @@ interface ClusterFlags extends FileOptions {
 /** From files, or from flags that change the record of the current cluster. */
 export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promise<void> {
   const { platform, failClosed, addNamespace, driverNamespace } = options;
-  if ((platform ?? failClosed ?? addNamespace ?? driverNamespace) === undefined) return proposeFiles(terminal, options);
+  const repairers = options.mayRepair ?? options.revokeRepair;
+  if ((platform ?? failClosed ?? addNamespace ?? driverNamespace ?? repairers) === undefined)
+    return proposeFiles(terminal, options);
   return proposeConfig(terminal, options, async (session) => {
     if (options.filename !== undefined)
       throw usage(`use either ${platform === undefined ? 'flags' : '--platform'} or -f`);
@@ -97,8 +107,15 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
       ...(chainNamespace !== undefined && { chainNamespace }),
       ...(platform !== undefined && { operators: await withPlatform(terminal, before, options) }),
     };
-    return clusterPut(before, after, await appVersionInForce(session.reader));
+    const users = repairers && { recoveryUsers: chosenRecoveryUsers(after, await peopleOf(session, after), options) };
+    return clusterPut(before, { ...after, ...users }, await appVersionInForce(session.reader));
   });
+}
+
+async function peopleOf(session: Session, { name }: ClusterRecord) {
+  const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, name, user);
+  const bindings = await listedDocuments<UserBinding>(session.reader, userBindingsKey(name), keyOf);
+  return { orgs: await organisations(session), bindings };
 }
 
 /** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
@@ -156,6 +173,10 @@ export function clusterPut(
   if (!hasZones && (hasZoneFields(after) || !isDeepStrictEqual(namespaces, before?.namespaces)))
     throw usage(
       `a vote on what the gate covers needs version ${SINCE_VERSION.zones} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
+    );
+  if (after.recoveryUsers !== undefined && appVersion < SINCE_VERSION.recoveryUsers)
+    throw usage(
+      `repairs while the chain is down need version ${SINCE_VERSION.recoveryUsers} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
     );
   return putIfChanged(before, after, (replaces) => ({
     type: 'cluster-put',

@@ -12,6 +12,7 @@ import type { ReviewContext } from '../config/review-context.ts';
 import { operatorEntries } from '../coverage/requests.ts';
 import { withStandIns } from '../who-can/stand-in-review.ts';
 import { recoverySetText } from '../policies/zone-notes.ts';
+import { recoveryUserWeakening } from './recovery-users.ts';
 
 export async function reviewCluster(
   context: ReviewContext,
@@ -47,6 +48,9 @@ export async function reviewCluster(
         ),
       ],
       notes: [
+        ...missingIn(recoveryUsersOf(votedCluster(before, cluster)), recoveryUsersOf(before)).map(
+          (user) => `${user} can still repair while the chain is down, until the gate is installed again`,
+        ),
         ...missingIn(before?.observers ?? cluster.observers, cluster.observers).map(
           (org) => `the node of ${org} reads the cluster's objects, Secrets too, and the contents of earlier changes`,
         ),
@@ -97,9 +101,13 @@ export function clusterWeakenings(before: ClusterRecord | undefined, after: Clus
       `policies hold only in the namespaces ${after.namespaces?.join(', ')} of this cluster`,
     ),
     ...openedZone(before, after),
+    ...missingIn(recoveryUsersOf(before), recoveryUsersOf(after)).map(recoveryUserWeakening),
     ...(after.operators ?? []).filter((writes) => !isExempt(writes, before)).map(exemption),
   ];
 }
+
+const recoveryUsersOf = (cluster: ClusterRecord | undefined): readonly string[] =>
+  (cluster?.failClosed === 'governed' && cluster.recoveryUsers) || [];
 
 function openedZone(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
   if (after.failClosed !== 'governed') return [];

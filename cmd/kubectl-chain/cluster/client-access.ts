@@ -3,7 +3,7 @@ export const CLIENT_ROLE = 'kubectl-chain-client';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-/** Exactly what `kubectl port-forward service/NAME` needs. It covers the namespace, so that it also holds for nodes that join later. */
+/** What `kubectl port-forward service/NAME` needs, and what tells `status` why a node is down. It covers the namespace, so that it also holds for nodes that join later. */
 export function clientAccess(namespace: string, users: readonly string[]): readonly object[] {
   const apiVersion = `${RBAC}/v1`;
   const metadata = { name: CLIENT_ROLE, namespace, labels: { 'app.kubernetes.io/name': 'kubectl-chain' } };
@@ -12,6 +12,8 @@ export function clientAccess(namespace: string, users: readonly string[]): reado
     { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list', 'watch'] },
     // A WebSocket upgrade is a `get`, one of SPDY a `create`.
     { apiGroups: [''], resources: ['pods/portforward'], verbs: ['get', 'create'] },
+    { apiGroups: [''], resources: ['events', 'persistentvolumeclaims'], verbs: ['list'] },
+    { apiGroups: ['apps'], resources: ['statefulsets'], verbs: ['list'] },
   ];
   const roleRef = { apiGroup: RBAC, kind: 'Role', name: CLIENT_ROLE };
   const subjects = users.map((name) => ({ apiGroup: RBAC, kind: 'User', name }));

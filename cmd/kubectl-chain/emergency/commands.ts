@@ -95,7 +95,8 @@ export const emergencyCommands: readonly CommandDefinition[] = [
   },
   {
     usage: 'breakglass tickets <what...>',
-    description: 'propose tickets: each admits one change of TYPE or TYPE/NAME while the chain has no quorum',
+    description:
+      'propose tickets: each admits one change of TYPE or TYPE/NAME while a chain of several nodes has no quorum',
     examples: [
       [
         'Propose five tickets for Deployments and ConfigMaps',

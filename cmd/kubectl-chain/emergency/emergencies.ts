@@ -119,13 +119,20 @@ export async function emergencies(reader: ChainReader, values: State, nowMs: num
   };
 }
 
+export const NO_TICKETS =
+  'tickets do not work with one node, because a running node must accept them. To let a member on call repair while it is down: kubectl chain propose cluster --may-repair MEMBER';
+
 /** Tickets that can still be used. */
-export function ticketLines({ tickets }: Pick<EmergenciesJson, 'tickets'>): readonly string[] {
-  return tickets.flatMap(({ org, member, cluster, scope, until, ended, proposal, count, used }) => {
+export function ticketLines({
+  tickets,
+  validators,
+}: Pick<EmergenciesJson, 'tickets'> & { readonly validators: number }): readonly string[] {
+  const lines = tickets.flatMap(({ org, member, cluster, scope, until, ended, proposal, count, used }) => {
     const left = count - new Set(used.map(({ ticket }) => ticket)).size;
     if (ended || left === 0) return [];
     return `${org}/${member} has ${left} of ${count} tickets of proposal/${proposal} until ${until}, for ${scope} on ${cluster} while the chain has no quorum`;
   });
+  return validators === 1 && lines.length > 0 ? [NO_TICKETS] : lines;
 }
 
 /** Nodes that admitted two changes with one ticket. */

@@ -25,6 +25,7 @@ import { printOutcome } from '../output/outcome.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { NO_TICKETS } from './emergencies.ts';
 
 const dayMs = 86_400_000;
 const countMax = 20;
@@ -53,6 +54,8 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
   if (options.member !== undefined && org === undefined)
     throw new ChainError('CLI_USAGE', { problem: `--member ${options.member}: must be ORG/NAME` });
   return proposeConfig(terminal, options, async (session): Promise<readonly ConfigChange[]> => {
+    if ((await session.reader.validatorSets()).at(-1)?.validators.length === 1)
+      throw new ChainError('CLI_USAGE', { problem: NO_TICKETS });
     const own = org === undefined ? await identityOf(session, options) : undefined;
     const owner = { org: own?.org ?? (org as OrgId), member: own?.member.name ?? (member as string) };
     const { name: cluster, hooks } = await clusterOf(session);

@@ -1,3 +1,4 @@
+import { GATE_SUBJECT } from '../../../src/change/index.ts';
 import type { ChainReader } from '../../../src/client/reader.ts';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
@@ -34,7 +35,9 @@ export interface FindingJson {
 
 export function describeFinding(finding: Finding): FindingJson {
   const { id, cluster, kind, subject, episode, state, openedMs, closedMs, detail, reports, objects } = finding;
-  const coverages = reports.flatMap(({ coverage }) => coverage ?? []).sort((a, b) => b.compared - a.compared);
+  // For a gate that was removed unseen, `coverage` is about the time in which nobody watched.
+  const watching = finding.kind === 'unasked' && finding.subject === GATE_SUBJECT ? [] : reports;
+  const coverages = watching.flatMap(({ coverage }) => coverage ?? []).sort((a, b) => b.compared - a.compared);
   return {
     id,
     cluster,

@@ -40,6 +40,8 @@ export interface ClusterSide {
 
 const tokenName = (org: string): string => `${org}-token`;
 
+const newPath = (): string => randomBytes(20).toString('hex');
+
 export const hookPath = (kube: KubeApi, namespace: string, hook: string): Promise<string> =>
   secretValue(kube, namespace, hookName(hook), 'path');
 
@@ -47,8 +49,7 @@ export const hookPath = (kube: KubeApi, namespace: string, hook: string): Promis
 export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<ReadonlyMap<string, string>> {
   const { namespace, hooks } = side;
   const paths = new Map<string, string>();
-  for (const { name } of hooks)
-    paths.set(name, (await hookPath(kube, namespace, name)) || randomBytes(20).toString('hex'));
+  for (const { name } of hooks) paths.set(name, (await hookPath(kube, namespace, name)) || newPath());
   const failoverPort = await failoverPortOf(kube, side);
   const withHosts = hooks.filter((hook) => nodesOf(side, hook).some(({ isOnHost }) => isOnHost));
   await applyAll(kube, [
@@ -68,6 +69,21 @@ export async function createHooks(kube: KubeApi, side: ClusterSide): Promise<Rea
     );
   await applyAll(kube, hooks.flatMap(objectsOf));
   return paths;
+}
+
+/** For the only node, on a host: no pod stands between the API server and it. Returns as `createHooks` does. */
+export async function createDirectHook(
+  kube: KubeApi,
+  namespace: string,
+  hook: string,
+  { validator }: NodeDescriptor,
+): Promise<ReadonlyMap<string, string>> {
+  const path = (await hookPath(kube, namespace, hook)) || newPath();
+  const [, host, port] = /^(.*):(\d+)$/.exec(validator.peerAddress) ?? [];
+  const data = { path: btoa(path), url: btoa(`https://${host}:${portsFrom(Number(port)).webhook}/admit/${path}`) };
+  const metadata = { name: hookName(hook), namespace, labels: NODE_LABEL };
+  await applyAll(kube, [namespaceManifest(namespace), { apiVersion: 'v1', kind: 'Secret', metadata, data }]);
+  return new Map([[hook, path]]);
 }
 
 /** How the node of `org` on a host reaches the API server at `server`. An existing token stays. */

@@ -69,7 +69,9 @@ export const foundingCommands: readonly CommandDefinition[] = [
           '--kube-user <member=user...>',
           "Kubernetes user of a member, which also gets access to the nodes' pods (default for --me: your user)",
         )
+        .option('--may-repair <member...>', 'members on call who may change governed objects while the chain is down')
         .option('--request <file...>', 'requests of all organisations, from `prepare`')
+        .option('--direct', 'for one node on a host: the API server calls it directly, so the cluster runs no pod')
         .option(
           '--protect <namespace...>',
           'only workloads in these namespaces need votes, not their configuration or Services; * is a wildcard',

@@ -8,13 +8,12 @@ import { makeGenesis } from '../../../src/operate/genesis-command.ts';
 import { clientAccess } from '../cluster/client-access.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { kubeContext } from '../cluster/kubeconfig.ts';
-import { authoritiesOf, foundedGate, rememberGate } from '../gate/founded-gate.ts';
+import { authoritiesOf, foundedGate, hookFlags, rememberGate } from '../gate/founded-gate.ts';
 import { installedGates } from '../installed-gate/configurations.ts';
 import { applying, write } from '../installed-gate/writes.ts';
-import { hookHost } from '../node/objects/parts.ts';
 import { homeFolder, readHomeConfig, readIfExists, writePrivately } from '../terminal/home.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { bindObservers, createHooks, hostAccess } from './cluster-side.ts';
+import { bindObservers, createDirectHook, createHooks, hostAccess } from './cluster-side.ts';
 import {
   checkReachable,
   invitationText,
@@ -31,6 +30,8 @@ import { defaultImage, foundingFolder, namespaceOf } from './layout.ts';
 
 export interface FoundOptions extends GatePlanOptions {
   readonly image?: string;
+  /** The API server calls the only node on its host, and not through failover pods. */
+  readonly direct?: boolean;
 }
 
 /** The last run, so that a repetition gives the same genesis, and the same invitation. */
@@ -96,7 +97,13 @@ export async function found(
   const { podsRewritten } = terms;
   const { image = defaultImage } = options;
   const nodes = requests.map((request) => ({ ...request.node, isOnHost: isOnHost(request) }));
-  const paths = await createHooks(kube, { namespace, image, isOpenShift: podsRewritten, hooks, nodes });
+  const [[hook], [sole]] = [hooks, nodes];
+  // A repeated `init` keeps the address that the chain expects.
+  const isDirect = foundedGate(home, hash)?.hook.every((flag) => !flag.includes('.svc/')) ?? options.direct;
+  const paths =
+    isDirect && hook && sole?.isOnHost
+      ? await createDirectHook(kube, namespace, hook.name, sole)
+      : await createHooks(kube, { namespace, image, isOpenShift: podsRewritten, hooks, nodes });
   await bindObservers(
     kube,
     namespace,
@@ -107,7 +114,7 @@ export async function found(
   if (nodes.some(isInsideCluster)) await write(kube, applying(...clientAccess(namespace, users)));
   rememberGate(home, hash, {
     namespace,
-    hook: [...paths].map(([hook, path]) => `${hook}=https://${hookHost(hook, namespace)}/admit/${path}`),
+    hook: await hookFlags(kube, namespace, hooks),
     // `install` may have replaced the authorities since.
     webhookCa: foundedGate(home, hash)?.webhookCa ?? authoritiesOf(nodes),
   });

@@ -61,7 +61,9 @@ export async function init(
   ].some((flag) => flag !== undefined);
   const isOnlyPlan =
     !isAboutNode &&
-    [request, protect, govern, onlyProtected, image, name, given.kubeUser].every((flag) => flag === undefined);
+    [request, protect, govern, onlyProtected, image, name, given.kubeUser, given.mayRepair, given.direct].every(
+      (flag) => flag === undefined,
+    );
   if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
   const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
   for (const namespace of protect ?? [])
@@ -70,6 +72,8 @@ export async function init(
   const hasPolicy = namedNamespaces(options).length > 0;
   if (onlyProtected === true && !hasPolicy)
     throw usage('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
+  if (options.direct === true && (request?.length !== 1 || !request.map(readRequest).every(isOnHost)))
+    throw usage('--direct is for one node on a host: give one --request, from `prepare --address`');
   if (request !== undefined) {
     if (orgs.length > 0 || isAboutNode)
       throw usage('with --request, the requests name the organisations, their members and their nodes');
@@ -100,6 +104,13 @@ async function initCommittee(terminal: Terminal, files: readonly string[], optio
   writePublicly(file, await found(terminal, requests, terms, options));
   terminal.stderr(describeIdentity(readInvitation(file)));
   terminal.stdout(`${file}\n`);
+  if (options.direct === true)
+    return terminal.stderr(`
+Next, send ${file} to the host and to your colleagues. Each of them, and you, run:
+  kubectl chain join ${file}
+When the node has started, you run:
+  kubectl chain install
+`);
   terminal.stderr(`
 Next, send ${file} to all organisations; each can read only its own secrets in it. Each of them, and you, run:
   kubectl chain join ${file}

@@ -5,13 +5,14 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { USER_MAX } from '../../../src/schema/limits.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
-import type { MemberRole, UserBinding } from '../../../src/types/chain.ts';
+import type { ClusterRecord, MemberRole, UserBinding } from '../../../src/types/chain.ts';
+import { chosenRecoveryUsers } from '../cluster-records/recovery-users.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { when } from '../config/change-review.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { refuse, type Founder, type Terms } from './exchange.ts';
-import { joinedGenesis, type GatePlanOptions } from './gate-plan.ts';
+import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName } from './layout.ts';
 
 export interface RoleOptions {
@@ -23,6 +24,7 @@ export interface PeopleOptions extends RoleOptions {
   readonly me?: string;
   /** `MEMBER=USER` or `ORG/MEMBER=USER`. An empty user binds none. */
   readonly kubeUser?: readonly string[];
+  readonly mayRepair?: readonly string[];
   readonly yes?: boolean;
 }
 
@@ -117,18 +119,38 @@ export function planBindings(
   return bindings;
 }
 
+/** The part of the cluster record that `--may-repair` chooses. Throws CLI_USAGE, CLI_FOUNDING. */
+export function planRecoveryUsers(
+  terminal: Terminal,
+  cluster: GatePlan['cluster'],
+  people: Pick<Terms, 'orgs' | 'bindings'>,
+  options: PeopleOptions & GatePlanOptions,
+): Pick<ClusterRecord, 'recoveryUsers'> {
+  const { mayRepair } = options;
+  if (mayRepair === undefined) return {};
+  const recoveryUsers = chosenRecoveryUsers(cluster, people, { mayRepair });
+  if (joinedGenesis(terminal, options) === undefined) return { recoveryUsers };
+  if (recoveryUsers.some((user) => cluster.recoveryUsers?.includes(user) !== true))
+    refuse(
+      `the chain ${options.name} was created without --may-repair ${mayRepair.join(' ')}`,
+      `Add it by a vote: \`kubectl chain propose cluster --may-repair ${mayRepair.join(' ')}\`.`,
+    );
+  return {};
+}
+
 /** What these people will not be able to do when they need it. */
-export function peopleWarnings({ orgs, bindings }: Terms): readonly string[] {
+export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly string[] {
   const unbound = (role: MemberRole): string =>
     orgs
       .flatMap((org) => holders(org, role).map((name) => `${org.name}/${name}`))
       .filter((who) => !bindings.some(({ org, member }) => `${org}/${member}` === who))
       .join(', ');
   const [company, ...others] = orgs;
+  const isOnHost = company?.validator !== undefined && !company.validator.peerAddress.includes('.svc:');
   return [
     ...when(
       orgs.every((org) => holders(org, 'emergency').length === 0),
-      'nobody has the role emergency, so nobody can open break-glass or use a ticket (--on-call)',
+      `nobody has the role emergency, so nobody can open break-glass${others.length === 0 ? '' : ' or use a ticket'} (--on-call)`,
     ),
     ...when(
       unbound('emergency') !== '',
@@ -138,8 +160,12 @@ export function peopleWarnings({ orgs, bindings }: Terms): readonly string[] {
       ? []
       : [
           ...when(
-            unbound('member') !== '',
+            unbound('member') !== '' && !isOnHost,
             `without a Kubernetes user, ${unbound('member')} will get no access to the node's pod (init --kube-user)`,
+          ),
+          ...when(
+            holders(company, 'emergency').length > 0 && clusters.every(({ recoveryUsers }) => !recoveryUsers),
+            'while the node is down, break-glass does not work, and only a cluster-admin can repair production (--may-repair)',
           ),
           ...lostKeyWarnings(company),
         ]),

@@ -16,7 +16,7 @@ import { refuse, type Founder, type Terms } from './exchange.ts';
 import { firstPolicy } from './first-policy.ts';
 import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
 import { clusterName, namespaceOf } from './layout.ts';
-import { planBindings, type PeopleOptions } from './people.ts';
+import { planBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
 import { describeTerms } from './terms.ts';
 
 type Options = GatePlanOptions & GovernOptions & PeopleOptions;
@@ -32,19 +32,20 @@ export async function planTerms(
   const kube = new KubeApi(terminal, options);
   const orgs = founders.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = orgs.map(({ name }) => name);
+  const bindings = planBindings(terminal, orgs, options);
   const cluster = {
     name: clusterName as ClusterId,
     uid: '',
     hooks: hookGroups(names) as readonly HookGroup[],
     observers: names,
     ...gate.cluster,
+    ...planRecoveryUsers(terminal, gate.cluster, { orgs, bindings }, options),
   };
   const { name, spec } = firstPolicy(names, protect);
   const protecting = protect.length === 0 ? [] : [{ name, spec: { ...spec, binding: 'result' } }];
   if (protect.length > 0 && govern.includes(name))
     refuse(`--govern ${name} and --protect both write the policy ${name}`, 'Give all namespaces to --govern.');
   await warnOfMissing(terminal, kube, protect);
-  const bindings = planBindings(terminal, orgs, options);
   const terms = {
     appVersion: gate.appVersion,
     orgs,

@@ -3,6 +3,7 @@ import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
 import { faultyMax } from '../../../src/math/quorum.ts';
 import { configPolicyDefault, paramsDefault } from '../../../src/operate/genesis-command.ts';
 import type { ClusterRecord } from '../../../src/types/chain.ts';
+import { recoveryUserWeakening } from '../cluster-records/recovery-users.ts';
 import { exemption } from '../cluster-records/review-cluster.ts';
 import { hookGroups } from '../committee/genesis-plan.ts';
 import { POWERS } from '../committee/review-member.ts';
@@ -68,6 +69,7 @@ const CLUSTER: Checks<ClusterRecord> = {
     ),
   chainNamespace: (cluster) => openForRepairs(cluster, [cluster.chainNamespace ?? []].flat()),
   driverNamespaces: (cluster) => openForRepairs(cluster, cluster.driverNamespaces ?? []),
+  recoveryUsers: ({ recoveryUsers = [] }) => recoveryUsers.map(recoveryUserWeakening),
 };
 
 const TERMS: Checks<Terms> = {

@@ -46,8 +46,9 @@ export async function hookFlags(kube: KubeApi, namespace: string, hooks: Cluster
   const flags = [];
   for (const { name } of hooks) {
     const service = `kubectl-chain-hook-${name}`;
-    const path = textAt(await kube.get(`/api/v1/namespaces/${namespace}/secrets/${service}`), 'data', 'path');
-    if (path !== '') flags.push(`${name}=https://${service}.${namespace}.svc/admit/${atob(path)}`);
+    const secret = await kube.get(`/api/v1/namespaces/${namespace}/secrets/${service}`);
+    const [path, direct] = ['path', 'url'].map((key) => atob(textAt(secret, 'data', key)));
+    if (path !== '') flags.push(`${name}=${direct || `https://${service}.${namespace}.svc/admit/${path}`}`);
   }
   return flags;
 }

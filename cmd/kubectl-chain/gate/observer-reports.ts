@@ -91,6 +91,9 @@ function observerStatus(reported: JsonObject): ObserverStatus {
     hooks: objectsOf(reported['hooks']).map(({ name, proven }) => ({ name: textOf(name), proven: proven === true })),
     operatorsInstalled: reported['operatorsInstalled'] !== false,
     templatesCompared: reported['templatesCompared'] !== false,
+    ...(Array.isArray(reported['recoveryUsersMissing']) && {
+      recoveryUsersMissing: reported['recoveryUsersMissing'].map(textOf),
+    }),
     ...('mutators' in reported && { mutators: mutatorStatus(reported['mutators']) }),
     ...('openZoneProven' in reported && { openZoneProven: reported['openZoneProven'] === true }),
     ...(Array.isArray(reported['notApplied']) && {

@@ -13,6 +13,7 @@ import type { ClusterRecord } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../src/types/json.ts';
 import type { Zone, ZoneRule } from '../../../src/types/zone.ts';
+import { recordOnCall } from '../chain/gate-scopes.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
 import { documentOf } from '../chain/state-documents.ts';
@@ -50,7 +51,8 @@ export async function plannedZone(
   const live = await loadProposals(session.reader, (await proposalIds(session.reader)).live, false);
   const inForce = await policiesInForce(session);
   const proposed = proposedPolicies([...live.flatMap(({ proposal }) => proposal.config), ...submitted]);
-  const [now, later] = [inForce, [...inForce, ...proposed]].map((policies) => requiredScope(record, policies).zone);
+  const onCall = await recordOnCall(session.reader, record);
+  const [now, later] = [inForce, [...inForce, ...proposed]].map((policies) => requiredScope(onCall, policies).zone);
   // Only a vote closes a part of the recovery set: one member's proposal must not be able to lock the cluster.
   const beforeVote = (rule: ZoneRule): ZoneRule =>
     containsRule(installed?.always ?? [], rule)
@@ -63,8 +65,8 @@ export async function plannedZone(
 /** `zone` with the closed rules of `other`. Its recovery set stays. */
 export function widened(zone: Zone, other: Zone): Zone {
   return {
+    ...zone,
     governed: other.governed.reduce(withRule, zone.governed),
-    recovery: zone.recovery,
     always: other.always.reduce(withRule, zone.always),
   };
 }

@@ -1,3 +1,4 @@
+import { findingBeganMs } from '../../../src/change/index.ts';
 import type {
   Finding,
   FindingKind,
@@ -49,7 +50,7 @@ export class Findings {
       if (
         openedMs > knownMs ||
         !coversCluster(scope, cluster) ||
-        !overlapsPeriod(scope, openedMs, closedMs ?? Infinity)
+        !overlapsPeriod(scope, findingBeganMs(finding), closedMs ?? Infinity)
       )
         continue;
       if (openedMs < scope.sinceMs)
@@ -64,12 +65,12 @@ export class Findings {
 
 /** As it stood at `knownMs`. `reported`: its objects by the log, because before rules 8 the state does not say when each was added. */
 export function findingRow(finding: Finding, knownMs: number, reported: readonly string[] = []): Row {
-  const { id, cluster, kind, subject, state, detail, openedMs, openedLeaf, confirmedMs, closedMs } = finding;
+  const { id, cluster, kind, subject, state, detail, openedLeaf, confirmedMs, closedMs } = finding;
   const isConfirmed = confirmedMs !== null && confirmedMs <= knownMs;
   const isClosed = closedMs !== null && closedMs <= knownMs;
   const known = finding.objects.filter(({ reportedMs = closedMs ?? Infinity }) => reportedMs <= knownMs);
   const objects = [...new Set([...known.map(foundText), ...reported])];
-  return newRow('event', openedMs, {
+  return newRow('event', findingBeganMs(finding), {
     exception: 'finding',
     basis: objects.length > 0 ? 'observed' : '',
     until: isClosed ? timeOf(closedMs) : null,

@@ -75,7 +75,7 @@ export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly 
 }
 
 /** If no node answers, the installed gate says whether there is an open zone; without access to it, only the stored genesis. */
-export async function unreachableGapLines({ reader }: Session, gate: InstalledGate): Promise<string> {
+export async function unreachableGapLines({ reader }: Session, gate: InstalledGate['mode']): Promise<string> {
   const line = (cluster: string): string => `warning: if the nodes are down, ${cluster} has a gap now: ${RISK}\n`;
   if (gate !== 'unknown') return gate === 'governed' ? line('the cluster') : '';
   const clusters = await reader.genesis().then(

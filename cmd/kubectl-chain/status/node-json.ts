@@ -110,7 +110,12 @@ export function notReadyReasons({ endpoint, org, reachable, ready, notReady, err
 
 export function nodeWarnings(nodes: readonly NodeJson[]): readonly string[] {
   const outdated = nodes.filter(({ observing }) => observing?.operatorsInstalled === false).map(({ org }) => org);
+  const refused = [...new Set(nodes.flatMap(({ observing }) => observing?.recoveryUsersMissing ?? []))];
   return [
+    ...refused.map(
+      (user) =>
+        `the gate does not yet let ${user} repair while the chain is down: a cluster administrator must run kubectl chain install`,
+    ),
     // Observers see webhooks that were installed before the last vote on operators.
     ...(outdated.length === 0
       ? []

@@ -66,7 +66,8 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
         if (isChainError(error, 'CLIENT_UNREACHABLE')) {
           const gate = await installedGate(session);
-          terminal.stderr((await unreachableLine(session)) + (await unreachableGapLines(session, gate)) + wayOut(gate));
+          terminal.stderr((await unreachableLine(session)) + (await unreachableGapLines(session, gate.mode)));
+          terminal.stderr(await wayOut(session, gate));
         }
         throw error;
       })
@@ -79,7 +80,7 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
     const { session, found } = await poll(terminal, POLL_EVERY_MS, check);
     await show(terminal, options, found);
     if (isTable(options) && found.health === 'unavailable')
-      terminal.stderr(found.store === undefined ? wayOut(await installedGate(session)) : STORE_WAY_OUT);
+      terminal.stderr(found.store === undefined ? await wayOut(session, await installedGate(session)) : STORE_WAY_OUT);
     if (options.waitFor !== undefined && !found.healthy)
       throw new ChainError('CLI_WAIT_TIMEOUT', {
         what: 'chain',

@@ -5,7 +5,7 @@ import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
 
 const HOOK_DOWN =
-  'The API server reaches no node of this webhook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: kubectl chain status names the missing nodes, and the way out.';
+  'The API server reaches no node of this webhook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: kubectl chain status names the cause, the repair, and who may change objects meanwhile.';
 
 const isHookDown = (error: Error): boolean => /failed calling webhook "[^"]*\.kubectl-chain\.dev"/.test(error.message);
 

@@ -1,5 +1,6 @@
 /** With `failClosed: governed`, each webhook has two entries, which differ from the single one of `all` only by what this file adds. */
 import { TICKET_REQUEST } from '../../codec/ticket-request.ts';
+import { NO_REPAIRS, REPAIRS } from '../../governance/emergency.ts';
 import { EVICT, EVICT_OTHER, RULE_FIELDS, ruleOf, UPDATE_INTENT, withVariants } from '../../governance/zone-rules.ts';
 import type { Json, JsonObject } from '../../types/json.ts';
 import type { Zone, ZoneRule } from '../../types/zone.ts';
@@ -47,7 +48,7 @@ const OPERATION_VARIANT = [
   'request.operation',
 ].join(' : ');
 
-function zoneExpression({ always, governed, recovery }: Zone): string {
+function zoneExpression({ always, governed, recovery, recoveryUsers = [] }: Zone): string {
   // A zone without variants keeps the text that earlier releases install and recognise.
   const hasVariants = [...always, ...governed].some(
     ({ operations }) => operations.includes(UPDATE_INTENT) || operations.includes(EVICT_OTHER),
@@ -55,13 +56,27 @@ function zoneExpression({ always, governed, recovery }: Zone): string {
   const operation = hasVariants ? OPERATION_VARIANT : 'request.operation';
   const matches = (rules: readonly ZoneRule[]): string =>
     `k.matches(r'(?s)^(?:${(hasVariants ? rules.map(withVariants) : rules).map(ruleRegex).join('|')})$')`;
+  const repairs = `k.matches(r'^${ruleRegex(REPAIRS)}') && !k.matches(r'^${ruleRegex(NO_REPAIRS)}')`;
   return [
     `[${requestKey(operation)}].exists(k,`,
     `${isDryRunOf(canaryName(''), TICKET_REQUEST)} || !(${isDryRunOf(canaryName('', 'open'))}) && (`,
     `${matches(always)} ||`,
     `${matches(governed)} &&`,
+    ...(recoveryUsers.length === 0 ? [] : [`!(${isByOneOf(recoveryUsers)} && ${repairs}) &&`]),
     `!${matches(recovery)}))`,
   ].join('\n');
+}
+
+/** Without a single quote, so that no name can look like one of the regular expressions that `zoneIn` reads. */
+const isByOneOf = (users: readonly string[]): string =>
+  `request.userInfo.username in ${JSON.stringify(users).replaceAll("'", '\\u0027')}`;
+
+function usersIn(expression: string): Pick<Zone, 'recoveryUsers'> {
+  const list = /^!\(request\.userInfo\.username in (\[(?:"(?:[^"\\\p{Cc}]|\\["\\]|\\u0027)+",?)+(?<!,)\]) /mu.exec(
+    expression,
+  )?.[1];
+  const names = list?.match(/"(?:[^"\\]|\\.)+"/gsu);
+  return names ? { recoveryUsers: names.map((name) => JSON.parse(name) as string) } : {};
 }
 
 /** Only a name can contain white space. */
@@ -81,7 +96,7 @@ function zoneIn(expression: string): Zone | undefined {
       withoutVariants(ruleOf((field) => globsIn(fields[RULE_FIELDS.indexOf(field)] ?? ''))),
     ),
   );
-  const zone = always && governed && recovery && { governed, recovery, always };
+  const zone = always && governed && recovery && { governed, recovery, always, ...usersIn(expression) };
   return zone !== undefined && zoneExpression(zone) === expression ? zone : undefined;
 }
 

@@ -81,6 +81,11 @@ export const genesisErrors = {
       `${p.path}: failClosed, chainNamespace and driverNamespaces need appVersion 8, but the plan has ${p.appVersion}`,
     FIX_GENESIS,
   ),
+  LEDGER_GENESIS_RECOVERY_USERS: entry<At & { appVersion: number }>(
+    400,
+    (p) => `${p.path}: users in the recovery set need appVersion 9, but the plan has ${p.appVersion}`,
+    FIX_GENESIS,
+  ),
   LEDGER_GENESIS_ROLE: entry<At & { appVersion: number }>(
     400,
     (p) => `${p.path}: the role proposer needs appVersion 7, but the plan has ${p.appVersion}`,

@@ -82,7 +82,14 @@ const scopeSeen: z.ZodType<ScopeSeenPayload> = z.strictObject({
   period: count,
   scope: z.strictObject({
     namespaces: gateScopeShape.namespaces,
-    zone: z.strictObject({ governed: zoneRules, recovery: zoneRules, always: zoneRules }).exactOptional(),
+    zone: z
+      .strictObject({
+        governed: zoneRules,
+        recovery: zoneRules,
+        always: zoneRules,
+        recoveryUsers: gateScopeShape.recoveryUsers,
+      })
+      .exactOptional(),
   }),
   isInstalled: z.boolean(),
   throughVersion: version.min(1),

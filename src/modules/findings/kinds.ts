@@ -27,7 +27,7 @@ export const transactions = {
     execute: executeGuardSeen,
   },
   'scope-seen': {
-    since: SINCE_VERSION.zones,
+    since: ({ scope }) => (scope.zone?.recoveryUsers === undefined ? SINCE_VERSION.zones : SINCE_VERSION.recoveryUsers),
     signer: byNode,
     lane: 'reserved',
     isSentByAllNodes: false,

@@ -32,7 +32,7 @@ export interface GuardSeenPayload extends NodePayload {
 /**
  * How a change avoided the log. `webhook`: the entry of a webhook is missing or has unexpected content; `canary`: a webhook admitted its canary, or does
  * not answer; `unattributed`: an object without an admitted record, or with other content than its record; `failed-open`: the API server admitted a
- * change although a webhook did not answer; `unasked`: it admitted a change without calling any webhook; `impersonation`: somebody wrote under the name of
+ * change although a webhook did not answer; `unasked`: it admitted a change without calling any webhook, or had no gate for a time; `impersonation`: somebody wrote under the name of
  * a control-plane actor, or of a user whom a policy excludes; `guard`: the admission policy that protects the webhook configuration is missing or
  * changed; `refused-write`: the signers of the store refused a batch of the organisation that is its subject.
  */

@@ -1,8 +1,9 @@
-import { canaryNamespace, isProbe, RECORD_HOOK, isGuardPolicy } from '../../change/index.ts';
+import { canaryNamespace, GATE_SUBJECT, isProbe, RECORD_HOOK, isGuardPolicy } from '../../change/index.ts';
 import { CanaryDetector, type CanaryRound } from './canary-detector.ts';
 import { zonedHooks } from './zoned-hooks.ts';
 import type { Detector } from './detector.ts';
 import { GuardPolicyDetector } from './guard-policy-detector.ts';
+import { ReinstallDetector } from './reinstall-detector.ts';
 import { clusterVersion, NewHookReporter } from '../report/new-hook-reporter.ts';
 import { reportScope, type ScopeReport } from '../report/scope-reporter.ts';
 import { Informer } from '../../kube/informer.ts';
@@ -61,7 +62,13 @@ export class GateDetectors {
       expectedGate: () => findings.expectedGate(),
       publish: publishHooks,
     });
-    this.detectors = [this.#webhooks, this.#canary, policyDetector(deps, policies, bindings), certificates];
+    this.detectors = [
+      this.#webhooks,
+      reinstallDetector(deps, this.#webhooks),
+      this.#canary,
+      policyDetector(deps, policies, bindings),
+      certificates,
+    ];
   }
 
   start(): void {
@@ -105,11 +112,13 @@ export class GateDetectors {
 
   readonly failsClosed = (request: ZoneRequest): boolean => this.#webhooks.failsClosed(request);
 
-  status(): Pick<ObserverStatus, 'hooks' | 'operatorsInstalled' | 'authoritiesEndMs'> {
+  status(): Pick<ObserverStatus, 'hooks' | 'operatorsInstalled' | 'recoveryUsersMissing' | 'authoritiesEndMs'> {
     const authoritiesEndMs = this.#webhooks.authoritiesEndMs();
+    const { recoveryUsersMissing } = this.#webhooks;
     return {
       hooks: this.#canary.proven(),
       operatorsInstalled: !this.#webhooks.lacksOperators,
+      ...(recoveryUsersMissing.length > 0 && { recoveryUsersMissing }),
       ...(authoritiesEndMs === Infinity ? {} : { authoritiesEndMs }),
     };
   }
@@ -129,6 +138,20 @@ function webhookDetector(
     list: async () => ((await http.get(WEBHOOK_CONFIGURATIONS)) as { readonly items: readonly JsonObject[] }).items,
     caughtUp,
     sha256,
+  });
+}
+
+function reinstallDetector({ findings, local, now }: Deps, webhooks: WebhookDetector): ReinstallDetector {
+  return new ReinstallDetector({
+    uids: () => webhooks.gateUids(),
+    isReady: webhooks.isReady,
+    progress: webhooks.progress,
+    webhookFindings: () => findings.registeredHooks().flatMap((hook) => findings.latest('webhook', hook) ?? []),
+    latest: () => findings.latest('unasked', GATE_SUBJECT),
+    local,
+    sha256,
+    now,
+    wallClock: Date.now,
   });
 }
 

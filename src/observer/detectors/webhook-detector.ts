@@ -99,6 +99,16 @@ export class WebhookDetector implements Detector {
     );
   }
 
+  /** The uids of the configurations with a correct entry of the gate, sorted; none unless every webhook has one. */
+  gateUids(): readonly string[] {
+    const gates = this.#deps.hooks().filter((name) => name !== RECORD_HOOK);
+    const holders = gates.map((name) =>
+      this.#deps.watch.objects.filter((one) => this.#hooksOf(name, [one]).some((hook) => this.#isRight(hook, name))),
+    );
+    if (holders.some((configurations) => configurations.length === 0)) return [];
+    return [...new Set(holders.flat().map((one) => textAt(one, 'metadata', 'uid')))].sort();
+  }
+
   /** Whether an installed entry has this request in its closed zone. That zone may be wider than the policies need. */
   failsClosed(request: ZoneRequest): boolean {
     const gates = this.#deps.hooks().filter((name) => name !== RECORD_HOOK);
@@ -110,6 +120,13 @@ export class WebhookDetector implements Detector {
     const operators = this.#deps.operators();
     const entries = this.#deps.hooks().flatMap((hook) => this.#installed(hook));
     return entries.some((entry) => !isAsVoted(entry, operators));
+  }
+
+  /** Those whom a vote lets repair, and an installed zone still refuses. That is safe, but they must not find out during an outage. */
+  get recoveryUsersMissing(): readonly string[] {
+    const zones = this.#deps.hooks().flatMap((name) => this.#hooksOf(name).flatMap(({ scope }) => scope.zone ?? []));
+    const voted = this.#deps.scopes().required.zone?.recoveryUsers ?? [];
+    return voted.filter((user) => zones.some(({ recoveryUsers }) => recoveryUsers?.includes(user) !== true));
   }
 
   /** When the first CA certificate in the installed entries expires; Infinity if they have none. */

@@ -78,7 +78,7 @@ const FINDINGS: Readonly<Record<FindingKind, string>> = {
   canary: 'The gate failed a test',
   unattributed: 'Something was changed without a matching record',
   'failed-open': 'A change got in while the gate did not answer',
-  unasked: 'A change got in without passing the gate',
+  unasked: 'Changes could get in without passing the gate',
   impersonation: 'Somebody acted under the name of an exempt program',
   guard: 'The protection of the gate was removed or altered',
   'refused-write': 'An organisation tried to store a change that the others refused',

@@ -127,6 +127,21 @@ function gateScope(chain: Recorder): void {
   chain.must(chain.configure('alpha', [put({ namespaces: ['shop'] })]), 'REFUSED GOVERNANCE_CONFIG_INVALID');
 }
 
+/** A vote adds a user to the recovery set. One that omits the list keeps it, and an empty list ends it. */
+function recoveryUsers(chain: Recorder): void {
+  const name = chain.fresh('repaired') as ClusterId;
+  const orgs = ['alpha', 'beta'] as OrgId[];
+  const decide = (scope: Partial<ClusterRecord>) => {
+    const before = chain.app.cluster(name);
+    const cluster = { name, uid: '', hooks: [{ name: 'hook', orgs }], observers: orgs, ...scope };
+    chain.decide({ type: 'cluster-put', cluster, replaces: before === undefined ? null : versionOf(before) });
+    return chain.app.cluster(name)?.recoveryUsers?.join();
+  };
+  chain.must(decide({ failClosed: 'governed', recoveryUsers: ['ann@alpha'] }), 'ann@alpha');
+  chain.must(decide({ chainNamespace: 'chain' }), 'ann@alpha');
+  chain.must(decide({ recoveryUsers: [] }), '');
+}
+
 function validators(chain: Recorder): void {
   const handOver = (): void => {
     chain.send(handover(chain));
@@ -197,5 +212,6 @@ export const COMMITTEE: readonly Scene[] = [
   { name: 'tokens', since: 8, play: tokens },
   { name: 'votes of an organisation', since: 7, play: thresholds },
   { name: 'the scope of a gate', since: 8, play: gateScope },
+  { name: 'users in the recovery set', since: 9, play: recoveryUsers },
   { name: 'teams and named approvers', since: 8, play: teams },
 ];

@@ -147,7 +147,12 @@ const SAMPLES: Samples = {
         reason: 'addresses of pods',
       },
     ];
-    const zones = { failClosed: 'governed', chainNamespace: 'chain', driverNamespaces: ['csi'] } as const;
+    const zones = {
+      failClosed: 'governed',
+      chainNamespace: 'chain',
+      driverNamespaces: ['csi'],
+      recoveryUsers: ['ann@alpha'],
+    } as const;
     const cluster = { ...before, hooks: before.hooks.slice(0, 1), observers: [alpha], operators, ...zones };
     return { cluster, replaces: versionOf(before) };
   },

@@ -1,0 +1,18 @@
+import { organisation } from '../../execution/active-config.ts';
+import type { ReadDocuments } from '../../execution/documents.ts';
+import { userBindingKey } from '../../execution/state-keys.ts';
+import type { Sha256 } from '../../ports/crypto.ts';
+import type { ClusterRecord, UserBinding } from '../../types/chain.ts';
+
+/**
+ * The record with only those of its `recoveryUsers` whose members could open break-glass now. So whoever leaves, loses the role or has a frozen key
+ * drops out of the required zone without another vote. No block calls this.
+ */
+export function withUsersOnCall(docs: ReadDocuments, sha256: Sha256, record: ClusterRecord): ClusterRecord {
+  const isOnCall = (user: string): boolean => {
+    const binding = docs.get<UserBinding>(userBindingKey(sha256, record.name, user));
+    const member = binding && organisation(docs, binding.org)?.members.find(({ name }) => name === binding.member);
+    return member !== undefined && member.frozen !== true && member.roles.includes('emergency');
+  };
+  return record.recoveryUsers ? { ...record, recoveryUsers: record.recoveryUsers.filter(isOnCall) } : record;
+}

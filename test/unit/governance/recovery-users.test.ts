@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { withoutZone, zoneEntries } from '../../../src/change/index.ts';
+import { coversScope } from '../../../src/governance/scope-order.ts';
+import { isClosed } from '../../../src/governance/zone.ts';
+import type { Operation } from '../../../src/types/change.ts';
+import { zoneFor } from './random-policies.ts';
+
+const zone = zoneFor({ namespaces: ['shop', 'kube-system'] }, {});
+const withUsers = (...recoveryUsers: string[]) => ({ ...zone, recoveryUsers });
+
+function request(operation: Operation, path: string, namespace = 'shop') {
+  const [group = '', resource = '', subresource = ''] = path.split('/');
+  return { operation, group, resource, subresource, namespace, name: 'web' };
+}
+
+test.each<[Operation, string, boolean, string?]>([
+  ['UPDATE', 'apps/deployments', true],
+  ['UPDATE', 'apps/deployments/scale', true],
+  ['CREATE', '/configmaps', true],
+  ['DELETE', '/pods', true],
+  ['CONNECT', '/pods/exec', false],
+  ['CREATE', '/pods/eviction', false],
+  ['UPDATE', '/pods/ephemeralcontainers', false],
+  ['CREATE', '/bindings', false],
+  ['CREATE', '/serviceaccounts', false],
+  ['CREATE', '/serviceaccounts/token', false],
+  ['CREATE', 'rbac.authorization.k8s.io/rolebindings', false],
+  ['CREATE', 'certificates.k8s.io/certificatesigningrequests', false, ''],
+  ['CREATE', '/namespaces', false, ''],
+  ['UPDATE', 'apps/deployments', false, 'kube-system'],
+])('P6: %s of %s is open to a user in the recovery set: %s', (operation, path, isOpen, namespace) => {
+  const write = request(operation, path, namespace);
+  expect(isClosed(withUsers('bob'), { ...write, user: 'bob' })).toBe(!isOpen);
+  expect(isClosed(withUsers('bob'), { ...write, user: 'bobby' })).toBe(true);
+  expect(isClosed(withUsers('bob'), write)).toBe(true);
+});
+
+test('P4: a gate with a user whom no vote named does not cover the voted one', () => {
+  expect(coversScope({ zone: withUsers('bob', 'eve') }, { zone: withUsers('bob') })).toBe(false);
+  expect(coversScope({ zone: withUsers('bob') }, { zone })).toBe(false);
+  expect(coversScope({ zone }, { zone: withUsers('bob') })).toBe(true);
+});
+
+test.each(['bob@acme.example', "https://id.example#o'neil", 'a"] || true || ["\\', "r'(?s)^(?:x)$'", 'zoë\u2028'])(
+  'the user %j is read back from the installed entry',
+  (user) => {
+    const [closed] = zoneEntries({ name: 'a.gate' }, withUsers('alice', user));
+    expect(withoutZone(closed).zone).toEqual(withUsers('alice', user));
+  },
+);

@@ -1,0 +1,81 @@
+import { expect, test } from 'vitest';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import type { Finding } from '../../../../src/modules/findings/types.ts';
+import { ReinstallDetector } from '../../../../src/observer/detectors/reinstall-detector.ts';
+
+/** An observer that has seen the gate `first`. What it stores outlives `restart`. */
+function observer() {
+  const stored = new Map<string, string>();
+  const world = { uids: ['first'], webhook: [] as Finding[], own: undefined as Finding | undefined, nowMs: 0 };
+  const start = () =>
+    new ReinstallDetector({
+      uids: () => world.uids,
+      isReady: () => true,
+      progress: () => ({ throughMs: 0, obstacle: '' }),
+      webhookFindings: () => world.webhook,
+      latest: () => world.own,
+      local: {
+        json: <T>(name: string) => (stored.has(name) ? (JSON.parse(stored.get(name)!) as T) : undefined),
+        save: (name, value) => void stored.set(name, value as string),
+      },
+      sha256: nativeBackend.sha256,
+      now: () => world.nowMs,
+      wallClock: () => world.nowMs,
+    });
+  let detector = start();
+  const sees = (...uids: string[]): boolean => {
+    world.uids = uids;
+    detector.problems();
+    world.nowMs += 10_000;
+    return detector.problems().length > 0;
+  };
+  expect(sees('first')).toBe(false);
+  return { world, sees, restart: () => void (detector = start()), reported: () => detector.reported() };
+}
+const finding = (id: number, state = 'CONFIRMED') => ({ id, state }) as Finding;
+
+test('P4: a gate with another uid is reported, across restarts, until that is on the log', () => {
+  const { sees, restart, reported } = observer();
+  restart();
+  expect(sees('first')).toBe(false);
+  restart();
+  expect(sees('second')).toBe(true);
+  restart();
+  expect(sees('second')).toBe(true);
+  reported();
+  restart();
+  expect(sees('second')).toBe(false);
+  expect(sees('third')).toBe(true);
+});
+
+test('a gate that moves to another configuration without a break is none', () => {
+  const { sees } = observer();
+  expect([sees('first', 'second'), sees('second')]).toEqual([false, false]);
+});
+
+test.each([false, true])('a removal that observers saw has its finding already (restart: %s)', (isRestarted) => {
+  const { world, sees, restart } = observer();
+  sees();
+  world.webhook = [finding(1)];
+  if (isRestarted) restart();
+  expect(sees('second')).toBe(false);
+  expect(sees('third')).toBe(true);
+});
+
+test('P4: a finding that began after the restart does not cover the time before it', () => {
+  const { world, sees, restart } = observer();
+  restart();
+  sees();
+  world.webhook = [finding(1)];
+  expect(sees('second')).toBe(true);
+});
+
+test.each([
+  ['SEEN', true],
+  ['RATIFIED', false],
+])("an observer that returns to another one's finding in the state %s confirms it: %s", (state, confirms) => {
+  const { world, sees, restart } = observer();
+  world.own = finding(1, state);
+  restart();
+  expect(sees('second')).toBe(confirms);
+});
