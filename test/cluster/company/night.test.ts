@@ -54,7 +54,7 @@ describe('the node is down', () => {
     await world.committee.approve(1, ['alice', 'carol']);
     expect(await kubectl('bob', 'create configmap voted -n shop')).toContain('created');
     expect(await chain('bob', 'breakglass tickets configmap -n shop --yes')).toContain('--may-repair MEMBER');
-    await world.committee.until(1, ({ state }) => state === 'EXECUTED');
+    await world.committee.until(1, ({ changes }) => changes[0]?.state === 'EXECUTED');
   });
 
   test('P6: only he repairs, status names the cause, and colleagues ratify', LONG, async () => {
@@ -80,8 +80,8 @@ describe('the node is down', () => {
     });
     const found = async () => (await openFindings(world.committee.reader)).flatMap(({ objects }) => objects);
     await expect
-      .poll(async () => (await found()).map(({ name }) => name).sort(), WAIT)
-      .toEqual(['fix', 'voted', 'web']);
+      .poll(async () => new Set((await found()).map(({ name }) => name)), WAIT)
+      .toEqual(new Set(['fix', 'voted', 'web']));
     await ratifyAll();
     await healthy();
   });
