@@ -50,8 +50,11 @@ export const auditCommands: readonly CommandDefinition[] = [
       ['Show record 42 with its diff', 'show 42'],
       ['Show proposal 7 with every diff in full', 'show proposal/7 --full'],
       ['Show a finding', 'show finding/3'],
+      ['Print proposal 7 as a comment for a pull request', 'show proposal/7 -o markdown'],
     ],
-    flags: (command) => keyFlags(outputFlags(reviewFlags(command))),
+    ownOutput: 'markdown',
+    flags: (command) =>
+      keyFlags(outputFlags(reviewFlags(command))).option('--no-diff', 'with -o markdown: leave out the diffs'),
     run: async (terminal, [word = ''], options) => (await import('./show.ts')).show(terminal, word, options),
   },
   {

@@ -22,13 +22,14 @@ import {
   impersonationOf,
 } from '../findings/findings.ts';
 import type { KeyOptions, ListOptions } from '../output/options.ts';
-import { printPaged, type PagerOptions } from '../output/pager.ts';
+import { printPaged } from '../output/pager.ts';
 import { isTable, printList, printOne } from '../output/print.ts';
 import { upgradeNote } from '../parameters/review-upgrade.ts';
 import { contentWarningText } from '../proposals/content-warnings.ts';
 import { proposalDependents } from '../proposals/dependents.ts';
 import { foldDiffs } from '../proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../proposals/outdated.ts';
+import { isReview, printReview, type ReviewOptions } from '../proposals/print-review.ts';
 import { describeProposal, type ProposalJson } from '../proposals/proposal-json.ts';
 import { authorLine, proposalReview } from '../proposals/proposal-review.ts';
 import { proposalView } from '../proposals/proposal-view.ts';
@@ -50,7 +51,7 @@ import {
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';
 
-export interface ShowOptions extends ListOptions, KeyOptions, PagerOptions {
+export interface ShowOptions extends ListOptions, KeyOptions, ReviewOptions {
   /** Show every diff of a proposal, however many there are. */
   readonly full?: boolean;
 }
@@ -59,10 +60,14 @@ const bodiesAtOnce = 8;
 
 /** Shows a record or a proposal with all details, and with its diff if the user's key allows reading it. */
 export async function show(terminal: Terminal, word: string, options: ShowOptions): Promise<void> {
+  const isProposal = /^proposals?\//.test(word);
+  if (options.output === 'markdown' && !isProposal)
+    throw new ChainError('CLI_USAGE', { problem: '-o markdown needs a proposal, such as proposal/7' });
+  if (options.diff === false && options.output !== 'markdown')
+    throw new ChainError('CLI_USAGE', { problem: '--no-diff needs -o markdown' });
   const reference = parseReference(word.replace(/^records?\//, ''));
   if (/^findings?\//.test(word))
     return withReadSession(terminal, options, (session) => showFinding(session, findingNumber(word), options));
-  const isProposal = /^proposals?\//.test(word);
   if (reference === null && !isProposal)
     throw new ChainError('CLI_USAGE', {
       problem: `"${word}": must be the INDEX of a record, proposal/ID or finding/ID`,
@@ -151,7 +156,7 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
   const highlights = proposalHighlights(described, bodies, bases);
   const appliedBy = await otherAppliers(session, loaded, attested.slice(0, described.changes.length));
-  if (!isTable(options)) {
+  if (!isReview(options)) {
     const contentAt = (i: number) => ({
       summary: highlights[i] ?? null,
       diff: diffs[i]?.diff ?? null,
@@ -180,13 +185,18 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
   );
   const summary = proposalSummary(described, highlights, bases, isFull);
-  const review = proposalReview(terminal, { ...described, changes }, folded.diffs, summary, isFull);
-  await printPaged(terminal, options, 'stdout', review);
-  terminal.stderr(folded.note + baseWarnings(loaded, bases) + contentWarningText(bodies));
-  terminal.stderr(await proposalDependents(session, loaded, isFull));
-  terminal.stderr(outdatedNote(await outdatedChanges(session.reader, loaded, bases)));
-  if (loaded.proposal.kind === 'change' && loaded.details === undefined)
-    terminal.stderr('note: no node has the body of this proposal: it has expired, or the nodes never received it\n');
+  await printReview(terminal, options, described, {
+    diffs: folded.diffs,
+    text: (on, shown) => proposalReview(on, { ...described, changes }, shown, summary, isFull),
+    notes: [
+      folded.note + baseWarnings(loaded, bases) + contentWarningText(bodies),
+      await proposalDependents(session, loaded, isFull),
+      outdatedNote(await outdatedChanges(session.reader, loaded, bases)),
+      loaded.details === undefined
+        ? 'note: no node has the body of this proposal: it has expired, or the nodes never received it\n'
+        : '',
+    ].join(''),
+  });
 }
 
 /** For each change, the users who applied it in place of the one it was proposed for. */
@@ -220,11 +230,15 @@ async function showConfig(session: Session, loaded: LoadedProposal, options: Sho
       return undefined;
     });
   const review = await reviewConfig(session, identity, proposal.config, proposal);
-  if (!isTable(options)) return printOne(terminal, options, proposalView, { ...described, review } as ProposalJson);
+  if (!isReview(options)) return printOne(terminal, options, proposalView, { ...described, review } as ProposalJson);
   const isFull = options.full === true;
-  const { text, note } = configText(terminal, review, isFull, proposal);
-  await printPaged(terminal, options, 'stdout', proposalReview(terminal, described, [], '', isFull) + text);
-  terminal.stderr(note + (terminalStates.has(proposal.state) ? '' : await upgradeNote(session, proposal.config)));
+  const configOn = (on: Terminal) => configText(on, review, isFull, proposal);
+  await printReview(terminal, options, described, {
+    diffs: [],
+    text: (on) => proposalReview(on, described, [], '', isFull) + (options.diff === false ? '' : configOn(on).text),
+    notes:
+      configOn(terminal).note + (terminalStates.has(proposal.state) ? '' : await upgradeNote(session, proposal.config)),
+  });
 }
 
 function recordText(record: RecordJson, emergency: EmergencyUse | null): string {

@@ -1,6 +1,8 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
+import { parseDuration } from '../../../src/files/duration.ts';
 import { parseInstant } from '../../../src/files/instant.ts';
 import { checkWindow } from '../../../src/modules/admission/grants/window.ts';
+import type { Proposal } from '../../../src/modules/proposals/types.ts';
 import { USER_MAX } from '../../../src/schema/limits.ts';
 import type { Terms } from '../../../src/types/grant.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -25,9 +27,10 @@ const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { pro
 export function askedTerms({ notBefore, notAfter, applier, apply }: TermFlags, nowMs: number): Terms {
   if (applier !== undefined && !isUserName(applier))
     throw usage('--applier must be the name of a Kubernetes user, as `kubectl auth whoami` prints it');
+  const notBeforeMs = notBefore === undefined ? undefined : instantOf('--not-before', notBefore);
   const terms = {
-    ...(notBefore !== undefined && { notBeforeMs: instantOf('--not-before', notBefore) }),
-    ...(notAfter !== undefined && { notAfterMs: instantOf('--not-after', notAfter) }),
+    ...(notBeforeMs !== undefined && { notBeforeMs }),
+    ...(notAfter !== undefined && { notAfterMs: endOf(notAfter, notBeforeMs ?? nowMs) }),
     ...(applier !== undefined && { applier }),
   };
   // A second run of --apply continues the first, also inside the window. `checkPlannedTerms` lets it propose nothing new.
@@ -43,6 +46,19 @@ function instantOf(flag: string, text: string): number {
   const parsed = parseInstant(text);
   if ('problem' in parsed) throw usage(`${flag} ${text}: ${parsed.problem}`);
   return parsed.ms;
+}
+
+function endOf(text: string, beginMs: number): number {
+  const lastsMs = parseDuration(text);
+  return lastsMs === undefined ? instantOf('--not-after', text) : beginMs + lastsMs;
+}
+
+/** Without terms, any will do. A duration ends later in each run, so it accepts the end that a proposal has. */
+export function hasAskedTerms({ grants }: Proposal, terms: Terms | undefined, { notAfter = '' }: TermFlags): boolean {
+  const hasEnd = parseDuration(notAfter) !== undefined || grants?.notAfterMs === terms?.notAfterMs;
+  return (
+    !isRestricted(terms) || (hasEnd && grants?.notBeforeMs === terms?.notBeforeMs && grants?.applier === terms?.applier)
+  );
 }
 
 function checkFuture(flag: string, ms: number | undefined, nowMs: number): void {
@@ -66,10 +82,13 @@ export async function checkRulesHaveTerms(
 }
 
 /** Only one live proposal may contain a change, and its terms cannot be edited. Throws CLI_OTHER_TERMS, CLI_USAGE. */
-export function checkPlannedTerms({ terms = {}, fresh, elsewhere }: ProposalPlan, nowMs: number): void {
+export function checkPlannedTerms(
+  { terms = {}, fresh, elsewhere }: ProposalPlan,
+  flags: TermFlags,
+  nowMs: number,
+): void {
   if (!isRestricted(terms)) return;
-  const fields = ['notBeforeMs', 'notAfterMs', 'applier'] as const;
-  const other = elsewhere.find((one) => one && fields.some((field) => one.grants?.[field] !== terms[field]));
+  const other = elsewhere.find((one) => one && !hasAskedTerms(one, terms, flags));
   if (other !== undefined)
     throw new ChainError('CLI_OTHER_TERMS', {
       proposal: other.id,

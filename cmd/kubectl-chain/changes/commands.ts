@@ -13,11 +13,14 @@ function termFlags(command: Command): Command {
     )
     .option(
       '--not-after <time>',
-      "the approval is valid until this time (default: for the policy's deadlines.execution)",
+      "the approval is valid until this time, or for a duration such as 7d from now or from --not-before (default: for the policy's deadlines.execution)",
     )
     .option('--applier <user>', 'only this Kubernetes user may apply the changes')
     .option('--source <url>', 'where the changes come from, such as a pull request; shown as your statement')
-    .option('--commit <hash>', 'with --source: the commit');
+    .option(
+      '--commit <hash>',
+      'with --source: the commit; it replaces your proposal for that source, unless the result is the same',
+    );
 }
 
 async function withTerms<T extends TermFlags>(terminal: Terminal, options: T): Promise<T> {
@@ -26,6 +29,7 @@ async function withTerms<T extends TermFlags>(terminal: Terminal, options: T): P
 
 function applyFlags(command: Command): Command {
   return command
+    .option('--check', 'propose nothing, and say with the exit code whether exactly these changes are approved')
     .option(
       '--apply',
       'also add your vote where it counts, wait for the approval, and apply; rerun the command to continue',
@@ -57,6 +61,7 @@ export const changeCommands: readonly CommandDefinition[] = [
         'Propose a Helm release, with its tests and its rollback',
         'propose change --helm -- upgrade --install web ./chart -n shop -f values.yaml --atomic',
       ],
+      ['In a pipeline: check that a release has its votes', 'propose change -f release.yaml --check -o json'],
       ['Propose one release for two clusters', 'propose change -f release/ --cluster-name factory --cluster-name shop'],
       ['Propose to undo the change of record 42', 'propose change --undo 42'],
     ],

@@ -10,15 +10,17 @@ import type { Terms } from '../../../src/types/grant.ts';
 import type { Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterOf, type Session } from '../chain/session.ts';
-import { checkPlannedTerms } from './asked-terms.ts';
+import { checkPlannedTerms, type TermFlags } from './asked-terms.ts';
 import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
 import { proposerOf, tooManyChanges } from './change-counter.ts';
 import { earlierReleases } from './earlier-releases.ts';
-import { predictAdmissions, type ExistingProposal, type PredictedAdmission } from './existing-proposal.ts';
+import { predictAdmissions } from './existing-proposal.ts';
 import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts';
 import { withHelmGrants } from './helm/follow-ups.ts';
 import { storageObstacle } from './helm/storage.ts';
 import { plannedGrants } from './planned-grants.ts';
+import type { RenderedPart } from './pull-request/comparison.ts';
+import { checkApproval, withoutEarlierCommits } from './pull-request/pull-request.ts';
 import { showPlans } from './show-plans.ts';
 import {
   detailsOfAll,
@@ -34,7 +36,7 @@ import type { PagerOptions } from '../output/pager.ts';
 import type { ClusterRequests } from '../prediction/cluster-requests.ts';
 import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { otherRecreationStep } from '../proposals/recreation-steps.ts';
-import { askedSource, type SourceFlags } from '../proposals/source.ts';
+import { askedSource } from '../proposals/source.ts';
 import { isRestricted, restrictionText } from '../proposals/window.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { printable } from '../terminal/printable.ts';
@@ -45,12 +47,7 @@ const { sha256 } = nativeBackend;
 const namedMax = 5;
 
 /** The changes of one cluster that need votes. */
-interface ClusterChanges {
-  readonly cluster: ClusterId;
-  readonly found: readonly ShownChange[];
-  /** For each, the active proposal that contains it. */
-  readonly existing: readonly (ExistingProposal | undefined)[];
-  readonly admitted: readonly PredictedAdmission['admitted'][];
+interface ClusterChanges extends RenderedPart {
   /** Those that a baseline admits. */
   readonly adopted?: readonly ShownChange[];
   readonly helm?: Terms['helm'];
@@ -58,12 +55,14 @@ interface ClusterChanges {
   readonly complete?: (plan: ProposalPlan) => Promise<ProposalPlan>;
 }
 
-export interface ProposeOptions extends SigningOptions, PagerOptions, SourceFlags {
+export interface ProposeOptions extends SigningOptions, PagerOptions, TermFlags {
   readonly full?: boolean;
   readonly isTask?: true;
   readonly terms?: Terms;
   /** The command goes on until the changes are applied. */
   readonly apply?: boolean;
+  /** It only says whether the changes are approved. */
+  readonly check?: boolean;
 }
 
 /**
@@ -87,7 +86,9 @@ export async function proposeTogether(
     const part = await partOf(one.session, identity, record.name, found, options);
     matched.push({ ...part, helm: one.helm?.terms, complete: (plan) => withHelmGrants(one, identity, found, plan) });
   }
-  const holders = await proposeParts(session, identity, matched, await earlierReleases(wanted), options);
+  if (options.check === true) return checkApproval(session, identity, matched, options).then(() => []);
+  const parts = await withoutEarlierCommits(session, identity, matched, options);
+  const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options);
   const needsNoVote = matched.every(({ admitted }) => !admitted.includes(undefined));
   if (needsNoVote && options.apply !== true && options.terms?.applier === undefined)
     for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
@@ -107,7 +108,8 @@ export async function proposeChanges(
 ): Promise<void> {
   const complete = async (plan: ProposalPlan) => ({ ...plan, followUps });
   const part = { ...(await partOf(session, identity, cluster, found, options)), complete };
-  await proposeParts(session, identity, [part], { here: [], elsewhere: [] }, options);
+  const parts = await withoutEarlierCommits(session, identity, [part], options);
+  await proposeParts(session, identity, parts, { here: [], elsewhere: [] }, options);
 }
 
 async function proposeParts(
@@ -151,7 +153,7 @@ async function proposeParts(
     ...parts.flatMap((part, i) => repeatedHelmReleases(terminal, part, { ...successor, helm: matched[i]?.helm })),
   ];
   const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
-  for (const plan of plans) checkPlannedTerms(plan, terminal.nowMs());
+  for (const plan of plans) checkPlannedTerms(plan, options, terminal.nowMs());
   parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
   const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
   const holders = others.map((id) => existingHolder(parts, id));

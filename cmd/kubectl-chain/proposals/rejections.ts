@@ -24,7 +24,7 @@ export const rejectionLines = ({ proposal, votes }: RejectionJson): readonly str
 export const endedError = (proposal: Proposal): ChainError =>
   new ChainError('CLI_NOT_APPLIED', { reason: printable(whyEnded(proposal)) });
 
-function whyEnded(proposal: Proposal): string {
+export function whyEnded(proposal: Proposal): string {
   const { id, state, unused, endCode } = proposal;
   const against = rejectionLines(describeRejection(proposal));
   if (endCode === 'GOVERNANCE_OBJECT_CHANGED') return `another change of the same object has overtaken proposal/${id}`;

@@ -49,6 +49,12 @@ const noVerifiedAnswer = new Set<string>([
 /** The exit code of an error. */
 export function exitCodeOf(error: unknown): number {
   if (!isChainError(error)) return exitCode.refused;
+  if (isChainError(error, 'CLI_NOT_APPROVED')) {
+    const { reason } = error.payload;
+    return reason === 'waiting' || reason === 'rejected' || reason === 'overtaken'
+      ? exitCode[reason]
+      : exitCode.notProposed;
+  }
   if (noQuorum.has(error.code)) return exitCode.noQuorum;
   if (noVerifiedAnswer.has(error.code)) return exitCode.noVerifiedAnswer;
   if (isChainError(error, 'CLIENT_REFUSED') && noQuorumAtNode.has(error.payload.code)) return exitCode.noQuorum;

@@ -1,3 +1,5 @@
+import type { SigningOptions } from '../output/options.ts';
+import type { SourceFlags } from '../proposals/source.ts';
 import type { CommandDefinition, Example } from '../terminal/command-definition.ts';
 import { reviewFlags, signingFlags } from '../terminal/flags.ts';
 
@@ -56,10 +58,16 @@ export const voteCommands: readonly CommandDefinition[] = [
     run: async (terminal, words, options) => (await import('./claim.ts')).claim(terminal, words, options),
   },
   {
-    usage: 'withdraw <proposal>',
+    usage: 'withdraw [proposal]',
     description: 'withdraw your proposal or its unused approval, or close the access that a proposal granted',
-    examples: [['Withdraw your own proposal 7', 'withdraw 7']],
-    flags: signingFlags,
-    run: async (terminal, [word = ''], options) => (await import('./claim.ts')).withdraw(terminal, word, options),
+    examples: [
+      ['Withdraw your own proposal 7', 'withdraw 7'],
+      ['Withdraw what you proposed for a pull request', 'withdraw --source https://git.example.org/shop/pull/12'],
+    ],
+    flags: (command) => signingFlags(command).option('--source <url>', 'all your proposals with this source'),
+    run: async (terminal, words, options: SigningOptions & SourceFlags) =>
+      words[0] === undefined || options.source !== undefined
+        ? (await import('./withdraw-source.ts')).withdrawSource(terminal, words, options)
+        : (await import('./claim.ts')).withdraw(terminal, words[0], options),
   },
 ];

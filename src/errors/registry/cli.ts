@@ -236,6 +236,11 @@ export const cliErrors = {
     (p) => `proposal/${p.proposal} already contains one of these changes, under other terms: ${p.terms}`,
     'End that proposal, and run the command again. Its proposer runs kubectl chain withdraw ID, or its voters run kubectl chain vote ID --reject.',
   ),
+  CLI_NOT_APPROVED: entry<{ reason: string; message: string }>(
+    409,
+    (p) => `not approved: ${p.message}`,
+    'If no proposal waits for votes, run the command without --check to propose the changes.',
+  ),
   CLI_OTHER_APPLIER: entry<{ applier: string; user: string }>(
     403,
     (p) => `only user ${p.applier} may apply this, and you are ${p.user}`,

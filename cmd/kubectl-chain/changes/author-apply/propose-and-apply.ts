@@ -29,7 +29,9 @@ export type Prediction = Omit<Target, 'session' | 'requests'>;
 export type Source = (session: Session) => Promise<Prediction>;
 
 /** Throws CLI_USAGE. */
-export function checkApplyFlags({ apply, appliedBy, timeout }: ApplyOptions): void {
+export function checkApplyFlags({ apply, appliedBy, timeout, check, dryRun }: ApplyOptions): void {
+  if (check === true && (apply === true || dryRun === true))
+    throw new ChainError('CLI_USAGE', { problem: '--check changes nothing: leave out --apply and --dry-run' });
   if (apply !== true && timeout !== undefined)
     throw new ChainError('CLI_USAGE', { problem: '--timeout needs --apply' });
   if (apply === true && appliedBy !== undefined)
