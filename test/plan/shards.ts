@@ -15,6 +15,7 @@ const FILE_SHARDS = {
   governance: testFiles('cluster/{govern,govern/holes,operations,taken-names,workflow}'),
   controllers: testFiles('cluster/{controllers,who-can}/*'),
   helm: testFiles('cluster/helm/*'),
+  'pull-request': testFiles('cluster/pull-request/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
   clients: testFiles(
     'cluster/{kubeconfig,oidc,peers,playground,tutorial}',
@@ -42,7 +43,7 @@ const ON_COMETBFT = without(
   testFiles(
     'tools/*',
     'cli/commands',
-    'cluster/{govern/add-ons,controllers/*,helm/*,who-can/*}',
+    'cluster/{govern/add-ons,controllers/*,helm/*,pull-request/*,who-can/*}',
     'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),
