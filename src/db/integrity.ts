@@ -1,7 +1,10 @@
 import { hash as digest } from 'node:crypto';
 import { buckets, type BucketName } from './lmdb/bucket-registry.ts';
 import { orderedRows } from './lmdb/audit-index.ts';
+import { bodyRecords } from './lmdb/bodies.ts';
+import { chunkProblems } from './lmdb/chunk-check.ts';
 import { hashKey, leafOf, stateSpaces, u48Bytes } from './lmdb/key.ts';
+import { decodeRun } from './lmdb/run-record.ts';
 import type { HistoryGap } from './lmdb/spaces.ts';
 import type { Store } from './store.ts';
 import type { AppState } from '../types/chain.ts';
@@ -31,6 +34,8 @@ export type ProblemCode =
   | 'INDEX_DANGLING'
   | 'BODY_MISMATCH'
   | 'BODY_INCOMPLETE'
+  | 'CHUNK_MISMATCH'
+  | 'RUN_UNDECODABLE'
   | 'UNKNOWN_BUCKET';
 
 export interface Problem {
@@ -75,6 +80,8 @@ export function* checkStore(store: Store, ledger: LedgerFunctions, progress?: On
   yield* checkState(store, ledger, typeof last === 'object' ? last : undefined);
   yield* checkIndexes(store, size);
   yield* checkBodies(store, progress);
+  for (const problem of chunkProblems(store.table)) yield { code: 'CHUNK_MISMATCH', ...problem };
+  yield* checkRuns(store);
   yield* checkNumbers(store);
 }
 
@@ -232,9 +239,9 @@ function* checkNodes(store: Store, ledger: LedgerFunctions, size: number): Gener
 
 function* checkState(store: Store, ledger: LedgerFunctions, state: AppState | undefined): Generator<Problem> {
   let undecodable = false;
-  for (const [key, bytes] of entriesOf(store, stateSpaces[store.liveSpace])) {
+  for (const [key] of entriesOf(store, stateSpaces[store.liveSpace])) {
     const bucket = (key[1] as number) * 256 + (key[2] as number);
-    const { failure } = attempt(() => ledger.checkBucket(bucket, bytes));
+    const { failure } = attempt(() => ledger.checkBucket(bucket, store.readBucket(bucket) ?? new Uint8Array()));
     if (failure === undefined) continue;
     undecodable = true;
     yield { code: 'BUCKET_UNDECODABLE', where: `state bucket ${bucket}`, detail: failure };
@@ -282,26 +289,37 @@ function* checkIndexes(store: Store, size: number): Generator<Problem> {
 }
 
 function* checkBodies(store: Store, progress?: OnProgress): Generator<Problem> {
-  for (const [key] of entriesOf(store, 'body')) {
-    // Hashes are spread evenly, so a key tells how far this is.
-    progress?.('checking contents', key.readUInt16BE(1), 2 ** 16);
-    const hash = key.subarray(1).toString('hex') as Hash;
-    const bytes = store.getBody(hash);
-    const found = bytes === undefined ? null : digest('sha256', bytes, 'hex');
-    const detail = found === null ? 'it cannot be unpacked' : `its bytes hash to ${found}`;
-    if (found !== hash) yield { code: 'BODY_MISMATCH', where: `body ${hash}`, detail };
-    const { value, failure } = attempt(() => store.bodyInfo(hash));
-    if (value === undefined)
-      yield {
-        code: 'BODY_INCOMPLETE',
-        where: `body ${hash}`,
-        detail: failure ?? 'the list of organisations that may read it is missing',
-      };
+  for (const hash of store.bodyHashes()) {
+    // Hashes are spread evenly, so one tells how far this is.
+    progress?.('checking contents', Number.parseInt(hash.slice(0, 4), 16), 2 ** 16);
+    const problem = bodyProblem(store, hash);
+    if (problem !== undefined) yield { ...problem, where: `body ${hash}` };
   }
-  for (const [key] of entriesOf(store, 'bodyInfo')) {
-    const hash = key.subarray(1).toString('hex') as Hash;
-    if (!store.table.has(hashKey('body', hash)))
-      yield { code: 'BODY_INCOMPLETE', where: `body ${hash}`, detail: 'its bytes are missing' };
+  const detail = 'the list of organisations that may read it is missing';
+  for (const [hash] of bodyRecords(store.table))
+    if (!store.hasBody(hash)) yield { code: 'BODY_INCOMPLETE', where: `body ${hash}`, detail };
+}
+
+function bodyProblem(store: Store, hash: Hash): Omit<Problem, 'where'> | undefined {
+  const { failure } = attempt(() => store.bodyInfo(hash));
+  if (failure !== undefined) return { code: 'BODY_INCOMPLETE', detail: failure };
+  const bytes = store.getBody(hash);
+  if (bytes === undefined && store.table.has(hashKey('body', hash)))
+    return { code: 'BODY_MISMATCH', detail: 'it cannot be unpacked' };
+  if (bytes === undefined) return { code: 'BODY_INCOMPLETE', detail: 'its bytes are missing, or cannot be unpacked' };
+  const found = digest('sha256', bytes, 'hex');
+  return found === hash ? undefined : { code: 'BODY_MISMATCH', detail: `its bytes hash to ${found}` };
+}
+
+function* checkRuns(store: Store): Generator<Problem> {
+  for (const [key, run] of entriesOf(store, 'run')) {
+    const { rows, isWhole } = decodeRun(Buffer.from(run));
+    if (isWhole && rows[0]?.[0] === key.toString('latin1', 1)) continue;
+    yield {
+      code: 'RUN_UNDECODABLE',
+      where: `run ${key.toString('hex', 1)}`,
+      detail: `${rows.length} rows can be read`,
+    };
   }
 }
 

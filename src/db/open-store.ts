@@ -1,13 +1,12 @@
 import { accessSync, constants, existsSync, mkdirSync, rmSync, statSync, statfsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ChainError } from '../errors/chain-error.ts';
-import { schemaVersion } from './lmdb/bucket-registry.ts';
 import { copyLmdb } from './lmdb/database.ts';
 import { storeFailure } from './lmdb/failure.ts';
 import { localKey, nameKey } from './lmdb/key.ts';
-import { migrate, schemaOf, schemaWrite } from './lmdb/migration.ts';
 import { ProcessLock } from './lmdb/process-lock.ts';
 import { looksCut, requireReadable } from './lmdb/readable.ts';
+import { requireKnownSchema, SCHEMA, schemaOf, schemaWrite } from './lmdb/schema.ts';
 import { syncDirectory } from '../files/sync-directory.ts';
 import { Table, type Write } from './lmdb/table.ts';
 import { databaseFolder, Store } from './store.ts';
@@ -49,7 +48,7 @@ export async function openStore(dataDir: string, options: NewStore): Promise<Sto
     if (existsSync(marker) || looksCut(path)) await requireReadable(path);
     onOpened = (): void => rmSync(marker, { force: true });
     writeFileSync(marker, '');
-    table = Table.open(path, { readOnly: false });
+    table = Table.open(path, { readOnly: false, isDense: true });
     const onClose = (): void => {
       onOpened();
       lock.release();
@@ -88,11 +87,11 @@ export async function openStoreForReading(
     throw new ChainError('STORE_NOT_A_FOLDER', { path: dataDir });
   if (!existsSync(join(path, 'data.mdb'))) throw new ChainError('STORE_NOT_FOUND', { dir: dataDir });
   if (options.whole === true || looksCut(path)) await requireReadable(path);
-  const table = Table.open(path, { readOnly: true });
+  const table = Table.open(path, { readOnly: true, isDense: true });
   try {
     const chain = chainOf(table);
     if (chain === undefined) throw new ChainError('STORE_NOT_FOUND', { dir: dataDir });
-    await migrate(table, { readOnly: true });
+    requireKnownSchema(table);
     assertChain(dataDir, options.chain ?? chain, chain);
     return new Store({ dir: dataDir, chain, created: false, table, onClose: () => {} });
   } catch (error) {
@@ -148,10 +147,10 @@ function prepareFolder(dataDir: string): void {
 async function prepareTable(table: Table, dataDir: string, { chain, local = [] }: NewStore): Promise<boolean> {
   if (schemaOf(table) === undefined) {
     const first: Write[] = local.map(([name, value]) => [localKey(name), value]);
-    await table.write([schemaWrite(schemaVersion), [chainKey, Buffer.from(chain, 'ascii')], ...first]);
+    await table.write([schemaWrite(SCHEMA.first), [chainKey, Buffer.from(chain, 'ascii')], ...first]);
     return true;
   }
-  await migrate(table, { readOnly: false });
+  requireKnownSchema(table);
   assertChain(dataDir, chain, chainOf(table) ?? ('' as Hash));
   return false;
 }

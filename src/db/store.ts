@@ -2,10 +2,12 @@ import { ChainError } from '../errors/chain-error.ts';
 import { AuditIndexes, type IndexKeys, type IndexPage } from './lmdb/audit-index.ts';
 import { Bodies, type BodyInfo } from './lmdb/bodies.ts';
 import { decodeBlock, encodeBlock } from './lmdb/block-record.ts';
+import { decodeStateBucket, encodeStateBucket } from './lmdb/bucket-record.ts';
 import { buckets } from './lmdb/bucket-registry.ts';
 import { nodeKey, numberKey, localKey, leafOf, stateBucketKey, stateSpaces, type StateSpace } from './lmdb/key.ts';
 import { decodeLeaf, encodeLeaf } from './lmdb/leaf-record.ts';
 import { LocalValues } from './lmdb/local.ts';
+import { isCompact, SCHEMA, schemaWrite } from './lmdb/schema.ts';
 import { freeSpace, spacesOf, spacesWrite, type HistoryGap, type Spaces } from './lmdb/spaces.ts';
 import { decodeStateRow, encodeStateRow, type StateRow } from './lmdb/state-row.ts';
 import type { Table, Write } from './lmdb/table.ts';
@@ -78,6 +80,11 @@ export class Store implements TreeSource {
     this.#onOpened();
   }
 
+  /** From this call on, new data is stored in the compact forms, and releases before 0.4 refuse the database. */
+  async useCompactSchema(): Promise<void> {
+    if (!isCompact(this.table)) await this.table.write([schemaWrite(SCHEMA.compact)]);
+  }
+
   /** Height of the last commit, durable or not; -1 if there is none. */
   lastHeight(): number {
     return this.#lastHeight;
@@ -115,12 +122,12 @@ export class Store implements TreeSource {
   /** A bucket of the state after the last height below the gap. */
   readHistoryBucket(bucket: number): Uint8Array | undefined {
     const { history } = this.#spaces;
-    return history === null ? undefined : this.table.get(stateBucketKey(bucket, history.space));
+    return history === null ? undefined : this.#bucket(bucket, history.space);
   }
 
   /** A bucket of a snapshot that is not adopted yet, or of an earlier, abandoned one. */
   readSnapshotBucket(bucket: number): Uint8Array | undefined {
-    return this.table.get(stateBucketKey(bucket, freeSpace(this.#spaces)));
+    return this.#bucket(bucket, freeSpace(this.#spaces));
   }
 
   /** Numbers of the existing buckets, ascending. */
@@ -182,7 +189,7 @@ export class Store implements TreeSource {
   }
 
   readBucket(bucket: number): Uint8Array | undefined {
-    return this.table.get(stateBucketKey(bucket, this.#spaces.live));
+    return this.#bucket(bucket, this.#spaces.live);
   }
 
   filledBuckets(): number[] {
@@ -305,6 +312,10 @@ export class Store implements TreeSource {
     return key === undefined ? -1 : leafOf(key);
   }
 
+  #bucket(bucket: number, space: StateSpace): Uint8Array | undefined {
+    return decodeStateBucket(bucket, this.table.get(stateBucketKey(bucket, space)));
+  }
+
   #bucketsIn(space: StateSpace): number[] {
     return this.table
       .keys({ from: stateBucketKey(0, space), to: spaceEnd(space) })
@@ -314,15 +325,17 @@ export class Store implements TreeSource {
   #writesOf(block: CommittedBlock, space: StateSpace): Write[] {
     const { height, writes: changed } = block;
     const previousCertificate = height > 1 ? this.certificate(height - 1) : undefined;
-    const record = encodeBlock(height, block.blockBytes, { leaves: changed.leaves, previousCertificate });
+    const compact = isCompact(this.table);
+    const record = encodeBlock(height, block.blockBytes, { leaves: changed.leaves, previousCertificate }, compact);
     const writes: Write[] = [
       [numberKey('block', height), record],
       [numberKey('certificate', height), block.certificateBytes],
       [numberKey('state', height), encodeStateRow({ blockId: block.blockId, state: block.state })],
     ];
-    for (const [bucket, bytes] of changed.buckets) writes.push([stateBucketKey(bucket, space), bytes]);
+    for (const [bucket, bytes] of changed.buckets)
+      writes.push([stateBucketKey(bucket, space), compact && bytes !== null ? encodeStateBucket(bytes) : bytes]);
     for (const [level, index, hash] of changed.nodes) writes.push([nodeKey(level, index), hash]);
-    for (const [index, bytes] of changed.leaves) writes.push([numberKey('leaf', index), encodeLeaf(bytes)]);
+    for (const [index, bytes] of changed.leaves) writes.push([numberKey('leaf', index), encodeLeaf(bytes, compact)]);
     writes.push(...this.#indexes.writes(changed.indexes));
     for (const [key, bytes] of changed.archive) writes.push([localKey(archiveName(key)), bytes]);
     for (const [name, value] of block.local ?? []) writes.push([localKey(name), value]);

@@ -34,6 +34,7 @@ export function validateGenesis(genesis: Genesis, isRegistrableKey: IsRegistrabl
   });
   checkRange('/params', paramsOutOfRange(genesis.params));
   checkReceiptsParameter(genesis.appVersion, genesis.params.receipts);
+  checkUngovernedRetention(genesis);
   checkRange('/configPolicy', configPolicyOutOfRange(genesis.configPolicy));
   checkStore(genesis);
 }
@@ -74,6 +75,12 @@ export function storeHooksProblem({ name, hooks, failClosed }: ClusterRecord, va
 export function checkReceiptsParameter(appVersion: number, receipts: boolean | undefined): void {
   if (receipts !== undefined && appVersion < SINCE_VERSION.optionalReceipts)
     throw new ChainError('LEDGER_GENESIS_RECEIPTS', { path: '/params/receipts', appVersion });
+}
+
+function checkUngovernedRetention({ appVersion, params }: Genesis): void {
+  const needed = SINCE_VERSION.ungovernedRetention;
+  if (params.ungovernedBodyRetentionMs !== undefined && appVersion < needed)
+    throw new ChainError('LEDGER_RULES', { needed, appVersion });
 }
 
 function checkOrganisations({ orgs, appVersion }: Genesis): void {

@@ -27,7 +27,7 @@ export {
   type LoadedGenesis,
 } from './genesis.ts';
 export { validateGenesis } from './genesis-rules.ts';
-export { PARAM_RANGES } from './params-range.ts';
+export { PARAM_RANGES, ungovernedRetentionMs } from './params-range.ts';
 export {
   certificateFromJson,
   certificateHashOf,

@@ -29,6 +29,8 @@ export const PARAM_RANGES: { readonly [K in Exclude<keyof ChainParams, 'receipts
   messageDelayMs: { floor: 10, cap: MINUTE_MS },
   // A proposal is open for 60 days at most (policy-parse.ts), and its body must still exist.
   bodyRetentionMs: { floor: 90 * DAY_MS, cap: 100 * 365 * DAY_MS },
+  // Long enough to look into what happened last week.
+  ungovernedBodyRetentionMs: { floor: 7 * DAY_MS, cap: 100 * 365 * DAY_MS },
   // A minute is for tests. Above a year, the state of a busy chain would only grow.
   proposalRetentionMs: { floor: MINUTE_MS, cap: 365 * DAY_MS },
 };
@@ -38,6 +40,11 @@ const CONFIG_POLICY_RANGES: { readonly [K in 'delayMs' | 'votingMs']: Range } = 
   // A second is for tests; a vote that is open for three months is forgotten.
   votingMs: { floor: 1_000, cap: 90 * DAY_MS },
 };
+
+/** Never longer than that of other contents. */
+export function ungovernedRetentionMs({ bodyRetentionMs, ungovernedBodyRetentionMs }: ChainParams): number {
+  return Math.min(bodyRetentionMs, ungovernedBodyRetentionMs ?? Infinity);
+}
 
 export interface OutOfRange extends Range {
   readonly field: string;
@@ -54,13 +61,13 @@ export function configPolicyOutOfRange(policy: ConfigPolicy): OutOfRange | undef
 }
 
 function outOfRange<K extends string>(
-  values: Record<NoInfer<K>, number>,
+  values: Partial<Record<NoInfer<K>, number>>,
   ranges: Record<K, Range>,
 ): OutOfRange | undefined {
   for (const field of Object.keys(ranges) as K[]) {
     const { floor, cap } = ranges[field];
     const value = values[field];
-    if (value < floor || value > cap) return { field, value, floor, cap };
+    if (value !== undefined && (value < floor || value > cap)) return { field, value, floor, cap };
   }
   return undefined;
 }

@@ -10,12 +10,15 @@ import { QuorumCheck } from '../../webhook/ledger/quorum-check.ts';
 import type { TicketService } from '../../webhook/ledger/tickets.ts';
 import { isNodeConnection } from '../change/index.ts';
 import type { ErrorCode } from '../errors/registry.ts';
+import { retentionMs } from '../views/retention.ts';
 import { ClusterScopes } from '../views/cluster-scopes.ts';
+import { policiesOf } from '../views/current-policies.ts';
 import type { AdmissionLedger, OpenZoneLedger, Outage } from '../ports/admission-ledger.ts';
 import { nodesOfCluster, type Bodies } from '../replica/bodies.ts';
 import { lacksWitness, witnessed } from '../replica/pool/witnesses.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import type { NodeCore } from './core.ts';
+import type { DiskReserve } from './disk/reserve.ts';
 import { NearApprovals } from './near-approvals.ts';
 
 interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
@@ -25,6 +28,7 @@ interface Deps extends Pick<NodeCore, 'self' | 'host' | 'own' | 'log'> {
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly tickets: TicketService;
+  readonly reserve: Pick<DiskReserve, 'reason'>;
   /** Counts another refusal for this open proposal. */
   readonly refusedAgain: (proposal: number) => void;
 }
@@ -41,9 +45,11 @@ export function hookLedgers(deps: Deps): { readonly ledger: AdmissionLedger; rea
   const now = (): number => Date.now();
   const warn = (message: string, details: object): void => log.warn(details, message);
   const readBarrier = (limitMs: number): Promise<boolean> => host.readBarrier(limitMs);
-  const putBody: PutBody = (hash, bytes, command) => {
+  const policies = policiesOf(app);
+  const putBody: PutBody = (hash, bytes, command, unmatched) => {
     const sealed = command === undefined ? undefined : commandLines.sealed(cluster, hash, command);
-    return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster)), nodesOfCluster(cluster)], undefined, sealed);
+    const lifeMs = unmatched === undefined ? undefined : retentionMs(app.params(), policies(), unmatched);
+    return bodies.keep(hash, bytes, [...entitled(app.cluster(cluster)), nodesOfCluster(cluster)], lifeMs, sealed);
   };
   const stages: Omit<Parameters<typeof createAdmissionLedger>[0], 'quorum'> = {
     reader: app,
@@ -104,7 +110,8 @@ function openZoneOf(deps: Deps, ledger: AdmissionLedger): OpenZoneLedger {
     now,
   });
   const scopes = new ClusterScopes(app, deps.cluster);
-  return new OpenZone({ ledger, reader: app, zone: () => scopes.current().required.zone, outages, now });
+  const isDiskLow = (): boolean => deps.reserve.reason() !== null;
+  return new OpenZone({ ledger, reader: app, zone: () => scopes.current().required.zone, outages, isDiskLow, now });
 }
 
 /** A node that catches up is no outage: the chain works, and load can cause the lag. */

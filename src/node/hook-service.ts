@@ -10,6 +10,7 @@ import type { NodeStatus } from '../ports/api-backend.ts';
 import { Spool } from '../db/index.ts';
 import type { ClusterId, Hash } from '../types/brand.ts';
 import type { OperatorWrites, Validator } from '../types/chain.ts';
+import type { DiskReserve } from './disk/reserve.ts';
 import { hookLedgers } from './hook-ledgers.ts';
 import type { Bodies } from '../replica/bodies.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
@@ -48,6 +49,7 @@ interface Deps {
   readonly commandLines: CommandLines;
   readonly clusterKeys: ClusterKeys;
   readonly readiness: Readiness;
+  readonly reserve: DiskReserve;
   readonly evictionObstacle: NonNullable<WebhookOptions['evictionObstacle']>;
   readonly isForged: NonNullable<WebhookOptions['isForged']>;
   readonly metrics: NodeMetrics;
@@ -211,7 +213,7 @@ export class HookService {
   }
 
   async #openRecords(cluster: ClusterId, bounds: SpoolBounds = SPOOL_BOUNDS_DEFAULT): Promise<RecordService> {
-    const { config, chain, self, host, own, metrics, log, ports } = this.#deps;
+    const { config, chain, self, host, own, reserve, metrics, log, ports } = this.#deps;
     const newId = (): string => randomBytes(16).toString('hex');
     // Queries of earlier releases name it.
     metrics.records.inc({ outcome: 'committed' }, 0);
@@ -224,7 +226,8 @@ export class HookService {
       bounds,
       reader: host.app,
       submitter: host.submitter,
-      notReadyReason: () => host.notReadyReason(),
+      notReadyReason: () => host.notReadyReason() ?? reserve.reason(),
+      mayGrow: () => reserve.hasRoomForSpool(),
       now: () => Date.now(),
       metrics: {
         recorded: (outcome) => metrics.records.inc({ outcome }),

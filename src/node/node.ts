@@ -9,6 +9,7 @@ import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
 import type { ClusterId, ValidatorId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
+import { SINCE_VERSION } from '../types/rules.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';
 import { NodeApiBackend } from './api-backend.ts';
 import { ApiService } from './api-service.ts';
@@ -17,7 +18,8 @@ import type { NodeConfig } from '../config/config.ts';
 import { evidenceOf } from '../replica/signing/evidence.ts';
 import { clockGuardOf, type ClockGuard } from './clock-guard.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
-import { registerFreeSpace } from './free-space.ts';
+import { DiskReserve } from './disk/reserve.ts';
+import { registerFreeSpace } from './disk/free-space.ts';
 import { HookService } from './hook-service.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { DoubleSigning } from '../replica/ordering/engine-switch.ts';
@@ -176,8 +178,10 @@ export class ChainNode {
       now,
       warn,
     });
+    const reserve = new DiskReserve({ dataDir: config.dataDir, validators: () => app.validators().length, info, warn });
     this.#hook = new HookService({
       ...cluster,
+      reserve,
       commandLines,
       chain,
       tls: identity.webhook,
@@ -207,6 +211,7 @@ export class ChainNode {
           clusterKeys,
           clock: this.clock,
           ends: this.#expiry,
+          reserve,
           store: this.#store?.status() ?? null,
           volume: volume.status(),
         }),
@@ -292,6 +297,7 @@ export class ChainNode {
     await this.clock.check();
     await listening('the mesh', config.peer.listen, this.#host.start());
     void this.#startupSync.resolve();
+    await this.#followSchema();
     // The only validator records its loss before any other block, so no reader gets the new history without it.
     await this.#validator.losses.check();
     await this.#api.start();
@@ -344,6 +350,12 @@ export class ChainNode {
     this.#store.start();
   }
 
+  /** Until the chain has rules that no earlier release knows, a rollback to such a release must find data that it can read. */
+  async #followSchema(): Promise<void> {
+    const { app, store } = this.#host;
+    if (app.info().appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
+  }
+
   async #observe(): Promise<void> {
     await Promise.all(this.#observers.map((observer) => observer.start()));
   }
@@ -366,6 +378,7 @@ export class ChainNode {
   onCommitted(executed: ExecutedBlock): void {
     if (executed.proposals.length > 0) this.#offChain.bodies.consider(executed.proposals);
     this.#offChain.retention.onCommitted(executed);
+    this.#followSchema().catch(this.#options.fatal);
     for (const observer of this.#observers) observer.poke();
     this.#hook.onCommitted().catch(this.#options.fatal);
   }

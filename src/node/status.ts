@@ -9,6 +9,7 @@ import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { CertificateExpiry } from './certificate-expiry.ts';
 import type { ClockGuard } from './clock-guard.ts';
+import type { DiskReserve } from './disk/reserve.ts';
 import type { HookService } from './hook-service.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { ObserverService } from './observer-service.ts';
@@ -25,6 +26,7 @@ interface StatusSources {
   readonly clusterKeys: ClusterKeys;
   readonly clock: ClockGuard;
   readonly ends: CertificateExpiry;
+  readonly reserve: DiskReserve;
   readonly store: NodeStatus['store'];
   readonly volume: NodeStatus['volume'];
 }
@@ -34,7 +36,14 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
   const { host, hook, ends } = sources;
   const { ready, reasons } = hook.ready();
   const ofClock = sources.clock.conditions().map(({ text, remedy }) => `${text}. ${remedy}`);
-  const warnings = [host.fenceReason, host.clockReason, missingHistory(host.store.gap), ...ends.warnings(), ...ofClock];
+  const warnings = [
+    host.fenceReason,
+    host.clockReason,
+    missingHistory(host.store.gap),
+    sources.reserve.warning(),
+    ...ends.warnings(),
+    ...ofClock,
+  ];
   return {
     ...hostStatus(sources),
     ready,

@@ -12,13 +12,14 @@ import type { PolicySpec } from '../governance/policy.ts';
 import { parsePolicySpec } from '../governance/policy-parse.ts';
 import { checkReceiptsParameter } from '../ledger/genesis-rules.ts';
 import { APP_VERSION_NEWEST, genesisBytes, loadGenesis, type LoadedGenesis } from '../ledger/index.ts';
+import { PARAM_RANGES } from '../ledger/params-range.ts';
 import { unreachablePartsOf, type UnreachablePart } from '../modules/committee/policy-reach.ts';
 import { gateScopeShape, operatorSchema, storeDefinitionShape } from '../schema/chain.ts';
 import type { ChainParams, ConfigPolicy, Genesis } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import { descriptorLine, documentIn, readText } from '../config/files.ts';
 
-export const paramsDefault: ChainParams = {
+const paramsDefault: ChainParams = {
   timeoutProposeMs: 500,
   timeoutProposeDeltaMs: 250,
   timeoutVoteMs: 250,
@@ -31,6 +32,12 @@ export const paramsDefault: ChainParams = {
   bodyRetentionMs: 400 * 86_400_000,
   proposalRetentionMs: 30 * 86_400_000,
 };
+
+/** The parameters with which a chain of this version begins. */
+export function paramsOfNewChain(appVersion: number): ChainParams {
+  if (appVersion < SINCE_VERSION.ungovernedRetention) return paramsDefault;
+  return { ...paramsDefault, ungovernedBodyRetentionMs: 30 * 86_400_000 };
+}
 
 export const configPolicyDefault: ConfigPolicy = { rule: 'majority', delayMs: 0, votingMs: 7 * 86_400_000 };
 
@@ -80,7 +87,7 @@ const planSchema = z.strictObject({
     }),
   params: z
     .strictObject({
-      ...Object.fromEntries(Object.keys(paramsDefault).map((name) => [name, parameterSchema(name).exactOptional()])),
+      ...Object.fromEntries(Object.keys(PARAM_RANGES).map((name) => [name, parameterSchema(name).exactOptional()])),
       receipts: z.boolean().exactOptional(),
     })
     .default({}),
@@ -138,7 +145,7 @@ export async function makeGenesis(
       delayMs: plan.configPolicy.delay,
       votingMs: plan.configPolicy.voting,
     },
-    params: { ...paramsDefault, ...params, ...(receipts === true && { receipts }) },
+    params: { ...paramsOfNewChain(plan.appVersion), ...params, ...(receipts === true && { receipts }) },
     ...(plan.store && { store: plan.store }),
   };
   // Encodes and decodes it again, so that the checks see what the others will read.

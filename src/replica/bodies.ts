@@ -135,15 +135,16 @@ export class Bodies {
     if (bytes !== undefined && info !== undefined) await store.putBody(hash, bytes, { ...info, sealed });
   }
 
-  /** Deletes at most `max` expired bodies. A body that an open proposal names gets a new retention time instead. */
-  async dropExpired(max: number): Promise<void> {
+  /** Deletes at most `max` expired bodies, with one sync, and returns their number. A body that an open proposal names gets a new retention time instead. */
+  async dropExpired(max: number): Promise<number> {
     const { store, nowMs, retentionMs, live } = this.#deps;
-    for (const hash of store.expiredBodies(nowMs(), max)) {
-      const bytes = store.getBody(hash);
-      const isNeeded = live().some((proposal) => proposal.details === hash || this.#names(proposal, hash));
-      if (bytes === undefined || !isNeeded) await store.deleteBody(hash);
-      else await this.keep(hash, bytes, [], retentionMs());
-    }
+    const proposals = live();
+    const dropped = store.expiredBodies(nowMs(), max).map((hash) => {
+      const isNeeded = proposals.some((proposal) => proposal.details === hash || this.#names(proposal, hash));
+      const bytes = isNeeded && !this.#deps.isErased(hash) ? store.getBody(hash) : undefined;
+      return bytes === undefined ? store.deleteBody(hash) : this.keep(hash, bytes, [], retentionMs());
+    });
+    return (await Promise.all(dropped)).length;
   }
 
   /** Organisations that the database names may read a body, and electors may read what they vote on. */

@@ -10,8 +10,9 @@ import type { Bodies } from './bodies.ts';
 import { stateDocument } from './state-document.ts';
 import { ERASED_KEY } from '../modules/amendments/state-keys.ts';
 
-const expiryIntervalMs = 60_000;
-const expiredAtOnceMax = 100;
+const EXPIRY_INTERVAL_MS = 60_000;
+/** In one transaction, which blocks must share. */
+const EXPIRED_AT_ONCE_MAX = 100;
 
 interface Deps {
   readonly app: Pick<LedgerReader, 'proposal' | 'stateGet'>;
@@ -38,7 +39,7 @@ export class BodyRetention {
       void this.#dropExpired();
       // The last attempt may have failed, and a snapshot brings erasures without their blocks.
       void this.#erase();
-    }, expiryIntervalMs);
+    }, EXPIRY_INTERVAL_MS);
     void this.#erase();
   }
 
@@ -52,9 +53,12 @@ export class BodyRetention {
 
   async #dropExpired(): Promise<void> {
     const { bodies, log } = this.#deps;
-    await bodies
-      .dropExpired(expiredAtOnceMax)
-      .catch((error: unknown) => log.warn({ err: error }, 'expired bodies could not be deleted'));
+    try {
+      // A busy cluster writes more than one batch in a minute.
+      while ((await bodies.dropExpired(EXPIRED_AT_ONCE_MAX)) === EXPIRED_AT_ONCE_MAX);
+    } catch (error) {
+      if (!isChainError(error, 'STORE_CLOSED')) log.warn({ err: error }, 'expired bodies could not be deleted');
+    }
   }
 
   async #erase(): Promise<void> {

@@ -69,6 +69,7 @@ export const paramsSchema: z.ZodType<ChainParams> = z.strictObject({
   precisionMs: ms,
   messageDelayMs: ms,
   bodyRetentionMs: ms,
+  ungovernedBodyRetentionMs: ms.exactOptional(),
   proposalRetentionMs: ms,
   receipts: z.literal(true).exactOptional(),
 });

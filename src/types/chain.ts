@@ -148,6 +148,8 @@ export interface ChainParams {
   readonly messageDelayMs: number;
   /** How long a node keeps the body of a change or a proposal. Longer than any proposal can last. */
   readonly bodyRetentionMs: number;
+  /** How long a node keeps the body of a write to an object that no policy concerns, if that is shorter. From version 9 on. */
+  readonly ungovernedBodyRetentionMs?: number;
   /** How long a proposal stays in the state after its end. Its records, and the archive of each node, keep it forever. */
   readonly proposalRetentionMs: number;
   /** Turns receipts on, permanently. A chain that ran under version 6 of the rules has them without this: see `hasReceipts`. */

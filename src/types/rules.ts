@@ -76,6 +76,10 @@ export const SINCE_VERSION = {
   grants: 9,
   /** Webhooks record no port-forward to a node's own pod, unless a policy is about it. */
   nodeConnections: 9,
+  /** The contents of ungoverned writes can have a retention of their own. */
+  ungovernedRetention: 9,
+  /** No release that lacks the compact schema of the database knows these rules, so a node that uses it loses no way back. */
+  compactSchema: 9,
   /** A proposal can name its source, and its proposer can give up an unused approval. */
   pullRequests: 9,
   /** A member cannot obstruct a vote about himself, nor ratify his own acts; no vote leaves too few keys. */

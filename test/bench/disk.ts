@@ -1,16 +1,17 @@
-import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { atEachSize, PAGE, RecordPages } from './audit.ts';
+import { benchWrites } from './disk-writes.ts';
 import { print } from './figure.ts';
-import { anonymousBytes } from './process-usage.ts';
+import { anonymousBytes, bytesOnDisk } from './process-usage.ts';
 
 const SETTLE_MS = 5_000;
-const BLOCK_BYTES = 512;
 const PAGES_READ = 100;
 
 /** What a node's store takes on the disk for each record, and of memory that the kernel cannot take back, with logs of growing size. */
 export async function benchDisk(args: readonly string[]): Promise<void> {
+  if (args.length === 0 || args.includes('--writes')) await benchWrites(args);
+  if (args.includes('--writes')) return;
   await atEachSize(args, async (records, node) => {
     // Somebody reads all over the log, and whatever the node keeps of that counts too.
     const pages = new RecordPages(node);
@@ -29,11 +30,4 @@ export async function benchDisk(args: readonly string[]): Promise<void> {
       unit: 'MB',
     });
   });
-}
-
-/** What the files really take, not how long they say that they are. */
-function bytesOnDisk(dir: string): number {
-  return readdirSync(dir, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile())
-    .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).blocks * BLOCK_BYTES, 0);
 }

@@ -1,7 +1,9 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 
 /** USER_HZ of every Linux that Node.js runs on. */
 const TICKS_PER_SECOND = 100;
+const BLOCK_BYTES = 512;
 
 /** Processor time, user and system, that these processes have used so far, in ms. Says more than a clock on a machine with neighbours. */
 export function cpuMs(pids: readonly number[]): number {
@@ -19,4 +21,11 @@ function ticksOf(pid: number): number {
 export function anonymousBytes(pid: number): number {
   const found = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return Number(found?.[1] ?? Number.NaN) * 1_024;
+}
+
+/** What the files really take, not how long they say that they are. */
+export function bytesOnDisk(dir: string): number {
+  return readdirSync(dir, { withFileTypes: true, recursive: true })
+    .filter((entry) => entry.isFile())
+    .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).blocks * BLOCK_BYTES, 0);
 }

@@ -13,6 +13,7 @@ import { openStore, type Store } from '../../src/db/index.ts';
 import type { ClusterId, Hash, Height, Round, ValidatorId } from '../../src/types/brand.ts';
 import type { Certificate } from '../../src/types/chain.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
+import { SINCE_VERSION } from '../../src/types/rules.ts';
 import type { Payload } from '../../src/types/transaction.ts';
 import type { Committee } from '../fault/harness/committee.ts';
 import { CLUSTER_NAME } from '../../tools/playground/paths.ts';
@@ -77,7 +78,9 @@ export class RecordMaker {
         decodePrivateKeyPem(readFileSync(`${layout.org(org).nodeDir}/keys/${name}.pem`, 'utf8'), null);
       return { id, vote: read('vote'), tx: read('tx') };
     });
-    const maker = new RecordMaker(genesis, keys, await openStore(files.dataDir, { chain: genesis.hash }));
+    const store = await openStore(files.dataDir, { chain: genesis.hash });
+    if (genesis.genesis.appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
+    const maker = new RecordMaker(genesis, keys, store);
     if (maker.#app.info().height === 0) await maker.#register();
     return maker;
   }

@@ -11,6 +11,7 @@ import type { ExecutedBlock } from '../../src/ports/application.ts';
 import { messageKind } from '../../src/replica/tendermint/inbox.ts';
 import { databaseFolder } from '../../src/db/index.ts';
 import type { Database } from '../../src/db/lmdb/database.ts';
+import { DenseDatabase } from '../../src/db/lmdb/dense-database.ts';
 import { RewritableLmdb } from '../../src/db/lmdb/rewrite.ts';
 import { Table } from '../../src/db/lmdb/table.ts';
 import { openStoreOver } from '../../src/db/open-store.ts';
@@ -120,7 +121,7 @@ const delaysBlocks =
     withWorld(ports, () => ({
       openStore: (dir, options) => {
         const path = join(dir, databaseFolder);
-        const table = new Table(path, delayed(new RewritableLmdb(path), wait));
+        const table = new Table(path, delayed(new DenseDatabase(new RewritableLmdb(path)), wait));
         return openStoreOver(table, { dir, ...options, onClose: () => undefined });
       },
     }));

@@ -5,7 +5,7 @@ import type { LedgerReader } from '../../src/ports/ledger-reader.ts';
 import { lateMs, mutationLifeMs } from '../../src/replica/pool/mempool.ts';
 import type { SubmitOutcome, Submitter } from '../../src/replica/pool/submitter.ts';
 import type { Hash, ValidatorId } from '../../src/types/brand.ts';
-import type { ChangeAttestation } from '../../src/types/change.ts';
+import type { ChangeAttestation, ChangeAttributes } from '../../src/types/change.ts';
 import type { Json } from '../../src/types/json.ts';
 import { admissionOutcome, type OutcomeReader } from './outcome.ts';
 
@@ -18,8 +18,8 @@ export interface ReviewedChange {
   readonly deadlineMs: number;
 }
 
-/** Stores a body for the organisations of the cluster. Durable when it resolves. */
-export type PutBody = (hash: Hash, bytes: Uint8Array, command?: Json) => Promise<void>;
+/** Stores a body for the organisations of the cluster. Durable when it resolves. `unmatched`: its write, if no policy matches it; it may expire sooner then. */
+export type PutBody = (hash: Hash, bytes: Uint8Array, command?: Json, unmatched?: ChangeAttributes) => Promise<void>;
 
 /** The state by which this node evaluated a change. */
 interface Rules {
@@ -79,8 +79,9 @@ export class MutationSubmitter {
     // enough for that, because the chain needs the attestations of all.
     if (isMatched && !(await allowedAreRecorded(timeLeftMs(change, now()))))
       return { kind: 'unavailable', code: 'NO_QUORUM' };
+    const unmatched = isMatched ? undefined : attestation.attributes;
     // Synced while the others decide; nobody gets an answer before it is durable.
-    const stored = putBody(attestation.bodyHash, body, command).catch((error: unknown) => error as Error);
+    const stored = putBody(attestation.bodyHash, body, command, unmatched).catch((error: unknown) => error as Error);
     // Before the wait for a new key, because the API server does not wait longer for it. If the clock of this node is behind that of the chain, the
     // transaction would be expired before it is sent.
     const notAfterMs = Math.max(now(), reader.info().timeMs) + mutationLifeMs;

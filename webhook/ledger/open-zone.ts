@@ -24,6 +24,8 @@ interface Deps {
   readonly reader: Pick<LedgerReader, 'evaluate' | 'cluster' | 'stateGet'>;
   readonly zone: () => Zone | undefined;
   readonly outages: OutageDetector;
+  /** The rest of the disk is for votes and governed changes. */
+  readonly isDiskLow: () => boolean;
   readonly now: () => number;
 }
 
@@ -49,10 +51,11 @@ export class OpenZone implements OpenZoneLedger {
     deadlineMs: number,
     command?: Json,
   ): Promise<AdmissionOutcome | Undecided | undefined> {
-    const { ledger, outages, now } = this.#deps;
+    const { ledger, outages, isDiskLow, now } = this.#deps;
     const known = await outages.known(deadlineMs);
     if (known !== undefined) return this.#undecided(attestation, known);
     if (outages.isStalled && !this.#isGoverned(attestation)) return this.#undecided(attestation, 'NO_QUORUM');
+    if (isDiskLow() && !this.#isGoverned(attestation)) return this.#undecided(attestation, 'STORE_RESERVE');
 
     const attempt = outages.attempt();
     const deciding = ledger.decide(attestation, body, deadlineMs - LEDGER_RESERVE_MS, command);

@@ -75,6 +75,8 @@ interface Deps {
   readonly submitter: Pick<Submitter, 'submit'>;
   /** Null if a transaction may get a decision now. */
   readonly notReadyReason: () => ChainError | null;
+  /** False if the spool must leave the rest of the disk to others. */
+  readonly mayGrow: () => boolean;
   readonly now: () => number;
   readonly metrics: RecordMetrics;
   readonly warn: (message: string, details: object) => void;
@@ -177,9 +179,9 @@ export class RecordService implements RecordLedger {
   }
 
   #isFull(): boolean {
-    const { spool, bounds } = this.#deps;
+    const { spool, bounds, mayGrow } = this.#deps;
     const share = this.#gap === undefined ? 1 : refillShare;
-    return spool.count >= bounds.recordsMax * share || spool.bytes >= bounds.bytesMax * share;
+    return spool.count >= bounds.recordsMax * share || spool.bytes >= bounds.bytesMax * share || !mayGrow();
   }
 
   #lost(reason: string): RecordOutcome {

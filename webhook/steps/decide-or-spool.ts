@@ -54,4 +54,5 @@ function notRecordedAnswer(code: ErrorCode, reason: string): Answer {
 }
 
 /** Without the object's name, so that kubectl prints it once for all webhooks and objects. */
-const admittedText = (code: ErrorCode): string => `kubectl-chain: admitted without a quorum (${code})`;
+const admittedText = (code: ErrorCode): string =>
+  `kubectl-chain: admitted ${code === 'STORE_RESERVE' ? "while the node's disk is nearly full" : 'without a quorum'} (${code})`;

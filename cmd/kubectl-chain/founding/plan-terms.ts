@@ -1,5 +1,5 @@
 import { APP_VERSION_NEWEST } from '../../../src/ledger/index.ts';
-import { configPolicyDefault, paramsDefault } from '../../../src/operate/genesis-command.ts';
+import { configPolicyDefault, paramsOfNewChain } from '../../../src/operate/genesis-command.ts';
 import type { ClusterId } from '../../../src/types/brand.ts';
 import type { ClusterRecord, HookGroup } from '../../../src/types/chain.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
@@ -53,7 +53,10 @@ export async function planTerms(
     bindings,
     policies: [...protecting, ...(await governing(terminal, { orgs, bindings }, cluster, options))],
     configPolicy: configPolicyDefault,
-    params: { ...paramsDefault, ...(beginsWithReceipts(terminal, options) && { receipts: true as const }) },
+    params: {
+      ...paramsOfNewChain(gate.appVersion),
+      ...(beginsWithReceipts(terminal, options) && { receipts: true as const }),
+    },
     namespace: namespaceOf(options),
     podsRewritten: await isOpenShift(kube),
   };

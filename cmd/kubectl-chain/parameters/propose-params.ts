@@ -3,6 +3,7 @@ import { decodeWith } from '../../../src/codec/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { durationSchema, parameterSchema } from '../../../src/files/duration.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
+import { PARAM_RANGES } from '../../../src/ledger/index.ts';
 import type { ChainParams, ConfigPolicy } from '../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
@@ -57,13 +58,16 @@ export function proposeParams(terminal: Terminal, options: FileOptions): Promise
       }
       const before = documentOf<ChainParams>(values, KEY.params);
       const { receipts, ...written } = found.spec;
-      const unknown = Object.keys(written).find((name) => before !== undefined && !Object.hasOwn(before, name));
+      const unknown = Object.keys(written).find((name) => !Object.hasOwn(PARAM_RANGES, name));
       if (unknown !== undefined)
         throw contentError(document.placeOf(['spec', unknown]), `unknown parameter ${unknown}`);
       const shape = Object.fromEntries(Object.keys(written).map((name) => [name, parameterSchema(name)]));
       const numbers = document.check(() => decodeWith(z.object({ spec: z.object(shape) }), found, 'parameters')).spec;
       if (receipts === false && rules.hasReceipts)
         throw contentError(document.placeOf(['spec', 'receipts']), 'receipts cannot be turned off again');
+      const needed = SINCE_VERSION.ungovernedRetention;
+      if ('ungovernedBodyRetentionMs' in numbers && rules.version < needed)
+        throw new ChainError('LEDGER_RULES', { needed, appVersion: rules.version });
       return paramsPut(before, { ...numbers, ...(receipts === true && receiptsOn(rules)) });
     });
     return withUpgradeNote(terminal, session, changes);

@@ -1,4 +1,5 @@
 import { configurationApprovals } from '../../../src/governance/requirement.ts';
+import { ungovernedRetentionMs } from '../../../src/ledger/index.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ChainParams, ConfigPolicy } from '../../../src/types/chain.ts';
 import { when, type ChangeOf, type PartialReview } from '../config/change-review.ts';
@@ -36,6 +37,10 @@ export function paramsWeakenings(before: ChainParams, params: ChainParams): read
     ...when(
       params.bodyRetentionMs < before.bodyRetentionMs,
       `nodes delete the contents of changes sooner: ${fromTo(before.bodyRetentionMs, params.bodyRetentionMs)}`,
+    ),
+    ...when(
+      params.ungovernedBodyRetentionMs !== undefined && ungovernedRetentionMs(params) < ungovernedRetentionMs(before),
+      `nodes delete the contents of ungoverned writes sooner: ${fromTo(ungovernedRetentionMs(before), ungovernedRetentionMs(params))}`,
     ),
     ...(['precisionMs', 'messageDelayMs'] as const).flatMap((name) =>
       when(

@@ -1,5 +1,6 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ChainError } from '../../errors/chain-error.ts';
+import { joinDigests, SPLIT_BYTES_MAX, splitDigests } from './digests.ts';
 
 /**
  * Bytes are stored once. The wire format of a block contains its transactions, and each of them is also, byte for byte, in
@@ -16,12 +17,20 @@ import { ChainError } from '../../errors/chain-error.ts';
  *
  *     0x00 pieces
  *     0x01 leaf u48, deflate of the pieces
+ *     0x02 leaf u48, the pieces as digests.ts splits them, without the digests of that leaf; needs the compact schema
  */
 const plain = 0;
 const deflated = 1;
+const SPLIT = 2;
 /** No record is larger than this: the ledger limits blocks to much less. */
 const piecesBytesMax = 64 * 1024 * 1024;
 const settings = { level: 6, windowBits: 13, memLevel: 5 };
+/** A header with the markers of digests.ts. Part of the format. */
+const HEADER_DICTIONARY = Buffer.from(
+  '{"appHash":"\xfb","appVersion":9,"chain":"\xfb","height":1,"lastCertificateHash":"\xfb","nextValidatorsHash":"\xfe\x00",' +
+    '"paramsHash":"\xfe\x01","previous":"\xfe\x02","proposer":"","timeMs":18,"txRoot":"\xfb","v":1,"validatorsHash":"\xfe\x00"}',
+  'latin1',
+);
 const literal = 0;
 const fromLeaf = 1;
 const fromCertificate = 2;
@@ -36,7 +45,7 @@ export interface BlockSources {
   readonly previousCertificate: Uint8Array | undefined;
 }
 
-export function encodeBlock(height: number, block: Uint8Array, sources: BlockSources): Uint8Array {
+export function encodeBlock(height: number, block: Uint8Array, sources: BlockSources, isCompact = false): Uint8Array {
   const bytes = viewOf(block);
   const pieces: Buffer[] = [];
   let done = 0;
@@ -60,14 +69,20 @@ export function encodeBlock(height: number, block: Uint8Array, sources: BlockSou
     if (at >= 0) take(at, end - offset, () => leafReference(index, offset, end - offset));
   }
   if (done < bytes.length) pieces.push(literalHead(bytes.length - done), bytes.subarray(done));
-  return deflatedRecord(Buffer.concat(pieces), sources.leaves.at(-1));
+  return deflatedRecord(Buffer.concat(pieces), sources.leaves.at(-1), isCompact);
 }
 
-function deflatedRecord(pieces: Buffer, last: BlockSources['leaves'][number] | undefined): Uint8Array {
+function deflatedRecord(
+  pieces: Buffer,
+  last: BlockSources['leaves'][number] | undefined,
+  isCompact: boolean,
+): Uint8Array {
   if (last !== undefined && last[1].length > 0) {
-    const head = Buffer.alloc(7, deflated);
+    const splits = isCompact && pieces.length <= SPLIT_BYTES_MAX;
+    const head = Buffer.alloc(7, splits ? SPLIT : deflated);
     head.writeUIntBE(last[0], 1, 6);
-    const small = deflateRawSync(pieces, { ...settings, dictionary: last[1] });
+    const deflate = (dictionary: Uint8Array) => (text: Buffer) => deflateRawSync(text, { ...settings, dictionary });
+    const small = splits ? splitDigests(pieces, deflate(HEADER_DICTIONARY), last[1]) : deflate(last[1])(pieces);
     if (head.length + small.length < pieces.length) return Buffer.concat([head, small]);
   }
   return Buffer.concat([Buffer.from([plain]), pieces]);
@@ -75,11 +90,15 @@ function deflatedRecord(pieces: Buffer, last: BlockSources['leaves'][number] | u
 
 function piecesOf(record: Buffer, leaf: (index: number) => Uint8Array | undefined): Buffer {
   if (record[0] === plain) return record.subarray(1);
-  if (record[0] !== deflated || record.length < 7) throw new Error(`unknown form ${record[0]}`);
+  if ((record[0] !== deflated && record[0] !== SPLIT) || record.length < 7)
+    throw new Error(`unknown form ${record[0]}`);
   const index = record.readUIntBE(1, 6);
-  const dictionary = leaf(index);
-  if (dictionary === undefined) throw new Error(`leaf ${index} is missing`);
-  return inflateRawSync(record.subarray(7), { dictionary, maxOutputLength: piecesBytesMax });
+  const last = leaf(index);
+  if (last === undefined) throw new Error(`leaf ${index} is missing`);
+  const inflate = (dictionary: Uint8Array) => (text: Buffer) =>
+    inflateRawSync(text, { dictionary, maxOutputLength: piecesBytesMax });
+  const rest = record.subarray(7);
+  return record[0] === SPLIT ? joinDigests(rest, inflate(HEADER_DICTIONARY), last) : inflate(last)(rest);
 }
 
 /** Throws STORE_DAMAGED if a piece refers to missing data. */

@@ -1,10 +1,16 @@
 import { hash as digest } from 'node:crypto';
 import { ChainError } from '../../errors/chain-error.ts';
-import { decodeBody, encodeBody } from './body-record.ts';
+import { chunksIn, decodePieces, encodeBody, encodePieces, PACKED_BYTES_MAX } from './body-record.ts';
 import { buckets } from './bucket-registry.ts';
+import { Chunks } from './chunks.ts';
 import { hashKey, localKey, u48Bytes, writeU48 } from './key.ts';
+import { fitsRun } from './runs.ts';
+import { isCompact } from './schema.ts';
 import type { Table, Write } from './table.ts';
 import type { Hash } from '../../types/brand.ts';
+
+/** A shorter body has nothing that is worth sharing. */
+const CHUNKED_FROM_BYTES = 4096;
 
 export interface BodyInfo {
   /** Organisations that may read it. */
@@ -18,32 +24,49 @@ export interface BodyInfo {
 /** Bodies by the SHA-256 of their bytes. The bytes of a deleted body stay in the file until LMDB overwrites them; those of an erased one do not. */
 export class Bodies {
   readonly #table: Table;
+  readonly #chunks: Chunks;
   #erasing: Promise<void> = Promise.resolve();
 
   constructor(table: Table) {
     this.#table = table;
+    this.#chunks = new Chunks(table);
   }
 
   /** Resolves when synced. An existing body gets the new info. Throws STORE_BODY_HASH if `hash` is not the hash of the bytes. */
   async put(hash: Hash, bytes: Uint8Array, info: BodyInfo): Promise<void> {
     const found = digest('sha256', bytes, 'hex');
     if (found !== hash) throw new ChainError('STORE_BODY_HASH', { expected: hash, found });
-    const writes: Write[] = [
-      ...this.#expiryDeletion(hash),
-      [hashKey('body', hash), encodeBody(bytes)],
-      [
-        hashKey('bodyInfo', hash),
-        Buffer.from(JSON.stringify({ orgs: info.orgs, expiresMs: info.expiresMs, sealed: info.sealed })),
-      ],
-    ];
-    if (info.expiresMs !== null) writes.push([expiryKey(info.expiresMs, hash), new Uint8Array(0)]);
-    await this.#table.write(writes);
+    const stored = this.get(hash);
+    const kept = stored !== undefined && Buffer.compare(stored, bytes) === 0 ? this.#record(hash) : undefined;
+    // A damaged copy gives up its chunks first, so that they are not counted twice.
+    const dropped = kept === undefined && this.has(hash) ? this.#table.write(this.#deletion(hash)) : undefined;
+    const { record, writes } = kept === undefined ? this.#encode(bytes) : { record: kept, writes: this.#removal(hash) };
+    const { orgs, expiresMs, sealed } = info;
+    writes.push([hashKey('bodyInfo', hash), Buffer.from(JSON.stringify({ orgs, expiresMs, sealed }))]);
+    // In the order of their expiry, short bodies fill their pages, and free whole ones.
+    const isWithExpiry = expiresMs !== null && isCompact(this.#table) && fitsRun(record);
+    if (!isWithExpiry) writes.push([hashKey('body', hash), record]);
+    if (expiresMs !== null) writes.push([expiryKey(expiresMs, hash), isWithExpiry ? record : new Uint8Array(0)]);
+    await Promise.all([dropped, this.#table.write(writes)]);
+  }
+
+  /** The stored form. */
+  #record(hash: Hash): Uint8Array | undefined {
+    const alone = this.#table.get(hashKey('body', hash));
+    if (alone !== undefined) return alone;
+    const key = this.#expiryKey(hash);
+    const withExpiry = key === undefined ? undefined : this.#table.get(key);
+    return withExpiry?.length === 0 ? undefined : withExpiry;
   }
 
   /** Also undefined if the stored value cannot be unpacked. */
   get(hash: Hash): Uint8Array | undefined {
-    const record = this.#table.get(hashKey('body', hash));
-    return record === undefined ? undefined : decodeBody(record);
+    const record = this.#record(hash);
+    const pieces = record === undefined ? undefined : decodePieces(record);
+    const parts = pieces?.map((piece) => (typeof piece === 'number' ? this.#chunks.get(piece) : piece));
+    if (parts === undefined || !parts.every((part) => part !== undefined)) return undefined;
+    const bytes = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
+    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   has(hash: Hash): boolean {
@@ -80,12 +103,12 @@ export class Bodies {
       await this.#table.rewrite();
       await this.#table.write(due.map((hash) => [erasedKey(hash), new Uint8Array(0)]));
     };
-    // The mark goes with the body, in one transaction.
+    // The mark goes with the body, in one transaction. Each deletion must see the counts that the one before left.
     const deletions = hashes
       .filter(isDue)
-      .flatMap((hash): Write[] => [...this.#deletion(hash), [erasedKey(hash), null]]);
+      .map((hash) => this.#table.write([...this.#deletion(hash), [erasedKey(hash), null]]));
     if (deletions.length === 0) return;
-    await this.#table.write(deletions);
+    await Promise.all(deletions);
     // A rewrite that is under way may have copied these bodies already.
     this.#erasing = this.#erasing.then(rewrite, rewrite);
     await this.#erasing;
@@ -98,14 +121,35 @@ export class Bodies {
     return keys.map((key) => key.subarray(1 + u48Bytes).toString('hex') as Hash);
   }
 
-  #deletion(hash: Hash): Write[] {
-    return [...this.#expiryDeletion(hash), [hashKey('body', hash), null], [hashKey('bodyInfo', hash), null]];
+  #encode(bytes: Uint8Array): { readonly record: Uint8Array; readonly writes: Write[] } {
+    if (!isCompact(this.#table) || bytes.length > PACKED_BYTES_MAX) return { record: encodeBody(bytes), writes: [] };
+    if (bytes.length < CHUNKED_FROM_BYTES) return { record: encodePieces([bytes]), writes: [] };
+    const { pieces, writes } = this.#chunks.share(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+    return { record: encodePieces(pieces), writes };
   }
 
-  #expiryDeletion(hash: Hash): Write[] {
-    const expiresMs = this.info(hash)?.expiresMs;
-    return typeof expiresMs === 'number' ? [[expiryKey(expiresMs, hash), null]] : [];
+  #deletion(hash: Hash): Write[] {
+    return [...this.#chunks.release(chunksIn(this.#record(hash))), ...this.#removal(hash)];
   }
+
+  /** Of its own rows. */
+  #removal(hash: Hash): Write[] {
+    const keys = [hashKey('body', hash), hashKey('bodyInfo', hash), this.#expiryKey(hash)];
+    return keys.flatMap((key): Write[] => (key === undefined ? [] : [[key, null]]));
+  }
+
+  #expiryKey(hash: Hash): Buffer | undefined {
+    const expiresMs = this.info(hash)?.expiresMs;
+    return typeof expiresMs === 'number' ? expiryKey(expiresMs, hash) : undefined;
+  }
+}
+
+/** The stored form of every synced body; for fsck. */
+export function* bodyRecords(table: Table): Generator<readonly [Hash, Uint8Array]> {
+  for (const { number } of [buckets.body, buckets.bodyExpiry])
+    for (const [key, record] of table.entries({ from: Buffer.of(number), to: Buffer.of(number + 1) }))
+      if (number === buckets.body.number || record.length > 0)
+        yield [key.toString('hex', key.length - 32) as Hash, record];
 }
 
 /** Marks a body of which the file has no byte. */

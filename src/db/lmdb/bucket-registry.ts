@@ -22,15 +22,23 @@ export const buckets = {
   stateBucket: {
     number: 7,
     key: 'bucket u16',
-    value: 'encoded bucket of a state tree; absent if empty; see spaces.ts',
+    value: 'bucket of a state tree, see bucket-record.ts; absent if empty; see spaces.ts',
   },
   index: { number: 8, key: 'SHA-256(name 0x00 key) first 16 bytes, leaf index u48', value: 'empty' },
   orderedIndex: { number: 9, key: 'name 0x00 key', value: 'first leaf index of that key, u48' },
-  body: { number: 10, key: 'SHA-256 of the body, 32', value: 'body bytes, some packed as body-record.ts says' },
+  body: { number: 10, key: 'SHA-256 of the body, 32', value: 'body bytes, packed as body-record.ts says' },
   bodyInfo: { number: 11, key: 'SHA-256 of the body, 32', value: 'JSON {orgs, expiresMs, sealed?}' },
-  bodyExpiry: { number: 12, key: 'expiry in ms u48, SHA-256 of the body 32', value: 'empty' },
+  bodyExpiry: {
+    number: 12,
+    key: 'expiry in ms u48, SHA-256 of the body 32',
+    value: 'empty, or a short body in place of its row in body',
+  },
   stateBucketB: { number: 14, key: 'as stateBucket', value: 'as stateBucket' },
   stateBucketC: { number: 15, key: 'as stateBucket', value: 'as stateBucket' },
+  chunkId: { number: 16, key: 'SHA-256 of the chunk, 32', value: 'chunk u48' },
+  chunkUse: { number: 17, key: 'chunk u48', value: 'number of bodies that have it u48, SHA-256 of the chunk 32' },
+  chunk: { number: 18, key: 'chunk u48', value: 'CRC-32 of the rest, packed part of bodies; see chunks.ts' },
+  run: { number: 19, key: 'key of its first row', value: 'small rows of another bucket, see dense-database.ts' },
   local: { number: 13, key: '0x00 name, or 0x01 SHA-256(name) if longer than 512 bytes', value: 'opaque' },
 } as const satisfies Record<string, Bucket>;
 
@@ -38,9 +46,6 @@ export type BucketName = keyof typeof buckets;
 
 /** Numbers of removed buckets. */
 export const reservedNumbers: readonly number[] = [];
-
-/** Raise it with every change of the meaning of a bucket's key or value; see migration.ts. */
-export const schemaVersion = 1;
 
 /** Audit indexes that support ranges of keys: their keys sort, and rise with the leaves. */
 export const orderedIndexNames: ReadonlySet<string> = new Set(['time']);

@@ -1,5 +1,6 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ChainError } from '../../errors/chain-error.ts';
+import { joinDigests, splitDigests } from './digests.ts';
 
 /**
  * The stored form of a leaf. A typical leaf has 2.2 KiB, and three quarters of it are the base64 of a JSON statement. LMDB stores a value above
@@ -7,11 +8,13 @@ import { ChainError } from '../../errors/chain-error.ts';
  *
  *     0x00 leaf bytes
  *     0x01 deflate with dictionary 1 of: payload offset u16, payload length u16, leaf bytes with the payload decoded
+ *     0x02 the same with dictionary 2, and split as digests.ts says; needs the compact schema
  *
- * The second form is taken only if it is smaller and gives back the identical bytes.
+ * A packed form is taken only if it is smaller and gives back the identical bytes.
  */
 const plain = 0;
 const deflated = 1;
+const SPLIT = 2;
 const headBytes = 4;
 /** Leaves have at most 65,535 bytes, and their decoded form is smaller. A larger value is damage and must not fill the memory. */
 const leafBytesMax = 65_535 + headBytes;
@@ -46,12 +49,39 @@ const dictionary = Buffer.from(
     '"name":""}]}","payloadType":"application/vnd.in-toto+json","signatures":[{"keyid":"","sig":""}]},"v":1}',
 );
 
-export function encodeLeaf(leaf: Uint8Array): Uint8Array {
+/** Dictionary 2: the same for today's leaves, with the markers of digests.ts. Part of the format too. */
+const SPLIT_DICTIONARY = Buffer.concat([
+  dictionary,
+  Buffer.from(
+    '"kind":"spooled-record","entries":[{"attributes":{"owners":[{"kind":"ReplicaSet","receivedMs":1,"undecided":"' +
+      '"secretType":"Opaque","trait":"status-report","subresource":"status","paths":["/status/conditions"' +
+      '"groups":["system:nodes","system:masters","kubeadm:cluster-admins",' +
+      '{"block":{"appVersion":9,"height":1,"nextValidatorsHash":"\xfb","paramsHash":"\xfb","previous":"\xfb","stateRoot":"\xfb",' +
+      '"timeMs":18,"validatorsHash":"\xfe\x00"},"v":1}' +
+      '{"height":1,"index":1,"prev":{"namespace":1,"object":1},"result":{"binding":null,"code":"OK","decision":"ADMITTED",' +
+      '"original":null,"proposal":null,"witnesses":[]},"tx":{"payload":"{"_type":"https://in-toto.io/Statement/v1",' +
+      '"predicate":{"alg":"ed25519","attestation":{"admissionUid":"\xfc","attributes":{"cluster":"main","credential":"token",' +
+      '"generatedName":false,"group":"","groups":["system:serviceaccounts","system:serviceaccounts:kube-system","system:authenticated"],' +
+      '"name":"","namespace":"","operation":"UPDATE","options":"","paths":["/data/","/metadata/annotations/"],"pathsTruncated":false,' +
+      '"resource":"configmaps","resourceVersion":"","subresource":"","uid":"\xfc","user":"system:serviceaccount:-controller","version":"v1"},' +
+      '"bodyHash":"\xfb","commitment":{"base":"\xfb","delta":"\xfb","diff":"\xfb","result":"\xfb","strict":"\xfb","undo":"\xfb"},' +
+      '"digest":{"diff":"\xfb","result":"\xfb","strict":"\xfb"},"keyId":"\xfb"},"chain":"\xfb","height":1,"kind":"mutation","node":"",' +
+      '"notAfterMs":18,"v":1},"predicateType":"https://kubectl-chain.dev/mutation/v1","subject":[{"digest":{"sha256":"\xfe\x09"},' +
+      '"name":"main//configmaps/"}]}","payloadType":"application/vnd.in-toto+json","signatures":[{"keyid":"\xfb","sig":"\xfd"}]},"v":1}',
+    'latin1',
+  ),
+]);
+/** Level 3 stops at the first match, and would miss the long ones. */
+const SPLIT_SETTINGS = { ...settings, level: 6, dictionary: SPLIT_DICTIONARY };
+
+export function encodeLeaf(leaf: Uint8Array, isCompact = false): Uint8Array {
   const bytes = Buffer.from(leaf.buffer, leaf.byteOffset, leaf.length);
   const packed = unpackPayload(bytes);
   if (packed.length <= leafBytesMax) {
-    const small = deflateRawSync(packed, { ...settings, dictionary });
-    if (small.length < bytes.length) return Buffer.concat([Buffer.from([deflated]), small]);
+    const small = isCompact
+      ? splitDigests(packed, (text) => deflateRawSync(text, SPLIT_SETTINGS))
+      : deflateRawSync(packed, { ...settings, dictionary });
+    if (small.length < bytes.length) return Buffer.concat([Buffer.of(isCompact ? SPLIT : deflated), small]);
   }
   return Buffer.concat([Buffer.from([plain]), bytes]);
 }
@@ -60,12 +90,7 @@ export function encodeLeaf(leaf: Uint8Array): Uint8Array {
 export function decodeLeaf(index: number, record: Uint8Array): Uint8Array {
   if (record[0] === plain) return record.subarray(1);
   try {
-    if (record[0] !== deflated) throw new Error(`unknown form ${record[0]}`);
-    const packed = inflateRawSync(record.subarray(1), {
-      dictionary,
-      maxOutputLength: leafBytesMax,
-      chunkSize: settings.chunkSize,
-    });
+    const packed = inflated(record);
     const offset = packed.readUInt16BE(0);
     const end = offset + packed.readUInt16BE(2);
     const body = packed.subarray(headBytes);
@@ -80,6 +105,15 @@ export function decodeLeaf(index: number, record: Uint8Array): Uint8Array {
       { cause: error },
     );
   }
+}
+
+function inflated(record: Uint8Array): Buffer {
+  // Escapes can double the text.
+  const limits = { maxOutputLength: 2 * leafBytesMax, chunkSize: settings.chunkSize };
+  if (record[0] === deflated)
+    return inflateRawSync(record.subarray(1), { ...limits, dictionary, maxOutputLength: leafBytesMax });
+  if (record[0] !== SPLIT) throw new Error(`unknown form ${record[0]}`);
+  return joinDigests(record.subarray(1), (text) => inflateRawSync(text, { ...limits, dictionary: SPLIT_DICTIONARY }));
 }
 
 /** Head and leaf with the payload decoded. The payload is empty if there is none, or if encoding it again would give other bytes. */

@@ -1,5 +1,6 @@
 import { ChainError } from '../../errors/chain-error.ts';
 import { openLmdb, type Database } from './database.ts';
+import { DenseDatabase } from './dense-database.ts';
 import { causeOfCommit, storeFailure } from './failure.ts';
 import { RewritableLmdb } from './rewrite.ts';
 
@@ -54,9 +55,11 @@ export class Table {
     this.#db = db;
   }
 
-  static open(path: string, options: { readOnly: boolean }): Table {
+  /** `isDense`: for the buckets of a chain; see dense-database.ts. */
+  static open(path: string, { readOnly, isDense = false }: { readOnly: boolean; isDense?: boolean }): Table {
     try {
-      return new Table(path, options.readOnly ? openLmdb(path, options) : new RewritableLmdb(path));
+      const db = readOnly ? openLmdb(path, { readOnly }) : new RewritableLmdb(path);
+      return new Table(path, isDense ? new DenseDatabase(db) : db);
     } catch (error) {
       throw storeFailure(path, 'open', error);
     }

@@ -1,5 +1,7 @@
 import { entry } from '../define.ts';
 
+const MAKE_ROOM = 'Free space on the disk or enlarge it (for a pod: kubectl chain node set --volume-size SIZE)';
+
 export const storeErrors = {
   STORE_OTHER_CHAIN: entry<{ dir: string; expected: string; found: string }>(
     500,
@@ -41,7 +43,13 @@ export const storeErrors = {
   STORE_FULL: entry<{ path: string }>(
     507,
     (p) => `no space left to write ${p.path}`,
-    'Free space on the disk (or raise the quota) and start the node again. No acknowledged data is lost.',
+    `${MAKE_ROOM}, and start the node again. No acknowledged data is lost.`,
+  ),
+  STORE_RESERVE: entry<{ freeMiB: number }>(
+    507,
+    (p) =>
+      `the disk is nearly full: its last ${p.freeMiB} MiB are kept for votes and governed changes, and records of other writes wait in the spool`,
+    `${MAKE_ROOM}. The node then continues by itself.`,
   ),
   STORE_IO: entry<{ path: string; operation: string; detail: string }>(
     500,
@@ -92,7 +100,7 @@ export const storeErrors = {
   WAL_FULL: entry<{ file: string }>(
     507,
     (p) => `no space left for the write-ahead log file ${p.file}`,
-    'Free space on the disk (or raise the quota) and start the node again. Until then the node signs nothing.',
+    `${MAKE_ROOM}, and start the node again. Until then the node signs nothing.`,
   ),
   WAL_UNUSABLE: entry<{ condition: string; detail: string }>(
     503,

@@ -21,7 +21,7 @@ import { putCluster, putUserBinding, deleteUserBinding } from './clusters.ts';
 import { consentOfPayer } from '../metering/committee-changes.ts';
 import { addsVoter, putMember, deleteMember, putVotesRequired } from './members.ts';
 import { isProposer } from '../../governance/electors.ts';
-import { turnsReceiptsOn, putParams, putConfigPolicy } from './params.ts';
+import { versionOfParams, putParams, putConfigPolicy } from './params.ts';
 import { EMBEDDED_VALIDATORS_MAX } from '../../schema/limits.ts';
 import { deleteTeam, putTeam } from './teams.ts';
 
@@ -214,7 +214,7 @@ export const configChanges = {
     apply: deleteTeam,
   },
   'params-put': {
-    since: (change) => (turnsReceiptsOn(change) ? SINCE_VERSION.optionalReceipts : 1),
+    since: ({ params }) => versionOfParams(params),
     comesIntoForce: 'after-delay',
     voters: 'all',
     requiredOrgs: 'none',

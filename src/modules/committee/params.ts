@@ -1,6 +1,7 @@
 import type { Execution } from '../../execution/execution.ts';
 import type { ConfigChanges, ConfigChange } from '../../types/config-change.ts';
 import type { ChainParams } from '../../types/chain.ts';
+import { SINCE_VERSION } from '../../types/rules.ts';
 import { KEY } from '../../execution/state-keys.ts';
 import { checkReplaces, versionAt, invalidConfig } from '../../execution/config-refusal.ts';
 import { paramsOutOfRange, configPolicyOutOfRange, type OutOfRange } from '../../ledger/params-range.ts';
@@ -20,6 +21,12 @@ export function putConfigPolicy(x: Execution, change: ConfigChanges['config-poli
   checkReplaces(change.type, 'config-policy', versionAt(x, x.docs.get(KEY.configPolicy)), change.replaces);
   checkRange(configPolicyOutOfRange(change.configPolicy));
   x.docs.put(KEY.configPolicy, change.configPolicy);
+}
+
+/** The first version of the rules that knows all these parameters. */
+export function versionOfParams({ receipts, ungovernedBodyRetentionMs }: ChainParams): number {
+  if (ungovernedBodyRetentionMs !== undefined) return SINCE_VERSION.ungovernedRetention;
+  return receipts === true ? SINCE_VERSION.optionalReceipts : 1;
 }
 
 export function turnsReceiptsOn(change: ConfigChange): boolean {

@@ -2,8 +2,11 @@ import { generatedPlaces, verifyBody } from '../../change/index.ts';
 import type { AdmittedRecord, BodyAnswer } from '../drift/admitted-record.ts';
 import type { ObjectName } from '../drift/tracked-object.ts';
 import { nativeBackend } from '../../crypto/index.ts';
+import type { Policy } from '../../governance/policy.ts';
+import { concernsObject } from '../../views/retention.ts';
 import { auditKey } from '../../schema/audit-keys.ts';
 import { changesOf, previousLeaf } from '../../ledger/audit-index.ts';
+import { PARAM_RANGES, ungovernedRetentionMs } from '../../ledger/params-range.ts';
 import { objectKey } from '../../modules/admission/state-keys.ts';
 import type { RecordedChange } from '../../modules/admission/types.ts';
 import type { Payload } from '../../types/transaction.ts';
@@ -12,6 +15,7 @@ import type { Store } from '../../db/index.ts';
 import type { ClusterId, Hash, LeafIndex, OrgId, ValidatorId } from '../../types/brand.ts';
 import type { ChangeAttestation, ChangeAttributes } from '../../types/change.ts';
 import { stateDocument } from '../../replica/state-document.ts';
+import { policiesOf } from '../../views/current-policies.ts';
 import { blockTimeMs, payloadOf, recordAt } from '../../views/stored-leaf.ts';
 
 const { sha256 } = nativeBackend;
@@ -47,11 +51,13 @@ interface LoggedWrite extends Write {
 /** The changes that the log admitted for an object of the cluster, with their bodies. */
 export class RecordReader {
   readonly #deps: RecordSources;
-  /** The block of each attestation that was read. */
-  readonly #heights = new WeakMap<ChangeAttestation, number>();
+  readonly #policies: () => readonly Policy[];
+  /** The attestations that were read and used an approval. */
+  readonly #approved = new WeakSet<ChangeAttestation>();
 
   constructor(sources: RecordSources) {
     this.#deps = sources;
+    this.#policies = policiesOf(sources.reader);
   }
 
   /** Newest first; ends with null if there are too many to search. */
@@ -79,7 +85,7 @@ export class RecordReader {
       if (payload.kind === 'mutation' && result.decision === 'ADMITTED') {
         const others = result.witnesses.flatMap((witness) => recordAt(store, witness) ?? []).map(payloadOf);
         const nodes = others.flatMap((other) => (other.kind === 'mutation' ? [other.node] : []));
-        this.#heights.set(payload.attestation, height);
+        if (result.proposal !== null) this.#approved.add(payload.attestation);
         const mayBeLate = payload.height !== undefined;
         yield {
           leaf: leaf as LeafIndex,
@@ -114,13 +120,15 @@ export class RecordReader {
   }
 
   /** Keeps a compared body: the nodes that attested it may be away when it is compared again. */
-  async body({ attestation, nodes }: AdmittedRecord): Promise<BodyAnswer> {
+  async body(record: AdmittedRecord): Promise<BodyAnswer> {
+    const { attestation, nodes } = record;
     const { reader, store, findBody, keepBody, bodyOrgs, connected } = this.#deps;
     const { bodyHash } = attestation;
     const here = store.getBody(bodyHash);
+    if (here !== undefined && this.#expiresTooSoon(attestation)) await keepBody(bodyHash, here, []);
     if (here !== undefined) return here;
     const bytes = await findBody(bodyHash, nodes);
-    if (bytes === undefined && (reader.isErased(bodyHash) || this.#isExpired(attestation))) return 'gone';
+    if (bytes === undefined && (reader.isErased(bodyHash) || this.#isExpired(record))) return 'gone';
     if (bytes === undefined) return nodes.some((node) => connected().includes(node)) ? 'withheld' : 'unreachable';
     try {
       verifyBody(bytes, attestation, sha256);
@@ -132,10 +140,23 @@ export class RecordReader {
     return bytes;
   }
 
-  /** True if the record is so old that its body need not be kept. */
-  #isExpired(attestation: ChangeAttestation): boolean {
+  /** The object became governed after this write, and will be compared with it for longer than its body was meant to be kept. */
+  #expiresTooSoon({ attributes, bodyHash }: ChangeAttestation): boolean {
     const { reader, store } = this.#deps;
-    const size = store.state(this.#heights.get(attestation) ?? 0)?.logSize ?? 0;
-    return (blockTimeMs(store, size) ?? Infinity) + reader.params().bodyRetentionMs < Date.now();
+    const params = reader.params();
+    const shortMs = ungovernedRetentionMs(params);
+    if (shortMs === params.bodyRetentionMs) return false;
+    const expiresMs = store.bodyInfo(bodyHash)?.expiresMs ?? Infinity;
+    return expiresMs <= Date.now() + shortMs && concernsObject(this.#policies(), attributes);
+  }
+
+  /** True if the record is so old that its body need not be kept. */
+  #isExpired({ attestation, height, timeMs = Infinity }: AdmittedRecord): boolean {
+    const { bodyRetentionMs, ungovernedBodyRetentionMs } = this.#deps.reader.params();
+    const thenInForce = this.#policies().filter(({ sinceHeight = 0 }) => sinceHeight < height);
+    const wasGoverned = this.#approved.has(attestation) || concernsObject(thenInForce, attestation.attributes);
+    // A vote may have raised the retention since, which brings no body back.
+    const mayBeShort = ungovernedBodyRetentionMs !== undefined && !wasGoverned;
+    return timeMs + (mayBeShort ? PARAM_RANGES.ungovernedBodyRetentionMs.floor : bodyRetentionMs) < Date.now();
   }
 }

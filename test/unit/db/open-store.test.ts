@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { openStore, openStoreForReading } from '../../../src/db/index.ts';
 import { storeFailure } from '../../../src/db/lmdb/failure.ts';
-import { schemaWrite } from '../../../src/db/lmdb/migration.ts';
+import { schemaWrite } from '../../../src/db/lmdb/schema.ts';
 import { blockOf, chain, opened, temporaryFolder } from './fixture.ts';
 import type { Hash } from '../../../src/types/brand.ts';
 
@@ -26,7 +26,7 @@ describe('a data folder', () => {
     const store = await openStore(dir, { chain });
     await store.table.write([schemaWrite(99)]);
     await store.close();
-    const refusal = { code: 'STORE_SCHEMA_NEWER', payload: { found: 99, supported: 1 } };
+    const refusal = { code: 'STORE_SCHEMA_NEWER', payload: { found: 99, supported: 2 } };
     await expect(openStore(dir, { chain })).rejects.toMatchObject(refusal);
     await expect(openStoreForReading(dir)).rejects.toMatchObject(refusal);
   });

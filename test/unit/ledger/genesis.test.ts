@@ -281,7 +281,8 @@ describe('a genesis', () => {
   });
 
   test('keeps every parameter between its minimum and maximum, which are allowed', () => {
-    for (const [field, { floor, cap }] of Object.entries(PARAM_RANGES)) {
+    const { ungovernedBodyRetentionMs: _sinceVersion9, ...ranges } = PARAM_RANGES;
+    for (const [field, { floor, cap }] of Object.entries(ranges)) {
       for (const value of [floor, cap]) expect(after(set(`/params/${field}`, value)).code).toBe('accepted');
       for (const value of [floor - 1, cap + 1]) {
         expect(after(set(`/params/${field}`, value))).toEqual({

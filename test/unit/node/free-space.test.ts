@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { registerFreeSpace } from '../../../src/node/free-space.ts';
+import { registerFreeSpace } from '../../../src/node/disk/free-space.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
 
 const shownFor = async (dataDir: string): Promise<string | undefined> => {

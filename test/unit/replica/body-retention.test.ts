@@ -11,14 +11,14 @@ import { hashOf, opened, temporaryFolder } from '../db/fixture.ts';
 
 const text = 'a name and an address';
 
-async function node() {
+async function node(dropExpired = (_max: number) => Promise.resolve(0)) {
   const dir = temporaryFolder();
   const [store, chain] = [await opened(dir), new TestChain().ready()];
   await store.putBody(hashOf(text), Buffer.from(text));
   const erasures: Promise<void>[] = [];
   const retention = new BodyRetention({
     app: chain.app,
-    bodies: { dropExpired: () => Promise.resolve() },
+    bodies: { dropExpired },
     store: { eraseBodies: (hashes) => (erasures[erasures.length] = store.eraseBodies(hashes)) },
     sha256,
     log: pino({ level: 'silent' }),
@@ -54,4 +54,18 @@ test('an upgrade does not rewrite the store', async () => {
   retention.start();
   await done();
   expect(statSync(file).ino).toBe(before);
+});
+
+test('expiry keeps up with more than one batch in a minute', async () => {
+  let expired = 1_050;
+  const { retention } = await node((max) => {
+    const dropped = Math.min(max, expired);
+    expired -= dropped;
+    return Promise.resolve(dropped);
+  });
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  retention.start();
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(expired).toBe(0);
 });

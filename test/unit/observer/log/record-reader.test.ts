@@ -2,14 +2,17 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { AdmittedRecord } from '../../../../src/observer/drift/admitted-record.ts';
 import { RecordReader } from '../../../../src/observer/log/record-reader.ts';
 import { pod, spooled } from '../../modules/admission/spools.ts';
-import { alone, changeOf, CLUSTER } from '../../state-machine/test-chain.ts';
+import { alone, changeOf, CLUSTER, type ChainOptions } from '../../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../../replica/snapshot/snapshot-fixture.ts';
 
 const { group, resource, namespace, name } = pod().attributes;
 const object = { group, resource, namespace, name };
 
-async function history() {
-  const chain = alone({ hooks: 2, policies: [] }).ready();
+const DAY_MS = 86_400_000;
+const SHORT = { appVersion: 9, params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
+
+async function history(options: ChainOptions = {}) {
+  const chain = alone({ hooks: 2, policies: [], ...options }).ready();
   const first = chain.review(changeOf('one', object), ['alpha', 'beta']);
   chain.run(spooled(0, '', [pod('another'), pod(), pod()]));
   chain.review(changeOf('without the other hook', object));
@@ -49,4 +52,28 @@ test('P4: a missing body is excused only when its block is older than bodies are
   expect(await records.body(newest)).toBe('unreachable');
   now.mockReturnValue(timeMs + params.bodyRetentionMs + 1);
   expect(await records.body(newest)).toBe('gone');
+});
+
+test.each([
+  ['no policy concerned', [], 'gone'],
+  [
+    'a policy concerned',
+    [
+      {
+        name: 'pods',
+        spec: {
+          clusters: ['*'],
+          mode: 'warn',
+          match: [{ resources: [{ group, resource }] }],
+          require: { approvals: 2 },
+        },
+      },
+    ],
+    'unreachable',
+  ],
+])('P4: after the shorter retention, the missing body of an object that %s', async (_what, policies, answer) => {
+  const { chain, records, found } = await history({ ...SHORT, policies });
+  const now = vi.spyOn(Date, 'now').mockReturnValue(chain.app.info().timeMs + 31 * DAY_MS);
+  onTestFinished(() => now.mockRestore());
+  expect(await records.body(found[0] as AdmittedRecord)).toBe(answer);
 });

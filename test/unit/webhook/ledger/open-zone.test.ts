@@ -27,7 +27,13 @@ function route(failClosed: FailClosed = 'governed') {
   const clusters = genesis.clusters.map((cluster) => ({ ...cluster, failClosed, chainNamespace: 'chain' }));
   const chain = alone({ ...genesis, clusters }).ready();
   const { app } = chain;
-  const node = { outage: undefined as ErrorCode | undefined, outcome: UNKNOWN, pooled: [] as OrgId[], submitted: 0 };
+  const node = {
+    outage: undefined as ErrorCode | undefined,
+    outcome: UNKNOWN,
+    pooled: [] as OrgId[],
+    submitted: 0,
+    isDiskLow: false,
+  };
   const now = (): number => chain.nowMs;
   const mempool = { witnessesOf: () => node.pooled };
   const openZone = new OpenZone({
@@ -46,6 +52,7 @@ function route(failClosed: FailClosed = 'governed') {
       height: () => app.info().height,
       now,
     }),
+    isDiskLow: () => node.isDiskLow,
     now,
   });
   const ask = async (change = recovery, timeoutMs = node.outage === undefined ? 3_000 : 0) =>
@@ -68,6 +75,13 @@ test.each([
 ] as const)('P1 with %s, the state of the node says what is open', (failClosed, expected) => {
   const { openZone } = route(failClosed);
   expect([free, recovery, closed].map(({ attributes }) => openZone.contains(attributes))).toEqual(expected);
+});
+
+test('the reserve of the disk is for governed writes, and lets none of them pass without a decision', async () => {
+  const { node, ask } = route();
+  Object.assign(node, { isDiskLow: true, outcome: ADMITTED });
+  expect([await ask(free), node.submitted]).toEqual(['undecided', 0]);
+  expect([await ask(recovery), node.submitted]).toEqual(['admitted', 1]);
 });
 
 test('P6 in a known outage, the open zone passes without a submission', async () => {

@@ -76,6 +76,7 @@ async function begin(bounds: SpoolBounds = SPOOL_BOUNDS_DEFAULT): Promise<Record
     },
     submitter: { submit },
     notReadyReason: () => (hasQuorum ? null : new ChainError('NO_QUORUM', { connected: 1, needed: 3 })),
+    mayGrow: () => true,
     now: () => Date.now(),
     metrics: { recorded: (outcome) => void outcomes.push(outcome), spool: () => undefined },
     warn: (message) => void warnings.push(message),

@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises';
-import type { NodeMetrics } from '../replica/metrics.ts';
+import type { NodeMetrics } from '../../replica/metrics.ts';
 
 /** A node stops when its disk is full, so the chart has an alert on this metric. */
 export function registerFreeSpace({ freeSpace }: Pick<NodeMetrics, 'freeSpace'>, dataDir: string): void {

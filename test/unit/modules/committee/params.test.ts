@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { versionOf } from '../../../../cmd/kubectl-chain/config/comparison.ts';
+import { validateGenesis } from '../../../../src/ledger/genesis-rules.ts';
+import { genesisOf, TestChain } from '../../state-machine/test-chain.ts';
+import { decide } from './set-changes.ts';
+
+const DAY_MS = 86_400_000;
+
+function shortened(appVersion: number, days: number): readonly [string, number | undefined] {
+  const chain = new TestChain({ appVersion }).ready();
+  const before = chain.app.params();
+  const params = { ...before, ungovernedBodyRetentionMs: days * DAY_MS };
+  const outcome = decide(chain, [{ type: 'params-put', params, replaces: versionOf(before) }]);
+  return [outcome, chain.app.params().ungovernedBodyRetentionMs];
+}
+
+test('a vote shortens the retention of ungoverned contents, to a week at least', () => {
+  expect(shortened(9, 7)).toEqual(['EXECUTED', 7 * DAY_MS]);
+  expect(shortened(9, 6)).toEqual([expect.stringContaining('GOVERNANCE_PARAMS'), undefined]);
+});
+
+test('P9: earlier rules refuse that parameter, in a vote and in a genesis', () => {
+  expect(shortened(8, 30)).toEqual([expect.stringContaining('LEDGER_RULES'), undefined]);
+  const options = { appVersion: 8, params: { ungovernedBodyRetentionMs: 30 * DAY_MS } };
+  expect(() => validateGenesis(genesisOf(options), () => true)).toThrow('needs version 9');
+});
