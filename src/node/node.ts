@@ -259,7 +259,7 @@ export class ChainNode {
       return receiver.format === 'heartbeat'
         ? new Heartbeat({
             ...common,
-            problems: () => this.#problems(),
+            problems: () => this.#problems(reserve),
             progress: () => ({ height: app.info().height, isPending: host.mempool.size > 0 }),
             checkpoint: () => this.#validator.checkpoints.note(true),
           })
@@ -361,8 +361,10 @@ export class ChainNode {
   }
 
   /** Why this node cannot do its job now. */
-  #problems(): readonly string[] {
-    const ofHost = [this.#host.notReadyReason()?.message ?? '', this.#host.fenceReason].filter(Boolean);
+  #problems(reserve: DiskReserve): readonly string[] {
+    const ofHost = [this.#host.notReadyReason()?.message ?? '', this.#host.fenceReason, reserve.warning()].filter(
+      Boolean,
+    );
     return [...this.#hook.ready().reasons, ...ofHost, ...this.#observers.flatMap((observer) => observer.problems())];
   }
 

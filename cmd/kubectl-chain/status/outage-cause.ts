@@ -157,6 +157,11 @@ function crashCause(reason: string, message: string, logs: string): OutageCause 
       cause: 'crashes, because its volume is full',
       repair: 'grow it: kubectl chain node set --volume-size SIZE',
     };
+  if (message.includes('NODE_CLOCK_AHEAD'))
+    return {
+      cause: "does not start, because its clock is ahead of the API server's",
+      repair: 'correct the clock that is wrong, or move the pod to another machine: see docs/operate/clocks.md',
+    };
   return {
     cause: `is in a crash loop${quoted(message)}`,
     repair: DAMAGED.test(message)

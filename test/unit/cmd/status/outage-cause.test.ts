@@ -39,6 +39,7 @@ test.each<[string, object, RegExp]>([
   ['a wrong image', container({ state: { waiting: { reason: 'ImagePullBackOff' } } }, 'initContainerStatuses'), /cannot pull the image chain:9.*node upgrade --image/],
   ['a missing Secret', container({ state: { waiting: { reason: 'CreateContainerConfigError', message: 'secret "x" not found' } } }), /cannot start.*secret "x"/],
   ['a crash', crashed({ message: 'first\nbad config' }), /crash loop: first bad config -> read kubectl logs acme-0 -n chain -c node --previous/],
+  ['a wrong clock', crashed({ message: 'error: ... [NODE_CLOCK_AHEAD]' }), /clock is ahead .* -> correct the clock/],
   ['a full volume', crashed({ message: '{"code":"STORE_FULL"}' }), /volume is full -> grow it/],
   ['too little memory', crashed({ reason: 'OOMKilled' }), /out of memory.*resources\.limits\.memory/],
   ['a dead machine', container({ ready: true, state: { running: {} } }), /machine m1, which does not answer.*out-of-service/],
