@@ -3,6 +3,7 @@ import { storeDirOf, type NodeConfig } from '../config/config.ts';
 import { databaseFolder, type Store } from '../db/index.ts';
 import { diskSpaceAt, fileBytes, quantityText } from '../files/disk-space.ts';
 import { lastBackupMs } from '../files/last-backup.ts';
+import { removeAbandonedScratch } from '../files/scratch-dir.ts';
 import { DAY_MS, type Condition } from '../notify/conditions.ts';
 import { escapeForChat } from '../notify/escape.ts';
 import type { VolumeStatus } from '../ports/api-backend.ts';
@@ -38,6 +39,8 @@ export class VolumeWatch implements BackgroundTask {
   }
 
   start(): void {
+    // A backup that ended with the node's pod has left its copy on the volume.
+    removeAbandonedScratch(this.#deps.config.dataDir);
     this.#timer = setInterval(() => void this.sample(), CHECK_EVERY_MS);
     void this.sample();
   }

@@ -10,11 +10,16 @@ export function cpuMs(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + ticksOf(pid), 0) * (1_000 / TICKS_PER_SECOND);
 }
 
-function ticksOf(pid: number): number {
+/** The same for the children of this process that have ended, and for theirs. */
+export function endedChildrenCpuMs(): number {
+  return ticksOf(process.pid, 13) * (1_000 / TICKS_PER_SECOND);
+}
+
+function ticksOf(pid: number, field = 11): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   // The name in brackets may hold anything; fields 14 and 15 of the line are the 12th and 13th behind it.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return Number(fields[11]) + Number(fields[12]);
+  return Number(fields[field]) + Number(fields[field + 1]);
 }
 
 /** Anonymous memory in bytes: pages of mapped files, which the kernel takes back, do not count. */

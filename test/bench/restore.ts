@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { Committee } from '../fault/harness/committee.ts';
 import { runChainNode } from '../fault/harness/node-run.ts';
 import { print } from './figure.ts';
+import { endedChildrenCpuMs } from './process-usage.ts';
 import { RECORD_POLICIES, RecordMaker } from './record-maker.ts';
 
 const TIMEOUT_MS = 6 * 3_600_000;
@@ -30,7 +31,9 @@ export async function benchRestore(args: readonly string[]): Promise<void> {
     await committee.freePorts();
     const node = committee.node('alpha');
     const run = async (...command: readonly string[]): Promise<void> => {
+      const cpuBeforeMs = endedChildrenCpuMs();
       const ran = await runChainNode([...command, '--config', node.files.config], undefined, TIMEOUT_MS);
+      report(`${command[0]}, CPU time`, (endedChildrenCpuMs() - cpuBeforeMs) / 1_000, 's');
       if (ran.code !== 0) throw new Error(`chain-node ${command.join(' ')}: ${ran.stderr}`);
       process.stderr.write(ran.stdout);
     };

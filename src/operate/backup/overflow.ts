@@ -5,8 +5,9 @@ import { dirname, join } from 'node:path';
 import { restoreMarker } from '../../db/index.ts';
 import { diskSpaceAt, fileBytes } from '../../files/disk-space.ts';
 import { replaceDurableFile } from '../../files/durable-file.ts';
+import { newScratchIn } from '../../files/scratch-dir.ts';
 import { counted, type Progress } from './progress.ts';
-import { newScratchIn, noSpace, tmpdirRoomBytes } from './scratch.ts';
+import { noSpace, tmpdirRoomBytes } from './scratch.ts';
 
 /** For the small files, and the first two segments of the new consensus log. */
 const MARGIN_BYTES = 17 * 2 ** 20;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { readNodeConfig, type NodeConfig } from '../../config/config.ts';
 import { ChainError } from '../../errors/chain-error.ts';
 import { noteBackup } from '../../files/last-backup.ts';
+import { removeAbandonedScratch } from '../../files/scratch-dir.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
 import { abandonReceipts } from '../../replica/receipts/completeness.ts';
@@ -21,7 +22,6 @@ import { readGenesis } from '../genesis-command.ts';
 import { fenceStoreFolder } from '../store-folder.ts';
 import { Overflow } from './overflow.ts';
 import { printedProgress } from './progress.ts';
-import { removeAbandonedScratch } from './scratch.ts';
 import { adopt, setAside, stage } from './staging.ts';
 import { storedHead, type StoredHead } from './stored-head.ts';
 

@@ -1,11 +1,9 @@
 /** Where a backup or a restore keeps a copy of the database for a while, without filling a disk. */
-import { accessSync, constants, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { ChainError } from '../../errors/chain-error.ts';
 import { diskSpaceAt, quantityText } from '../../files/disk-space.ts';
+import { isWritable, newScratchIn, removeAbandonedScratch } from '../../files/scratch-dir.ts';
 
-const PREFIX = 'chain-node-copy-';
 /** In a pod, /tmp is on the disk of the machine, and kubelet evicts pods when less than this share of it is free. */
 const MACHINE_FREE_MIN = 0.15;
 /** The node goes on writing during a backup: it keeps as much as the copy takes, within these limits. The lower one is above its own reserve. */
@@ -19,8 +17,6 @@ export function tmpdirRoomBytes(): number {
   const { totalBytes, freeBytes } = diskSpaceAt(tmpdir());
   return Math.max(0, freeBytes - (hasOwnTmpdir() ? 0 : MACHINE_FREE_MIN * totalBytes));
 }
-
-export const newScratchIn = (parent: string): string => mkdtempSync(join(parent, `${PREFIX}${process.pid}-`));
 
 /** A new directory for the copy of a backup: in TMPDIR if that is set, else on the node's own volume, else in /tmp. Throws BACKUP_NO_SPACE. */
 export function scratchForBackup(dataDir: string, bytes: number): string {
@@ -36,30 +32,4 @@ export function scratchForBackup(dataDir: string, bytes: number): string {
 export function noSpace(bytes: number, ...places: readonly { dir: string; room: number }[]): ChainError {
   const room = places.map((one) => `${quantityText(Math.max(0, one.room))} in ${one.dir}`).join(' and ');
   return new ChainError('BACKUP_NO_SPACE', { needed: quantityText(bytes), room });
-}
-
-/** Those of killed processes, which would take the space for ever, and keep erased content. */
-export function removeAbandonedScratch(parent: string): void {
-  for (const name of isWritable(parent) ? readdirSync(parent) : []) {
-    const pid = name.startsWith(PREFIX) ? Number.parseInt(name.slice(PREFIX.length), 10) : 0;
-    const path = join(parent, name);
-    if (pid > 0 && !isAnotherProcess(pid) && isWritable(path)) rmSync(path, { recursive: true, force: true });
-  }
-}
-
-function isAnotherProcess(pid: number): boolean {
-  try {
-    return pid !== process.pid && process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
-function isWritable(dir: string): boolean {
-  try {
-    accessSync(dir, constants.R_OK | constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
