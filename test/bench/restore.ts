@@ -5,7 +5,7 @@ import { Committee } from '../fault/harness/committee.ts';
 import { runChainNode } from '../fault/harness/node-run.ts';
 import { print } from './figure.ts';
 import { endedChildrenCpuMs } from './process-usage.ts';
-import { RECORD_POLICIES, RecordMaker } from './record-maker.ts';
+import { RecordMaker } from './record-maker.ts';
 
 const TIMEOUT_MS = 6 * 3_600_000;
 
@@ -18,7 +18,7 @@ export async function benchRestore(args: readonly string[]): Promise<void> {
   const [records, perBlock] = [Number(values.records), Number(values['per-block'])];
   // A block takes a second of the chain's time, and none may lie in the future.
   const created = new Date(Date.now() - (records / perBlock + 3_600) * 1_000);
-  const committee = await Committee.found(1, { profile: 'single', plan: { created, policies: RECORD_POLICIES } });
+  const committee = await Committee.found(1, { profile: 'single', plan: { created } });
   const subject = `${records} records, ${perBlock} a block`;
   const report = (metric: string, value: number, unit: string): void =>
     print({ bench: 'restore', subject, metric, value, unit });
