@@ -127,3 +127,18 @@ test('P9 a vote that does not name the mode keeps it, and version 7 has no zones
     'LEDGER_RULES',
   ]);
 });
+
+test('P9 version 8 has no users in the recovery set', () => {
+  const { put, report } = newCluster();
+  const zone = { governed: [], recovery: [], always: [], recoveryUsers: ['ann@alpha'] };
+  expect([put({ failClosed: 'governed', recoveryUsers: [] }), report('alpha', 1, { scope: { zone } })]).toEqual([
+    'LEDGER_RULES',
+    'LEDGER_RULES',
+  ]);
+});
+
+test('P1 a listed user is in the required zone only if it is that of a member on call', () => {
+  const { scopes, put } = newCluster({ appVersion: 9 });
+  expect(put({ failClosed: 'governed', recoveryUsers: ['nobody'] })).toBe('DONE OK');
+  expect(scopes.current().required.zone).not.toHaveProperty('recoveryUsers');
+});
