@@ -14,6 +14,7 @@ const FILE_SHARDS = {
   ),
   governance: testFiles('cluster/{govern,govern/holes,operations,taken-names,workflow}'),
   controllers: testFiles('cluster/{controllers,who-can}/*'),
+  company: testFiles('cluster/company/*'),
   helm: testFiles('cluster/helm/*'),
   'pull-request': testFiles('cluster/pull-request/*'),
   observer: testFiles('cluster/{attribution,lying-observed,mirrors,histories/*,year/*}'),
@@ -43,7 +44,7 @@ const ON_COMETBFT = without(
   testFiles(
     'tools/*',
     'cli/commands',
-    'cluster/{govern/add-ons,controllers/*,helm/*,pull-request/*,who-can/*}',
+    'cluster/{govern/add-ons,company/*,controllers/*,helm/*,pull-request/*,who-can/*}',
     'cluster/{cometbft,kubeconfig,match-conditions,oidc,playground,quickstart,tutorial,upgrade,webhook-configuration}',
     'cluster/{histories,match-conditions,metering,mutations,year}/*',
   ),

@@ -4,6 +4,7 @@ import { releases } from '../cluster/year/releases.ts';
 import { imitation, upgrade } from '../cluster/year/upgrades.ts';
 import { governEverything, governProduction, release } from '../cluster/year/votes.ts';
 import { playYear, type YearEvent } from '../cluster/year/year.ts';
+import { runClusterTest } from './run-test.ts';
 import { soak as repair } from './soak-repair.ts';
 
 const EVENTS: readonly YearEvent[] = [
@@ -26,6 +27,11 @@ const EVENTS: readonly YearEvent[] = [
 const log = (line: string): void => void process.stderr.write(`${new Date().toISOString()} ${line}\n`);
 
 const CLUSTERS: Readonly<Record<string, () => Promise<Readonly<Record<string, readonly string[]>>>>> = {
+  // The default installation: its disk, its nights, its clock and its people. The shard `company` runs the same.
+  company: async () => {
+    runClusterTest('test/cluster/company/', '.', {});
+    return {};
+  },
   governed: () => playYear({ failClosed: 'governed', hasAuditLog: false }, EVENTS, log),
   all: () => playYear({ failClosed: 'all', hasAuditLog: true }, EVENTS, log),
   releases: () =>
