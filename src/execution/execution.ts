@@ -41,8 +41,10 @@ export interface ConfigKind<C> {
   readonly voters: 'all' | { readonly except: (x: Execution, change: C) => readonly OrgId[] };
   /** Organisations whose yes it needs besides the usual votes, because it can cost them money. */
   readonly requiredOrgs: 'none' | ((x: Execution, change: C) => readonly OrgId[]);
-  /** For a ratification: the members (`ORG/NAME`) whose own acts it judges. They have no ballot. */
+  /** For a ratification: the member (`ORG/NAME`) whose own acts it judges. He has no ballot. */
   readonly recused?: (x: Execution, change: C) => readonly string[];
+  /** The same, if the chain knows only who may have acted. See `partyTerms`. */
+  readonly suspected?: (x: Execution, change: C) => readonly string[];
   /** Whether it must be the only change of its proposal. */
   readonly isAlone: boolean;
   /** Applies it if the current version is the one that was voted on (compare-and-swap). Throws GOVERNANCE_CONFIG_CONFLICT, GOVERNANCE_CONFIG_INVALID. */

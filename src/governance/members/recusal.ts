@@ -1,5 +1,5 @@
 /** Votes in which a member is a party: on his membership, or on what he did without votes. From app version 9 on. */
-import type { Proposal, Threshold } from '../../modules/proposals/types.ts';
+import type { Proposal, Requirement, Threshold } from '../../modules/proposals/types.ts';
 import type { Member, Organisation } from '../../types/chain.ts';
 import type { Person } from '../author.ts';
 import { thresholdsOf, voters } from '../electors.ts';
@@ -23,15 +23,33 @@ const votersBesides = (org: Organisation, ids: readonly string[]): readonly Memb
 export const ballotsAbout = (org: Organisation, subject: Person): number =>
   Math.min(org.votesRequired, Math.max(BALLOTS_ABOUT_MEMBER_MIN, votersBesides(org, [idOf(subject)]).length));
 
+/**
+ * What the requirement of a ratification says about those who acted, or may have. Suspects have no ballot if the others are enough. Otherwise all vote,
+ * and one more must approve than usual: so the usual number approve besides the one who acted, whoever that is.
+ */
+export function partyTerms(
+  orgs: readonly Organisation[],
+  actors: readonly string[],
+  suspects: readonly string[],
+): Pick<Requirement, 'recused' | 'suspected'> {
+  const [recused, suspected] = [[...actors], [] as string[]];
+  for (const org of orgs) {
+    const own = voters(org).map(({ name }) => idOf({ org: org.name, member: name })).filter((id) => suspects.includes(id));
+    (votersBesides(org, own).length >= org.votesRequired ? recused : suspected).push(...own);
+  }
+  return { ...(recused.length > 0 && { recused }), ...(suspected.length > 0 && { suspected }) };
+}
+
 /** The rule of each elector in this vote. */
 export function thresholdsFor(
   orgs: readonly Organisation[],
   proposal: Terms & Pick<Proposal, 'electors' | 'config'>,
 ): readonly Threshold[] {
   const subject = subjectOf(proposal);
-  const recused = proposal.requirements[0]?.recused ?? [];
+  const { recused = [], suspected = [] } = proposal.requirements[0] ?? {};
   const needed = (org: Organisation): number => {
     if (subject !== undefined) return ballotsAbout(org, subject);
+    if (suspected.some((id) => personOf(id).org === org.name)) return Math.min(org.votesRequired + 1, voters(org).length);
     // Such a proposal has no other change, so one colleague alone can pass nothing else.
     if (recused.length === 0 || proposal.config[0]?.type !== 'breakglass-ratify') return org.votesRequired;
     return Math.min(org.votesRequired, Math.max(1, votersBesides(org, recused).length));

@@ -3,6 +3,7 @@ import { executeFinding } from './finding.ts';
 import { executeGuardSeen, announceHook } from './expected-hooks.ts';
 import type { Kinds } from '../../execution/kind.ts';
 import { ratifyFinding } from './ratify.ts';
+import { possibleRepairers } from './repairers.ts';
 import type { ConfigKinds } from '../../execution/execution.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { executeScopeSeen } from './scope-periods.ts';
@@ -52,6 +53,7 @@ export const configChanges = {
     voters: 'all',
     requiredOrgs: 'none',
     isAlone: false,
+    suspected: possibleRepairers,
     apply: ratifyFinding,
   },
 } satisfies Partial<ConfigKinds>;

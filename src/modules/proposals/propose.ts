@@ -6,6 +6,7 @@ import { ChainError } from '../../errors/chain-error.ts';
 import { repeatsHelmRelease } from './succession.ts';
 import { isReplaceableBy } from '../../governance/transitions.ts';
 import type { Policy } from '../../governance/policy.ts';
+import { partyTerms } from '../../governance/members/recusal.ts';
 import { configurationRequirement, deadlinesOf, requirementsOf } from '../../governance/requirement.ts';
 import { SINCE_VERSION } from '../../types/rules.ts';
 import { hashOfReviews } from './review-hashes.ts';
@@ -119,9 +120,8 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
     const { requiredOrgs } = configKindOf(x.chain.configKinds, change);
     return requiredOrgs === 'none' ? [] : requiredOrgs(x, change);
   });
-  const recused = payload.config.flatMap(
-    (change) => configKindOf(x.chain.configKinds, change).recused?.(x, change) ?? [],
-  );
+  const parties = (kind: 'recused' | 'suspected'): readonly string[] =>
+    payload.config.flatMap((change) => configKindOf(x.chain.configKinds, change)[kind]?.(x, change) ?? []);
   const alone = payload.config.find((change) => configKindOf(x.chain.configKinds, change).isAlone);
   if (payload.config.length > 1 && alone !== undefined)
     throw invalidConfig(alone.type, 'it must be the only change of its proposal');
@@ -137,7 +137,7 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
         ...votesForKeys(x, payload.config, requirement),
         requiredOrgs: [...new Set(required)].sort(),
         ...subjectTerms(x, payload.config),
-        ...(recused.length > 0 && { recused: [...new Set(recused)].sort() }),
+        ...partyTerms(organisations(x.docs), parties('recused'), parties('suspected')),
       },
     ],
     details: '',

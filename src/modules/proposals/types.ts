@@ -130,10 +130,12 @@ export interface Requirement {
   readonly signedAuthor?: true;
   /** Organisations that the proposal would remove: they do not count. */
   readonly excludedOrgs?: readonly OrgId[];
-  /** The member (`ORG/NAME`) whom the proposal removes, demotes or gives another key. From app version 9 on, as is `recused`. */
+  /** The member (`ORG/NAME`) whom the proposal removes, demotes or gives another key. From app version 9 on, as are the next two. */
   readonly about?: string;
   /** Members who are a party to the vote, and have no ballot in it. */
   readonly recused?: readonly string[];
+  /** Members of whom one may be a party, and who are too many to do without. Their organisation needs one more ballot. */
+  readonly suspected?: readonly string[];
   readonly binding: BindingMode;
 }
 

@@ -1,0 +1,27 @@
+import { clusterRecord, userBindingOf } from '../../execution/active-config.ts';
+import type { Execution } from '../../execution/execution.ts';
+import { idOf } from '../../governance/teams/roster.ts';
+import type { ConfigChanges } from '../../types/config-change.ts';
+import { scopeHistoryOf } from './scope-periods.ts';
+import { findingKey, scopePeriodKey } from './state-keys.ts';
+import type { Finding, FindingKind, ScopePeriod } from './types.ts';
+
+/** What a repair during an outage leaves behind. */
+const OF_REPAIRS: readonly FindingKind[] = ['unattributed', 'failed-open'];
+
+/** The members who may have caused this finding by a repair while the chain was down. No record says which of them did. */
+export function possibleRepairers(x: Execution, { cluster, finding: id }: ConfigChanges['finding-ratify']): readonly string[] {
+  const finding = x.docs.get<Finding>(findingKey(cluster, id));
+  if (finding === undefined || !OF_REPAIRS.includes(finding.kind)) return [];
+  const users = [...(clusterRecord(x.docs, cluster)?.recoveryUsers ?? [])];
+  // Giving up the right after the repair must not give a member his ballot back.
+  for (let n = scopeHistoryOf(x.docs, cluster).periods - 1; n >= 0; n -= 1) {
+    const { scope, sinceMs } = x.docs.get<ScopePeriod>(scopePeriodKey(cluster, n)) as ScopePeriod;
+    users.push(...(scope.zone?.recoveryUsers ?? []));
+    if (sinceMs < finding.openedMs) break;
+  }
+  return users.flatMap((user) => {
+    const binding = userBindingOf(x.docs, x.chain, cluster, user);
+    return binding === undefined || binding.member === null ? [] : [idOf({ org: binding.org, member: binding.member })];
+  });
+}

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { factsHash, factsOf } from '../../../../src/modules/findings/finding-facts.ts';
+import type { Finding, FindingKind } from '../../../../src/modules/findings/types.ts';
+import { versionHash } from '../../../../src/ledger/version-hash.ts';
+import type { ValidatorId } from '../../../../src/types/brand.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { CLUSTER, sha256, type TestChain } from '../../state-machine/test-chain.ts';
+import { ALPHA, company, decideBy, newcomer, newestProposal } from '../committee/company.ts';
+import { findingAt, findingBy, found } from './findings.ts';
+
+function mayRepair(chain: TestChain, ...people: readonly string[]): void {
+  const before = chain.app.cluster(CLUSTER) as ClusterRecord;
+  const cluster = { ...before, failClosed: 'governed' as const, recoveryUsers: people.map((name) => `${name}@alpha`) };
+  const change = { type: 'cluster-put', cluster, replaces: versionHash(sha256, before) } as const;
+  expect(decideBy(chain, ['ann', 'bob'], change)).toBe('EXECUTED');
+}
+
+function repaired(onCall: readonly string[], finding: FindingKind = 'unattributed'): TestChain {
+  const chain = company();
+  mayRepair(chain, ...onCall);
+  const zone = { governed: [], recovery: [], always: [], recoveryUsers: onCall.map((name) => `${name}@alpha`) };
+  const seen = { cluster: CLUSTER, sequence: 1, period: 1, scope: { zone }, isInstalled: true, throughVersion: '5' };
+  expect(chain.verdict({ kind: 'scope-seen', node: 'alpha' as ValidatorId, ...seen })).toBe('DONE OK');
+  expect(chain.verdict(findingBy('alpha', { finding, subject: 'objects', objects: [found('fix')], objectCount: 1 }))).toBe('DONE OK');
+  return chain;
+}
+
+/** Who has approved when it passes, if they try in this order. */
+function ratifiedBy(chain: TestChain, people: readonly string[], ...more: readonly ConfigChange[]): readonly string[] {
+  const replaces = factsHash(sha256, factsOf(findingAt(chain, 1) as Finding, [ALPHA], 1));
+  chain.configure('alpha', [...more, { type: 'finding-ratify', cluster: CLUSTER, finding: 1, replaces }], 'bob');
+  const id = newestProposal(chain);
+  for (const member of people) chain.vote('alpha', id, { member });
+  expect(chain.state(id)).toBe('EXECUTED');
+  return chain.proposal(id).votes.map(({ member }) => member);
+}
+
+const BOB_FIRST = ['bob', 'ann', 'cat'];
+
+test('only colleagues ratify what the member on call may have repaired, whatever else is in the proposal', () => {
+  expect(ratifiedBy(repaired(['bob']), BOB_FIRST)).toEqual(['ann', 'cat']);
+  expect(ratifiedBy(repaired(['bob']), BOB_FIRST, newcomer('dan'))).toEqual(['ann', 'cat']);
+});
+
+test('also if he has given up the right since', () => {
+  const chain = repaired(['bob']);
+  mayRepair(chain);
+  expect(ratifiedBy(chain, BOB_FIRST)).toEqual(['ann', 'cat']);
+});
+
+test('if either of two may have done it, it takes all three', () => {
+  expect(ratifiedBy(repaired(['bob', 'cat']), BOB_FIRST)).toEqual(BOB_FIRST);
+  expect(ratifiedBy(repaired(['bob', 'cat']), ['ann', 'cat', 'bob'])).toHaveLength(3);
+});
+
+test('he votes as usual on a finding that no repair causes', () => {
+  expect(ratifiedBy(repaired(['bob'], 'unasked'), BOB_FIRST)).toEqual(['bob', 'ann']);
+});
