@@ -34,7 +34,9 @@ export function partyTerms(
 ): Pick<Requirement, 'recused' | 'suspected'> {
   const [recused, suspected] = [[...actors], [] as string[]];
   for (const org of orgs) {
-    const own = voters(org).map(({ name }) => idOf({ org: org.name, member: name })).filter((id) => suspects.includes(id));
+    const own = voters(org)
+      .map(({ name }) => idOf({ org: org.name, member: name }))
+      .filter((id) => suspects.includes(id));
     (votersBesides(org, own).length >= org.votesRequired ? recused : suspected).push(...own);
   }
   return { ...(recused.length > 0 && { recused }), ...(suspected.length > 0 && { suspected }) };
@@ -49,7 +51,8 @@ export function thresholdsFor(
   const { recused = [], suspected = [] } = proposal.requirements[0] ?? {};
   const needed = (org: Organisation): number => {
     if (subject !== undefined) return ballotsAbout(org, subject);
-    if (suspected.some((id) => personOf(id).org === org.name)) return Math.min(org.votesRequired + 1, voters(org).length);
+    if (suspected.some((id) => personOf(id).org === org.name))
+      return Math.min(org.votesRequired + 1, voters(org).length);
     // Such a proposal has no other change, so one colleague alone can pass nothing else.
     if (recused.length === 0 || proposal.config[0]?.type !== 'breakglass-ratify') return org.votesRequired;
     return Math.min(org.votesRequired, Math.max(1, votersBesides(org, recused).length));

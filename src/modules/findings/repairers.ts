@@ -10,7 +10,10 @@ import type { Finding, FindingKind, ScopePeriod } from './types.ts';
 const OF_REPAIRS: readonly FindingKind[] = ['unattributed', 'failed-open'];
 
 /** The members who may have caused this finding by a repair while the chain was down. No record says which of them did. */
-export function possibleRepairers(x: Execution, { cluster, finding: id }: ConfigChanges['finding-ratify']): readonly string[] {
+export function possibleRepairers(
+  x: Execution,
+  { cluster, finding: id }: ConfigChanges['finding-ratify'],
+): readonly string[] {
   const finding = x.docs.get<Finding>(findingKey(cluster, id));
   if (finding === undefined || !OF_REPAIRS.includes(finding.kind)) return [];
   const users = [...(clusterRecord(x.docs, cluster)?.recoveryUsers ?? [])];

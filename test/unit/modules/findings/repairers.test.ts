@@ -22,7 +22,9 @@ function repaired(onCall: readonly string[], finding: FindingKind = 'unattribute
   const zone = { governed: [], recovery: [], always: [], recoveryUsers: onCall.map((name) => `${name}@alpha`) };
   const seen = { cluster: CLUSTER, sequence: 1, period: 1, scope: { zone }, isInstalled: true, throughVersion: '5' };
   expect(chain.verdict({ kind: 'scope-seen', node: 'alpha' as ValidatorId, ...seen })).toBe('DONE OK');
-  expect(chain.verdict(findingBy('alpha', { finding, subject: 'objects', objects: [found('fix')], objectCount: 1 }))).toBe('DONE OK');
+  expect(
+    chain.verdict(findingBy('alpha', { finding, subject: 'objects', objects: [found('fix')], objectCount: 1 })),
+  ).toBe('DONE OK');
   return chain;
 }
 
