@@ -10,6 +10,8 @@ import type { PayloadKind, Payloads } from '../types/transaction.ts';
 export interface TxSigner {
   readonly org: OrgId;
   readonly key: PublicKeyHex;
+  /** A frozen key that is heard all the same. */
+  readonly isFrozen?: true;
 }
 
 export interface SignerRule<P> {

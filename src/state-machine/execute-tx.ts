@@ -20,7 +20,10 @@ export function executeTx(x: Execution, tx: DecodedTransaction, leaf: LeafIndex)
   const { payload } = tx;
   checkRules(x, payload);
   checkTerms(x, payload, EXPIRED_RECORDED_MS, 0);
-  x.chain.verifyTx(tx, signerOf(x.docs, x.validators, payload).key);
+  const { key: signerKey, isFrozen } = signerOf(x.docs, x.validators, payload);
+  x.chain.verifyTx(tx, signerKey);
+  // A frozen key gets no record but that of a ballot that counts, or a thief could fill the log with late ones.
+  if (isFrozen) checkTerms(x, payload, 0, 0);
   // It never expires, and its position in the spool is its natural key.
   if (payload.kind === 'spooled-record') return kindOf(payload).execute(x, payload, leaf, tx);
   const natural = naturalKeyOf(x.chain.sha256, tx);

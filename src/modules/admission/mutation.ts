@@ -117,7 +117,7 @@ function decide(x: Execution, tx: DecodedTransaction, attestation: ChangeAttesta
       const { index, binding, grant } = status;
       recordAdmission(x, attributes, { proposal: status.proposal.id, change: index });
       // A recreation may end weeks later, which must not open the other grants again.
-      const proposal = grant === undefined ? startGrants(x, status.proposal, attributes, leaf) : status.proposal;
+      const proposal = grant === undefined ? startGrants(x, status.proposal, attributes) : status.proposal;
       reserve(x, proposal, index, attributes, leaf);
       recordResult(x, attestation, leaf, { ...status, proposal });
       noteOvertaking(x, attributes, leaf, proposal.id);

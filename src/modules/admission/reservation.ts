@@ -47,8 +47,8 @@ export function reserve(
   };
   if (consumesAtAdmission(attributes)) {
     const used: ChangeUse = { ...base, state: 'EXECUTED', leaseMs: null, reusable: false };
+    noteStoredRelease(x, proposal);
     saveProposal(x, proposal, putUse(x, proposal, index, used));
-    noteStoredRelease(x, proposal, leaf);
     return;
   }
   const leaseMs = x.timeMs + LEASE_MS;
@@ -82,7 +82,7 @@ export function endReservation(
   if (left.length > 0) x.docs.put(use.reservation, left);
   else x.docs.delete(use.reservation);
   removeDue(x, new Set([leaseId(proposal.id, index)]));
-  if (to !== 'free') noteStoredRelease(x, proposal, use.decision);
+  if (to !== 'free') noteStoredRelease(x, proposal);
   const ended =
     to === 'free' ? dropUse(x, proposal, index) : putUse(x, proposal, index, { ...use, state: to, leaseMs: null });
   return saveProposal(x, proposal, ended);

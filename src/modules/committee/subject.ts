@@ -67,7 +67,7 @@ export const byVoter: SignerRule<BallotPayload> = {
         ({ name }) => name === member.name,
       );
     if (!isHeard) throw new ChainError('GOVERNANCE_KEY_FROZEN', { owner: idOf(ballot) });
-    return { org: ballot.org, key: member.key };
+    return { org: ballot.org, key: member.key, isFrozen: true };
   },
 };
 

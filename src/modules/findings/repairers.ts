@@ -1,5 +1,6 @@
-import { clusterRecord, userBindingOf } from '../../execution/active-config.ts';
+import { clusterRecord, organisations, userBindingOf } from '../../execution/active-config.ts';
 import type { Execution } from '../../execution/execution.ts';
+import { voters } from '../../governance/electors.ts';
 import { idOf } from '../../governance/teams/roster.ts';
 import type { ConfigChanges } from '../../types/config-change.ts';
 import { scopeHistoryOf } from './scope-periods.ts';
@@ -19,12 +20,15 @@ export function possibleRepairers(
   const users = [...(clusterRecord(x.docs, cluster)?.recoveryUsers ?? [])];
   // Giving up the right after the repair must not give a member his ballot back.
   for (let n = scopeHistoryOf(x.docs, cluster).periods - 1; n >= 0; n -= 1) {
-    const { scope, sinceMs } = x.docs.get<ScopePeriod>(scopePeriodKey(cluster, n)) as ScopePeriod;
+    const { scope, isInstalled, sinceMs } = x.docs.get<ScopePeriod>(scopePeriodKey(cluster, n)) as ScopePeriod;
     users.push(...(scope.zone?.recoveryUsers ?? []));
-    if (sinceMs < finding.openedMs) break;
+    // A revoked right stays in the gate until `install`.
+    if (isInstalled && sinceMs < finding.openedMs) break;
   }
   return users.flatMap((user) => {
     const binding = userBindingOf(x.docs, x.chain, cluster, user);
-    return binding === undefined || binding.member === null ? [] : [idOf({ org: binding.org, member: binding.member })];
+    if (binding !== undefined && binding.member !== null) return [idOf({ org: binding.org, member: binding.member })];
+    // Neither must the removal of his user mapping.
+    return organisations(x.docs).flatMap((org) => voters(org).map(({ name }) => idOf({ org: org.name, member: name })));
   });
 }

@@ -125,6 +125,9 @@ function configurationDraft(x: Execution, payload: ProposalPayload): Draft {
   const alone = payload.config.find((change) => configKindOf(x.chain.configKinds, change).isAlone);
   if (payload.config.length > 1 && alone !== undefined)
     throw invalidConfig(alone.type, 'it must be the only change of its proposal');
+  // Otherwise a ratification would take the ballots of those on call from any other change.
+  if (parties('suspected').length > 0 && payload.config.some(({ type }) => type !== 'finding-ratify'))
+    throw invalidConfig('finding-ratify', 'what may be a repair must be ratified without other changes');
   const digest = versionHash(x.chain.sha256, policy);
   const requirement = configurationRequirement(policy, digest, organisations(x.docs), removed);
   const draft: Draft = {

@@ -3,6 +3,7 @@ import type { Expiring } from '../../../execution/documents.ts';
 import type { Execution } from '../../../execution/execution.ts';
 import { putExpiring } from '../../../execution/expiry.ts';
 import { HELM_RELEASE, helmReleaseIn } from '../../../governance/rights.ts';
+import { isLive } from '../../../governance/transitions.ts';
 import type { ChangeAttributes } from '../../../types/change.ts';
 import type { FollowUp, GrantList, GrantName, HelmTerms } from '../../../types/grant.ts';
 import { liveProposalIds, readProposal } from '../../proposals/proposals.ts';
@@ -19,12 +20,10 @@ import { actionOf, GRANTS, MONTH_MS } from './rules.ts';
 // The grants of a Helm release that belong to none of its changes.
 
 /**
- * Stored under `helm/<release, policy>`: the last proposal with a stored change. The proposer states the name of the release, so a proposal speaks for it only
+ * Stored under `helm/<release, policy>`: the proposal whose first change was stored last. The proposer states the name of the release, so a proposal speaks for it only
  * under the policies that voted: votes for a development namespace end no grant in production.
  */
 interface ReleaseDocument extends Pick<Proposal, 'id' | 'requirements'>, Pick<GrantList, 'deployer'> {
-  /** The admission of that change. */
-  readonly leaf: number;
   /** After an uninstallation, no unchanged upgrade needs the Secrets. */
   readonly storageEndMs?: number;
 }
@@ -121,7 +120,7 @@ function listedGrant(request: Request, results: ValidResults, { proposal, uses }
   const { docs, change, matched, timeMs } = request;
   const { attributes } = change;
   const rollout = rolloutOf(docs, proposal);
-  if (rollout === undefined) return undefined;
+  if (rollout === undefined || wasNeverApplied(request, proposal)) return undefined;
   const isCurrent =
     !hasLaterRelease(request, proposal, rollout) &&
     !isOutdated(results, { id: proposal }, { leaf: rollout.openedLeaf, isUsed: false }) &&
@@ -138,8 +137,20 @@ function listedGrant(request: Request, results: ValidResults, { proposal, uses }
   return isCurrent && found !== undefined ? standing(proposal, found.name) : undefined;
 }
 
-export const hasLaterRelease = (request: Request, proposal: number, { helm, usedLeaf }: Rollout): boolean =>
-  helm !== undefined && storedReleases(request, helm).some(({ id, leaf }) => id !== proposal && leaf > usedLeaf);
+const hasStoredChange = ({ executed, uncertain }: Proposal): boolean => executed + uncertain > 0;
+
+/** Until its own first change is confirmed, the stored release is an earlier one. */
+export function hasLaterRelease(request: Request, id: number, { helm }: Rollout): boolean {
+  if (helm === undefined || storedReleases(request, helm).every((stored) => stored.id === id)) return false;
+  const proposal = readProposal(request.docs, id);
+  return proposal === undefined || hasStoredChange(proposal);
+}
+
+/** Its first use was never stored, and then its approval ended. */
+function wasNeverApplied({ docs }: Request, id: number): boolean {
+  const proposal = readProposal(docs, id);
+  return proposal !== undefined && !isLive(proposal) && !hasStoredChange(proposal);
+}
 
 /** Call this at the first use of a proposal. */
 export function listFollowUps(x: Execution, proposal: number, { followUps = [] }: GrantList): void {
@@ -160,16 +171,17 @@ export function countFollowUp(x: Execution, proposal: number, request: ChangeAtt
 }
 
 /**
- * Call this when the approval of a change is spent, by whomever. The grants of the release before it end. An admission is not enough: any editor can send a
+ * Call this before the approval of a change is spent, by whomever. The grants of the release before it end. An admission is not enough: any editor can send a
  * request that is never stored.
  */
-export function noteStoredRelease(x: Execution, proposal: Proposal, leaf: number): void {
+export function noteStoredRelease(x: Execution, proposal: Proposal): void {
   const { id, cluster, requirements, executionMs, grants } = proposal;
   if (grants?.helm === undefined) return;
   const end = grants.release ? {} : { storageEndMs: x.timeMs + executionMs };
   for (const { policy } of requirements) {
     const key = helmReleaseKey(x.chain.sha256, cluster, grants.helm, policy);
-    if (leaf > (x.docs.get<ReleaseDocument>(key)?.leaf ?? -1))
-      x.docs.put(key, { id, requirements, deployer: grants.deployer, leaf, ...end } satisfies ReleaseDocument);
+    // What is left of a release does not bring it back after the next one.
+    if (!hasStoredChange(proposal) || x.docs.get<ReleaseDocument>(key)?.id === id)
+      x.docs.put(key, { id, requirements, deployer: grants.deployer, ...end } satisfies ReleaseDocument);
   }
 }

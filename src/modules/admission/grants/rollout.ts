@@ -16,7 +16,6 @@ export interface Rollout
   readonly rollbackMs: number;
   /** The last first use of one of its changes. */
   readonly usedMs: number;
-  readonly usedLeaf: number;
   /** The same, or the last return from a rollback. */
   readonly forwardMs: number;
   /** A Helm command that began in a period may finish until then. */
@@ -56,13 +55,7 @@ function endOf(docs: ReadDocuments, period: 'retry' | 'rollback', rollout: Rollo
 }
 
 /** Call this when the grant `apply` admits a request. */
-export function noteFirstUse(
-  x: Execution,
-  proposal: Proposal,
-  grants: GrantList,
-  request: ChangeAttributes,
-  leaf: number,
-): void {
+export function noteFirstUse(x: Execution, proposal: Proposal, grants: GrantList, request: ChangeAttributes): void {
   const { id, requirements, openedLeaf, executionMs, rollbackMs = executionMs, deadlineExecutionMs } = proposal;
   const { groups: _groups, ...terms } = grants;
   const before = rolloutOf(x.docs, id);
@@ -75,7 +68,6 @@ export function noteFirstUse(
     rollbackMs,
     appliedBy: soleApplier(before?.appliedBy, request),
     usedMs: x.timeMs,
-    usedLeaf: leaf,
     forwardMs: x.timeMs,
     finishByMs: proposal.beginByMs === undefined ? {} : { retry: deadlineExecutionMs ?? 0 },
     untilMs: before?.untilMs ?? 0,

@@ -8,13 +8,13 @@ import { noteFirstUse, noteLaterUse, rolloutOf } from './rollout.ts';
 import { withTimeToFinish } from './window.ts';
 
 /** Call this before the grant `apply` reserves a change. Returns the proposal as it is stored now. */
-export function startGrants(x: Execution, approved: Proposal, request: ChangeAttributes, leaf: number): Proposal {
+export function startGrants(x: Execution, approved: Proposal, request: ChangeAttributes): Proposal {
   const { grants } = approved;
   if (grants === undefined) return approved;
   const proposal = withTimeToFinish(x, approved);
   if (rolloutOf(x.docs, proposal.id) === undefined) listFollowUps(x, proposal.id, grants);
   const hasLaterGrants = grants.helm !== undefined || grants.groups.some(({ names }) => names.length > 1);
-  if (hasLaterGrants) noteFirstUse(x, proposal, grants, request, leaf);
+  if (hasLaterGrants) noteFirstUse(x, proposal, grants, request);
   return proposal;
 }
 

@@ -172,7 +172,10 @@ const SAMPLES: Samples = {
   'team-delete': ({ chain }) => ({ name: 'database', replaces: votedTeam(chain) }),
   'params-put': ({ chain }) => {
     const before = stored<ChainParams>(chain, KEY.params);
-    return { params: { ...before, precisionMs: 60_000, receipts: true }, replaces: versionOf(before) };
+    return {
+      params: { ...before, precisionMs: 60_000, receipts: true, ungovernedBodyRetentionMs: 864_000_000 },
+      replaces: versionOf(before),
+    };
   },
   'config-policy-put': ({ chain }) => ({
     configPolicy: { rule: 'all', delayMs: 90_000, votingMs: 86_400_000 },

@@ -46,6 +46,16 @@ describe('cat has frozen the key of bob', () => {
     expect([chain.vote('alpha', 1, { member: 'cat' }), chain.state(1)]).toEqual([RECUSED, 'OPEN']);
   });
 
+  test('a late ballot of his gets no record', () => {
+    const chain = frozen();
+    chain.configure('alpha', [cat(chain)]);
+    const late = ['ann', 'bob'].map((member) =>
+      chain.sign({ ...chain.ballot('alpha', 1, { member }), notAfterMs: chain.nowMs + 1_000 } as never),
+    );
+    const { txs } = chain.advance(2_000).block(...late);
+    expect(txs.map(({ result }) => result.decision)).toEqual(['EXPIRED']);
+  });
+
   test('it has no say where enough colleagues are left', () => {
     const chain = frozen(FOUR);
     expect(decideBy(chain, ['ann', 'bob'], cat(chain))).toBe('OPEN');

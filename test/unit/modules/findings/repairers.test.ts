@@ -16,22 +16,33 @@ function mayRepair(chain: TestChain, ...people: readonly string[]): void {
   expect(decideBy(chain, ['ann', 'bob'], change)).toBe('EXECUTED');
 }
 
-function repaired(onCall: readonly string[], finding: FindingKind = 'unattributed'): TestChain {
+function repaired(onCall: readonly string[], finding: FindingKind = 'unattributed', isRevoked = false): TestChain {
   const chain = company();
   mayRepair(chain, ...onCall);
   const zone = { governed: [], recovery: [], always: [], recoveryUsers: onCall.map((name) => `${name}@alpha`) };
   const seen = { cluster: CLUSTER, sequence: 1, period: 1, scope: { zone }, isInstalled: true, throughVersion: '5' };
   expect(chain.verdict({ kind: 'scope-seen', node: 'alpha' as ValidatorId, ...seen })).toBe('DONE OK');
+  if (isRevoked) {
+    mayRepair(chain);
+    const scope = { zone: { governed: [], recovery: [], always: [] } };
+    const next = { ...seen, sequence: 2, period: 2, scope, isInstalled: false };
+    expect(chain.verdict({ kind: 'scope-seen', node: 'alpha' as ValidatorId, ...next })).toBe('DONE OK');
+    chain.advance(60_000).block();
+  }
   expect(
     chain.verdict(findingBy('alpha', { finding, subject: 'objects', objects: [found('fix')], objectCount: 1 })),
   ).toBe('DONE OK');
   return chain;
 }
 
-/** Who has approved when it passes, if they try in this order. */
-function ratifiedBy(chain: TestChain, people: readonly string[], ...more: readonly ConfigChange[]): readonly string[] {
+function ratification(chain: TestChain): ConfigChange {
   const replaces = factsHash(sha256, factsOf(findingAt(chain, 1) as Finding, [ALPHA], 1));
-  chain.configure('alpha', [...more, { type: 'finding-ratify', cluster: CLUSTER, finding: 1, replaces }], 'bob');
+  return { type: 'finding-ratify', cluster: CLUSTER, finding: 1, replaces };
+}
+
+/** Who has approved when it passes, if they try in this order. */
+function ratifiedBy(chain: TestChain, people: readonly string[]): readonly string[] {
+  chain.configure('alpha', [ratification(chain)], 'bob');
   const id = newestProposal(chain);
   for (const member of people) chain.vote('alpha', id, { member });
   expect(chain.state(id)).toBe('EXECUTED');
@@ -40,12 +51,31 @@ function ratifiedBy(chain: TestChain, people: readonly string[], ...more: readon
 
 const BOB_FIRST = ['bob', 'ann', 'cat'];
 
-test('only colleagues ratify what the member on call may have repaired, whatever else is in the proposal', () => {
+test('only colleagues ratify what the member on call may have repaired', () => {
   expect(ratifiedBy(repaired(['bob']), BOB_FIRST)).toEqual(['ann', 'cat']);
-  expect(ratifiedBy(repaired(['bob']), BOB_FIRST, newcomer('dan'))).toEqual(['ann', 'cat']);
 });
 
-test('also if he has given up the right since', () => {
+test('a ratification cannot take his ballot from another change', () => {
+  const chain = repaired(['bob']);
+  expect(chain.configure('alpha', [newcomer('dan'), ratification(chain)])).toContain('GOVERNANCE_CONFIG_INVALID');
+});
+
+test('he has no ballot if his right was revoked before the repair, but still in the gate', () => {
+  expect(ratifiedBy(repaired(['bob'], 'unattributed', true), BOB_FIRST)).toEqual(['ann', 'cat']);
+});
+
+test('if his user is no longer mapped to anybody, it takes all three', () => {
+  const chain = repaired(['bob']);
+  const binding = { cluster: CLUSTER, user: 'bob@alpha', org: ALPHA, member: 'bob' };
+  mayRepair(chain);
+  const replaces = versionHash(sha256, binding);
+  expect(
+    decideBy(chain, ['ann', 'bob'], { type: 'binding-delete', cluster: CLUSTER, user: binding.user, replaces }),
+  ).toBe('EXECUTED');
+  expect(ratifiedBy(chain, BOB_FIRST)).toEqual(BOB_FIRST);
+});
+
+test('nor if he has given up the right since', () => {
   const chain = repaired(['bob']);
   mayRepair(chain);
   expect(ratifiedBy(chain, BOB_FIRST)).toEqual(['ann', 'cat']);

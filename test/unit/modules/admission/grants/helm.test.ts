@@ -82,6 +82,14 @@ describe('P1 follow-ups', () => {
     expect(shop.ask(shop.probe, HOOK)).toBe(NEEDS_VOTES);
   });
 
+  test('a test ends with an approval of which nothing was stored', () => {
+    const shop = running();
+    shop.approve([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
+    expect(shop.ask(shop.web, V2, { isStored: false })).toBe('apply');
+    shop.pass(2 * HOUR_MS);
+    expect(shop.ask(shop.probe, HOOK)).toBe(NEEDS_VOTES);
+  });
+
   test('a test deletes no object of its name that is no hook', () => {
     const shop = running();
     shop.release([[shop.web, V2]], HELM, { test: [shop.probe, HOOK] });
@@ -224,6 +232,22 @@ describe('P1 a release keeps its grants', () => {
     shop.approve([[shop.web, V2]], next, { test: [shop.probe, { ...HOOK, image: 'next' }] });
     expect(shop.ask(shop.web, V2, { ...EDITOR, isStored: false })).toBe('apply');
     shop.pass(20 * MINUTE_MS);
+    expect(remaining(shop)).toEqual(['helm-storage', 'test', 'remove-data']);
+  });
+
+  test('when a bystander applies what is left of the one before', () => {
+    const shop = running();
+    shop.approve(
+      [
+        [shop.firewall, V1],
+        [shop.settings, V1],
+      ],
+      HELM,
+      { test: [shop.cleanup, HOOK] },
+    );
+    expect(shop.ask(shop.firewall, V1)).toBe('apply');
+    shop.release([[shop.database, V1]], HELM, { test: [shop.probe, HOOK] });
+    expect([shop.ask(shop.settings, V1, EDITOR), shop.ask(shop.cleanup, HOOK)]).toEqual(['apply', NEEDS_VOTES]);
     expect(remaining(shop)).toEqual(['helm-storage', 'test', 'remove-data']);
   });
 
