@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { kubeContext } from '../../../cmd/kubectl-chain/cluster/kubeconfig.ts';
 import { readRequest, requestText } from '../../../cmd/kubectl-chain/founding/exchange.ts';
+import { heartbeatUrlIn } from '../../../cmd/kubectl-chain/founding/heartbeat.ts';
 import { patchesIn } from '../../../cmd/kubectl-chain/node/set.ts';
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
 import { caBundleOf } from '../../../cmd/kubectl-chain/chain/session.ts';
@@ -204,6 +205,11 @@ const kinds: Readonly<Record<string, Kind>> = {
     sample: 'correct horse\nwhat follows does not count\n',
     read: (file) => [firstLine(file), readSecret('passphrase file', file)],
   },
+  'the address of a heartbeat': {
+    flags: ['--heartbeat-file'],
+    sample: 'https://switch.example/ping/7\n',
+    read: heartbeatUrlIn,
+  },
   'the files for an etcd': {
     flags: ['--etcd-cafile', '--etcd-certfile', '--etcd-keyfile'],
     sample: '',
@@ -277,6 +283,8 @@ test('no flag reads another kind of file', () => {
   const ofAnyKind = ['--file'];
   /** A report is compared as the plugin wrote it. */
   const compared = ['--verify'];
+  /** Whatever a receiver has saved; cmd/evidence/heartbeats.test.ts has these formats. */
+  const searched = ['--heartbeats'];
   const readByKubectl = [
     ...['propose change --filename', 'propose task --filename', 'propose delete --filename', '--previous'],
     '--rendered-again',
@@ -287,6 +295,7 @@ test('no flag reads another kind of file', () => {
     ...exported,
     ...ofAnyKind,
     ...compared,
+    ...searched,
     ...readByKubectl,
     ...Object.values(kinds).flatMap(({ flags }) => flags),
   ]);
