@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../src/db/index.ts';
 import type { Hash } from '../../src/types/brand.ts';
 import { NODE } from '../../tools/playground/paths.ts';
@@ -18,10 +18,10 @@ const IS_UNCHANGED = 'cmp "$DATA/db/data.mdb" before/db/data.mdb && echo unchang
 let committee: Committee;
 
 /** Runs a script whose data directory is a new volume with a copy of the node's data. */
-async function onVolume(script: string): Promise<string> {
-  const { dataDir, config } = committee.node('alpha').files;
+async function onVolume(script: string, of = committee): Promise<string> {
+  const { dataDir, config } = of.node('alpha').files;
   const lines = [
-    `exec 2>&1; cd "${committee.dir}"; DATA="${dataDir}"; export TMPDIR="$PWD/scratch"; mkdir -p scratch`,
+    `exec 2>&1; cd "${of.dir}"; DATA="${dataDir}"; export TMPDIR="$PWD/scratch"; mkdir -p scratch`,
     `chain_node() { "${NODE}" "${await shippedNode()}" "$@" --config "${config}"; }`,
     `mount -t tmpfs -o size=${VOLUME_BYTES} tmpfs "$DATA" && cp -r before/. "$DATA" || exit`,
     script,
@@ -33,15 +33,19 @@ async function onVolume(script: string): Promise<string> {
   return stdout;
 }
 
+async function addBallast(of: Committee): Promise<void> {
+  const store = await openStore(of.node('alpha').files.dataDir, { chain: of.founded.genesisHash as Hash });
+  await store.local.put('ballast', randomBytes(DATABASE_BYTES));
+  await store.close();
+}
+
 beforeAll(async () => {
   committee = await Committee.found(1, { profile: 'single' });
   const node = committee.node('alpha');
   await committee.start();
   await committee.mustChange('kept');
   await node.stop();
-  const store = await openStore(node.files.dataDir, { chain: committee.founded.genesisHash as Hash });
-  await store.local.put('ballast', randomBytes(DATABASE_BYTES));
-  await store.close();
+  await addBallast(committee);
   cpSync(node.files.dataDir, join(committee.dir, 'before'), { recursive: true });
   await node.command('backup', '--archive', join(committee.dir, 'node.tgz'));
 });
@@ -65,5 +69,32 @@ test('P7: a node does not begin the chain anew after a restore that was interrup
   const interrupted = 'touch "$DATA/restore-unfinished" && rm "$DATA/db/data.mdb"';
   expect(await onVolume(`${interrupted}; chain_node start; ${RESTORE} node.tgz`)).toMatch(
     /STORE_RESTORE_UNFINISHED[^]*restored at height/,
+  );
+});
+
+test('P3: a backup fails if its temporary copy is removed meanwhile', async () => {
+  // The pipe takes this much only when the backup reads it, which is after the copy.
+  const remove = 'head -c 1000000 /dev/zero; rm -rf scratch/chain-node-copy-* "$DATA"/chain-node-copy-*';
+  expect(await onVolume(`(${remove}) | chain_node backup --archive empty.tgz --include -`)).toMatch(
+    /data\.mdb.*NODE_FILE_UNREADABLE/,
+  );
+});
+
+test('P3: a node with peers deletes a database that is newer than the backup only if the loss is accepted', async () => {
+  const several = await Committee.found();
+  onTestFinished(() => several.close());
+  const node = several.node('alpha');
+  await several.start();
+  await node.stop();
+  await addBallast(several);
+  await node.command('backup', '--archive', join(several.dir, 'node.tgz'));
+  await node.start();
+  await node.ready();
+  await several.mustChange('later');
+  await several.agreed();
+  await Promise.all(several.nodes.map((each) => each.stop()));
+  cpSync(node.files.dataDir, join(several.dir, 'before'), { recursive: true });
+  expect(await onVolume(`chain_node restore --from node.tgz; ${IS_UNCHANGED}; ${RESTORE} node.tgz`, several)).toMatch(
+    /no room for both.*BACKUP_UNSAFE[^]*unchanged[^]*deleted .*data.mdb[^]*restored at height/,
   );
 });

@@ -67,7 +67,7 @@ async function archive(config: NodeConfig, options: ArchiveOptions, out: Writabl
   );
   try {
     await copyStore(dataDir, copy);
-    await backUpStoreFolder(dataDir, copy);
+    const databases = (await backUpStoreFolder(dataDir, copy)) ? DATABASES : [DATABASES[0]];
     const summary = { version, chain: genesis.hash, org, ...(await storedHead(copy, genesis)) };
     const paths = new Map([...identityFiles(config, dirname(config.api.key)), ...accessFiles(config)]);
     paths.set('genesis.json', config.genesisFile).set('node.yaml', config.file);
@@ -79,7 +79,7 @@ async function archive(config: NodeConfig, options: ArchiveOptions, out: Writabl
     }
     for (const key of [config.keys.vote, config.keys.tx, config.keys.checkpoint, config.peer.key]) requireFile(key);
     for (const [name, path] of paths) if (existsSync(path)) files.set(name, readFileSync(path));
-    for (const name of DATABASES) if (existsSync(join(copy, name))) files.set(`data/${name}`, join(copy, name));
+    for (const name of databases) files.set(`data/${name}`, requireFile(join(copy, name)));
     await writeBackupArchive(summary, files, out);
     return summary;
   } finally {

@@ -31,6 +31,10 @@ export class Overflow {
     this.#stagedData = stagedData;
   }
 
+  get deletesDatabase(): boolean {
+    return this.#scratch.size > 0;
+  }
+
   /** Before the first byte of a database is written. Throws BACKUP_NO_SPACE. */
   makeRoom(name: string, bytes: number): void {
     const space = diskSpaceAt(this.#dataDir);
@@ -54,7 +58,7 @@ export class Overflow {
 
   /** Without its database, the only node would begin the chain anew. So a marker keeps it from starting until `finish`, also that of a later restore. */
   async moveToVolume(progress: Progress): Promise<void> {
-    if (this.#scratch.size === 0) return;
+    if (!this.deletesDatabase) return;
     replaceDurableFile(join(this.#dataDir, restoreMarker), '', 0o600);
     for (const name of this.#scratch.keys()) {
       rmSync(join(this.#dataDir, name));

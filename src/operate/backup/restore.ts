@@ -110,6 +110,13 @@ async function restoreFrom(
     const present = await storedHead(dataDir, genesis).catch(() => undefined);
     const head = await storedHead(join(staged, 'data'), genesis);
     const plan = planOf(head, present, options);
+    const isLossAccepted = plan.loss !== undefined || options.acceptDataLoss !== undefined;
+    if (overflow.deletesDatabase && present !== undefined && present.height > head.height && !isLossAccepted)
+      throw new ChainError('BACKUP_UNSAFE', {
+        reason:
+          `the present database has height ${present.height}, the backup only ${head.height}, and the volume has no room for both. ` +
+          'Grow the volume, or, if peers have the later blocks, add --accept-data-loss REASON to delete the present database',
+      });
     await fence(join(staged, 'data'), genesis, plan);
     await overflow.moveToVolume(progress);
     if (plan.loss !== undefined) setAside(dataDir, AHEAD_OF_BACKUP, kept);

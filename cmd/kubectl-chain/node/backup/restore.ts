@@ -54,7 +54,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const plan = [
     `${file} has ${describeBackup(manifest)}.`,
     isInstalled(target)
-      ? `The node ${title} stops. Its data and keys are replaced. The old database is kept on its volume if both fit, and is otherwise deleted once the backup is verified.`
+      ? `The node ${title} stops. Its data and keys are replaced. The old database is kept on its volume if both fit with room to spare (up to 10 % of the volume). Otherwise it is deleted once the backup is verified.`
       : `The node ${title} is created, with a volume of ${size}. No other process may run with its keys.`,
     loss ?? 'The node fetches later blocks from its peers, and signs nothing that it may have signed before.',
     'If the gate is down and refuses these writes, you bypass it for them.',
