@@ -238,11 +238,14 @@ function ownBlock(
   }
 }
 
-function lastOf(old: Store | null): number {
+/** The height of the last block. `lastHeight` is that of the last state, which is lower if the newest states are damaged. */
+export function lastOf(old: Store | null): number {
+  let last = Math.max(0, old?.lastHeight() ?? 0);
   try {
-    return Math.max(0, old?.lastHeight() ?? 0);
+    while ((old?.certificate(last + 1) ?? old?.block(last + 1)) !== undefined) last += 1;
+    return last;
   } catch {
-    return 0;
+    return last;
   }
 }
 

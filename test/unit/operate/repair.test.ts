@@ -1,9 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
+import { openStoreForReading } from '../../../src/db/index.ts';
+import { numberKey } from '../../../src/db/lmdb/key.ts';
 import { genesisBytes } from '../../../src/ledger/index.ts';
 import { runFsck } from '../../../src/operate/fsck.ts';
-import { problemOf } from '../../../src/operate/repair.ts';
+import { lastOf, problemOf } from '../../../src/operate/repair.ts';
 import { TestChain } from '../state-machine/test-chain.ts';
 import { DecidedChain, Node } from '../replica/snapshot/snapshot-fixture.ts';
 
@@ -39,4 +41,16 @@ describe('P3: a store without problems is not rebuilt', () => {
     expect(said.mock.lastCall?.[0]).toContain('no problems: height 3');
     said.mockRestore();
   });
+});
+
+it('P3: a repair keeps the blocks whose states are lost', async () => {
+  const { store, dir } = await Node.of(new DecidedChain(new TestChain({}, false).ready()).grow(5));
+  const height = store.lastHeight();
+  const block = store.block(height);
+  await store.table.write([height - 1, height].map((at) => [numberKey('state', at), null]));
+  await store.close();
+  const old = await openStoreForReading(dir);
+  const found = [old.lastHeight(), lastOf(old), old.block(height)];
+  await old.close();
+  expect(found).toEqual([height - 2, height, block]);
 });
