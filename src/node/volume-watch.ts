@@ -39,8 +39,6 @@ export class VolumeWatch implements BackgroundTask {
   }
 
   start(): void {
-    // A backup that ended with the node's pod has left its copy on the volume.
-    removeAbandonedScratch(this.#deps.config.dataDir);
     this.#timer = setInterval(() => void this.sample(), CHECK_EVERY_MS);
     void this.sample();
   }
@@ -50,6 +48,7 @@ export class VolumeWatch implements BackgroundTask {
   }
 
   async sample(): Promise<void> {
+    this.#removeAbandonedCopies();
     try {
       const now = this.#measure();
       this.#samples = withSample(this.#samples, now);
@@ -79,6 +78,15 @@ export class VolumeWatch implements BackgroundTask {
       ...(volume.isFilling ? [this.#filling(volume, escapeForChat)] : []),
       ...(isNew ? [] : this.#withoutBackup()),
     ];
+  }
+
+  /** A backup that was killed has left its copy on the volume. */
+  #removeAbandonedCopies(): void {
+    try {
+      removeAbandonedScratch(this.#deps.config.dataDir);
+    } catch (error) {
+      this.#deps.warn('the copy of a killed backup was not removed', { reason: (error as Error).message });
+    }
   }
 
   #measure(): Sample {

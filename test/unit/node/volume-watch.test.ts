@@ -1,5 +1,7 @@
+import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { noteBackup } from '../../../src/files/last-backup.ts';
+import { newScratchIn } from '../../../src/files/scratch-dir.ts';
 import { topWriters } from '../../../src/node/top-writers.ts';
 import { forecast, withSample, type Sample } from '../../../src/node/volume-forecast.ts';
 import { VolumeWatch } from '../../../src/node/volume-watch.ts';
@@ -78,4 +80,18 @@ test('the only node says at once that it has no backup, and notifies after a day
   expect(notified(watchOf(4, HOUR_MS))).toMatchObject([{ remedy: expect.stringContaining('scheduled') as string }]);
   nowMs += HOUR_MS;
   expect(notified(watchOf(1))[0]?.text).toContain('no recent backup: the last is from 2030-01-02');
+});
+
+test('each sample removes the copy that a killed backup has left', async () => {
+  const { store, dir } = await nodeWithWrites([]);
+  const watch = new VolumeWatch({
+    config: { org: 'acme', dataDir: dir, backup: undefined },
+    store,
+    chain: () => ({ logSize: 0, validators: 1 }),
+    now: () => 0,
+    warn: (message) => expect.fail(message),
+  });
+  const copy = newScratchIn(dir);
+  await watch.sample();
+  expect(existsSync(copy)).toBe(false);
 });
