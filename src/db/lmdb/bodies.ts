@@ -129,7 +129,29 @@ export class Bodies {
   }
 
   #deletion(hash: Hash): Write[] {
-    return [...this.#chunks.release(chunksIn(this.#record(hash))), ...this.#removal(hash)];
+    const ids = chunksIn(this.#record(hash));
+    const counts = this.#isListDamaged(hash, ids)
+      ? this.#chunks.recount(this.#countsWithout(hash))
+      : this.#chunks.release(ids);
+    return [...counts, ...this.#removal(hash)];
+  }
+
+  #isListDamaged(hash: Hash, ids: ReadonlySet<number>): boolean {
+    if (!isCompact(this.#table) || !this.has(hash)) return false;
+    const bytes = this.get(hash);
+    if (bytes !== undefined) return digest('sha256', bytes, 'hex') !== hash;
+    // One damaged chunk may spoil thousands of bodies, whose lists are sound.
+    return ![...ids].some((id) => this.#chunks.isDamaged(id));
+  }
+
+  /** How many other bodies have each chunk. Reads all records, also those that are not synced yet. */
+  #countsWithout(hash: Hash): ReadonlyMap<number, number> {
+    const bodiesOf = new Map<number, number>();
+    for (const { number } of [buckets.body, buckets.bodyExpiry])
+      for (const key of this.#table.keys({ from: Buffer.of(number), to: Buffer.of(number + 1) }))
+        if (key.toString('hex', key.length - 32) !== hash)
+          for (const id of chunksIn(this.#table.get(key))) bodiesOf.set(id, (bodiesOf.get(id) ?? 0) + 1);
+    return bodiesOf;
   }
 
   /** Of its own rows. */

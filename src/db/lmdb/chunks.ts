@@ -60,13 +60,22 @@ export class Chunks {
   release(ids: ReadonlySet<number>): Write[] {
     return [...ids].flatMap((id): Write[] => {
       const use = this.use(id);
-      if (use === undefined) return [];
-      if (use.bodies > 1) return [useWrite(id, { ...use, bodies: use.bodies - 1 })];
-      return [numberKey('chunk', id), numberKey('chunkUse', id), hashKey('chunkId', use.hash)].map((key) => [
-        key,
-        null,
-      ]);
+      return use === undefined ? [] : countWrites(id, { ...use, bodies: use.bodies - 1 });
     });
+  }
+
+  /** Corrects the counts, and drops the chunks that no body has. */
+  recount(bodiesOf: ReadonlyMap<number, number>): Write[] {
+    const { number } = buckets.chunkUse;
+    return this.#table.keys({ from: Buffer.of(number), to: Buffer.of(number + 1) }).flatMap((key) => {
+      const id = leafOf(key);
+      const [use, bodies] = [this.use(id), bodiesOf.get(id) ?? 0];
+      return use === undefined || use.bodies === bodies ? [] : countWrites(id, { ...use, bodies });
+    });
+  }
+
+  isDamaged(id: number): boolean {
+    return this.use(id) !== undefined && this.#packed(id) === undefined;
   }
 
   /** Undefined if it is missing or damaged. */
@@ -101,6 +110,11 @@ export class Chunks {
     const [key] = this.#table.keys({ from: Buffer.of(number), to: Buffer.of(number + 1), reverse: true, limit: 1 });
     return key === undefined ? 0 : leafOf(key);
   }
+}
+
+function countWrites(id: number, use: Use): Write[] {
+  if (use.bodies > 0) return [useWrite(id, use)];
+  return [numberKey('chunk', id), numberKey('chunkUse', id), hashKey('chunkId', use.hash)].map((key) => [key, null]);
 }
 
 function useWrite(id: number, { hash, bodies }: Use): Write {

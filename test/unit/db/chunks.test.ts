@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Store, TableWrite } from '../../../src/db/index.ts';
 import { BODY_DICTIONARY } from '../../../src/db/lmdb/body-dictionary.ts';
+import { encodePieces } from '../../../src/db/lmdb/body-record.ts';
 import { buckets, type BucketName } from '../../../src/db/lmdb/bucket-registry.ts';
 import { chunkProblems } from '../../../src/db/lmdb/chunk-check.ts';
 import { hashKey, numberKey } from '../../../src/db/lmdb/key.ts';
@@ -143,4 +144,19 @@ test.each<[string, TableWrite]>([
   await Promise.all([put(store, update(1)), put(store, update(2))]);
   await store.table.write([damage]);
   expect([...chunkProblems(store.table)].map((problem) => problem.detail)).toContain(detail);
+});
+
+test.each([
+  ['cannot be decoded', Buffer.of(0xff, 0xfe, 0xff)],
+  ['names a chunk of another body', encodePieces([1])],
+])('a body whose list of pieces %s releases its own chunks, and no others', async (_what, record) => {
+  const store = await compactStore();
+  const damaged = update(2, { personal: noise('personal', 20_000) });
+  await put(store, update(1));
+  await store.putBody(hashOf(damaged), Buffer.from(damaged), { orgs: [], expiresMs: null });
+  await store.table.write([[hashKey('body', hashOf(damaged)), record]]);
+  await Promise.all([put(store, update(3)), store.eraseBodies([hashOf(damaged)])]);
+  expect([isWhole(store, update(1)), [...chunkProblems(store.table)]]).toEqual([true, []]);
+  await Promise.all([update(1), update(3)].map((text) => store.deleteBody(hashOf(text))));
+  expect(storedBytes(store)).toBe(0);
 });
