@@ -6,7 +6,7 @@ import type { CommandResult } from '../../../tools/playground/run-command.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { createConfigMap, createNamespace } from '../harness/objects.ts';
 import { twoApprovals } from '../harness/policies.ts';
-import { filesWith } from '../harness/search.ts';
+import { filesWith, storedBodiesWith } from '../harness/search.ts';
 import { plugin, world } from './shared-playground.ts';
 
 const NS = 'bundle-shop';
@@ -192,7 +192,10 @@ describe('a proposal for many objects', () => {
       const index = audit.stdout.trim();
       const shown = await chain('bob', ['show', index]);
       expect(shown.stdout, `${audit.stderr}${shown.stderr}`).toContain('a-name-and-an-address');
-      const files = (): string[] => filesWith(world.playground.layout.orgsDir, [Buffer.from('a-name-and-an-address')]);
+      const { layout, state } = playground;
+      const forms: Buffer[] = [Buffer.from('a-name-and-an-address')];
+      for (const { org } of state.nodes) forms.push(...(await storedBodiesWith(layout.org(org).dataDir, forms)));
+      const files = (): string[] => filesWith(layout.orgsDir, forms);
       expect(files()).not.toEqual([]);
       const proposed = await chain('alice', ['propose', 'erasure', index, '--yes']);
       expect(proposed.stderr).toContain(`record ${index}: CREATE configmaps dev/${name}`);

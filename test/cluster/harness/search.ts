@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { nativeBackend } from '../../../src/crypto/index.ts';
 import { decodeTransaction, decodeLeaf } from '../../../src/ledger/index.ts';
 import { openStoreForReading } from '../../../src/db/index.ts';
+import { bodyRecords } from '../../../src/db/lmdb/bodies.ts';
 import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
 
 /** The forms in which bytes may contain a text: unchanged, in hexadecimal, and in base64 at each of its three alignments. */
@@ -27,6 +28,18 @@ export function filesWith(dir: string, forms: readonly Buffer[]): string[] {
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .filter((file) => isIn(readFileSync(file), forms));
+}
+
+/** The bodies that contain one of the forms, compressed as the node's files have them. */
+export async function storedBodiesWith(dataDir: string, forms: readonly Buffer[]): Promise<readonly Buffer[]> {
+  const store = await openStoreForReading(dataDir);
+  try {
+    return [...bodyRecords(store.table).map(([hash, record]) => [hash, Buffer.from(record)] as const)]
+      .filter(([hash]) => isIn(store.getBody(hash) ?? '', forms))
+      .map(([, record]) => record);
+  } finally {
+    await store.close();
+  }
 }
 
 /** The unpacked content of a store: every leaf with its decoded payload, every block, every body, the state. */

@@ -6,7 +6,7 @@ import { world } from '../harness/governed-shop.ts';
 import { createdOn, mutationsOn, readerOf } from '../harness/log-of.ts';
 import { call, createConfigMap, getConfigMap, proposalOf } from '../harness/objects.ts';
 import { twoApprovals } from '../harness/policies.ts';
-import { contentsOfStore, filesWith, formsOf, isIn } from '../harness/search.ts';
+import { contentsOfStore, filesWith, formsOf, isIn, storedBodiesWith } from '../harness/search.ts';
 
 const NS = 'dev';
 const NODE_USER = 'system:node:n1';
@@ -209,8 +209,9 @@ describe('P5 no secrets', () => {
       };
       // The vote starts before the last node has fetched the body.
       await expect.poll(hasBody, { interval: 500, message: org }).toBe(true);
+      const { dataDir } = layout.org(org);
+      expect(filesWith(dataDir, await storedBodiesWith(dataDir, forms))).not.toEqual([]);
     }
-    expect(filesWith(layout.orgsDir, forms)).not.toEqual([]);
   });
 
   test('a secret is in no metric, message, Event or answer of the API', async () => {
