@@ -6,7 +6,7 @@ import { build, type Metafile, type Plugin } from 'esbuild';
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { CHART } from './kubectl-chain/node/chart-files.ts';
+import { CHART } from './kubectl-chain/installation/node/chart-files.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { enableCompileCache } from 'node:module';
 import { join } from 'node:path';
-import { userHome } from './kubectl-chain/terminal/user-home.ts';
+import { userHome } from './kubectl-chain/core/terminal/user-home.ts';
 
 // Compiled code is in the user's own directory, because anybody who can write it could run code as the user. The same path as homeFolder, without its imports.
 const home = process.env['KUBECTL_CHAIN_HOME'] ?? join(userHome(process.env), '.kube', 'chain');

@@ -1,8 +1,8 @@
 import { CommanderError } from 'commander';
 import { buildProgram } from './program.ts';
-import { kubectlArguments } from './terminal/arguments.ts';
-import { exitCode } from './terminal/exit-code.ts';
-import type { Terminal } from './terminal/terminal.ts';
+import { kubectlArguments } from './core/terminal/arguments.ts';
+import { exitCode } from './core/terminal/exit-code.ts';
+import type { Terminal } from './core/terminal/terminal.ts';
 
 /**
  * One run of the plugin. Never rejects; returns the exit code. Code that only errors need, such as their texts, is loaded only after an error, so
@@ -27,7 +27,9 @@ export async function main(terminal: Terminal, args: readonly string[]): Promise
   } catch (error) {
     const isParsing = error instanceof CommanderError;
     if (isParsing && error.exitCode === 0) return exitCode.ok;
-    code = isParsing ? exitCode.refused : (await import('./terminal/failure.ts')).reportFailure(terminal, error, args);
+    code = isParsing
+      ? exitCode.refused
+      : (await import('./core/terminal/failure.ts')).reportFailure(terminal, error, args);
     if (isParsing || (error as { readonly code?: unknown }).code === 'CLI_USAGE')
       terminal.stderr((await import('./shell/near-miss.ts')).nearMissHint(args));
     return code;

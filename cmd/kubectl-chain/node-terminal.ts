@@ -1,6 +1,6 @@
 import { main } from './main.ts';
-import { Progress } from './terminal/progress.ts';
-import type { Terminal } from './terminal/terminal.ts';
+import { Progress } from './core/terminal/progress.ts';
+import type { Terminal } from './core/terminal/terminal.ts';
 
 /** Runs the plugin on the terminal of this process; returns its exit code. */
 export async function runOnTerminal(args: readonly string[]): Promise<number> {
@@ -29,12 +29,12 @@ export function machine(
     env,
     nowMs: () => Date.now(),
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
-    kubectl: async (...request) => (await import('./terminal/kubectl-process.ts')).runKubectl(env, request, show),
-    helm: async (call) => (await import('./terminal/helm-process.ts')).runHelm(env, call),
+    kubectl: async (...request) => (await import('./core/terminal/kubectl-process.ts')).runKubectl(env, request, show),
+    helm: async (call) => (await import('./core/terminal/helm-process.ts')).runHelm(env, call),
     transport: async (options, kubectlFlags) => {
       const [{ httpsTransport }, { PortForwards }] = await Promise.all([
         import('../../src/client/transport.ts'),
-        import('./cluster/port-forwards.ts'),
+        import('./core/cluster/port-forwards.ts'),
       ]);
       return httpsTransport({ ...options, route: new PortForwards(env, kubectlFlags, options.timeoutMs) });
     },
@@ -58,8 +58,8 @@ function nodeTerminal(stdout: Terminal['stdout'], stderr: Terminal['stderr']): T
     get rows() {
       return process.stderr.rows ?? process.stdout.rows ?? 24;
     },
-    page: async (text, to) => (await import('./terminal/pager-process.ts')).runPager(process.env, text, to),
-    readStdin: async () => (await import('./terminal/files.ts')).readStream(process.stdin),
+    page: async (text, to) => (await import('./core/terminal/pager-process.ts')).runPager(process.env, text, to),
+    readStdin: async () => (await import('./core/terminal/files.ts')).readStream(process.stdin),
     ask,
   };
 }

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { mergePatch } from '../../cmd/kubectl-chain/node/merge.ts';
+import { mergePatch } from '../../cmd/kubectl-chain/installation/node/merge.ts';
 import { below, EtcdClient } from '../../src/etcd/transfer/etcd-client.ts';
 import { JSON_STORAGE } from '../../src/etcd/transfer/setup.ts';
 import { freePortPair, freePorts } from '../../tools/control-plane/ports.ts';

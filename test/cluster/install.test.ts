@@ -4,8 +4,13 @@ import { createServer, type AddressInfo } from 'node:net';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { CONFIGURATIONS, entriesOf, itemsOf, nameOf } from '../../cmd/kubectl-chain/installed-gate/configurations.ts';
-import { installedZone } from '../../cmd/kubectl-chain/installed-gate/planned-zone.ts';
+import {
+  CONFIGURATIONS,
+  entriesOf,
+  itemsOf,
+  nameOf,
+} from '../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { installedZone } from '../../cmd/kubectl-chain/core/installed-gate/planned-zone.ts';
 import { canaryName } from '../../src/change/index.ts';
 import { TICKET_REQUEST } from '../../src/codec/ticket-request.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import type { StatusJson } from '../../cmd/kubectl-chain/status/status-json.ts';
+import type { StatusJson } from '../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { GUARD_NAME, guardManifests } from '../../src/change/index.ts';
 import { BUILT_IN } from '../../src/etcd/admission/keys.ts';
 import { EtcdClient, keyBytes } from '../../src/etcd/transfer/etcd-client.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { StatusJson } from '../../cmd/kubectl-chain/status/status-json.ts';
+import type { StatusJson } from '../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { mustRunPlugin, runPlugin } from '../../tools/playground/run-plugin.ts';
 import { expectSoundFolders } from './harness/checks.ts';
 import { Committee, type FaultNode } from './harness/committee.ts';

@@ -3,7 +3,7 @@ import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { podWebhookPort } from '../../cmd/kubectl-chain/node/objects/parts.ts';
+import { podWebhookPort } from '../../cmd/kubectl-chain/installation/node/objects/parts.ts';
 import { version } from '../../src/version.ts';
 import { readme } from './default/readme.ts';
 import { etcdctlOf, prepareCompany, startMachine } from './default/site.ts';

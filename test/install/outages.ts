@@ -1,7 +1,7 @@
 /** P6: events that take all pods of a chain down on the real node, each with its repair. None uses `uninstall`. Shared by CI and the soak. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defaultImage } from '../../cmd/kubectl-chain/founding/layout.ts';
+import { defaultImage } from '../../cmd/kubectl-chain/installation/founding/layout.ts';
 import { installDriver } from './machine/driver.ts';
 import type { Machine } from './machine/machine.ts';
 import type { People } from './people.ts';

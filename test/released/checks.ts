@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { StatusJson } from '../../cmd/kubectl-chain/status/status-json.ts';
+import type { StatusJson } from '../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { SINCE_VERSION } from '../../src/types/rules.ts';
 import { runChainNode } from '../fault/harness/node-run.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { Verification } from '../../cmd/kubectl-chain/evidence/verification.ts';
+import type { Verification } from '../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import { APP_VERSION_NEWEST, upgradeMark } from '../../src/ledger/app-version.ts';
 import { ROOT } from '../../tools/playground/paths.ts';
 import { mustRun, runCommand } from '../../tools/playground/run-command.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { buildProgram } from '../../cmd/kubectl-chain/program.ts';
-import type { Terminal } from '../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { Terminal } from '../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { NODE } from '../../tools/playground/paths.ts';
 import { shippedNode } from '../../tools/playground/programs.ts';
 import { mustRun } from '../../tools/playground/run-command.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { writeFolder } from '../../cmd/kubectl-chain/terminal/files.ts';
+import { writeFolder } from '../../cmd/kubectl-chain/core/terminal/files.ts';
 import { verifyBundle } from '../../src/client/bundle.ts';
 import { KEY } from '../../src/execution/state-keys.ts';
 import { faultyMax } from '../../src/math/quorum.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { StatusJson } from '../../cmd/kubectl-chain/status/status-json.ts';
+import type { StatusJson } from '../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { APP_VERSION_NEWEST } from '../../src/ledger/index.ts';
 import { cacheDir, ensureBinaries } from '../../tools/control-plane/build.ts';
 import { NODE, ROOT } from '../../tools/playground/paths.ts';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import type { Command } from 'commander';
 import { buildProgram } from '../../cmd/kubectl-chain/program.ts';
-import type { Terminal } from '../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { Terminal } from '../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { CHAIN_NODE } from '../playground/paths.ts';
 import { anchorOf, cell, code, page, table } from './markdown.ts';
 

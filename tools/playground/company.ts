@@ -2,23 +2,23 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { clientAccess } from '../../cmd/kubectl-chain/cluster/client-access.ts';
-import type { KubeApi } from '../../cmd/kubectl-chain/cluster/kube-api.ts';
-import { hookPath } from '../../cmd/kubectl-chain/founding/cluster-side.ts';
-import { withHeartbeat } from '../../cmd/kubectl-chain/founding/heartbeat.ts';
-import { kubeconfigOf } from '../../cmd/kubectl-chain/founding/host-node.ts';
-import { init, type InitOptions } from '../../cmd/kubectl-chain/founding/init.ts';
-import { dutyValues, type PodSettings } from '../../cmd/kubectl-chain/founding/layout.ts';
+import { clientAccess } from '../../cmd/kubectl-chain/core/cluster/client-access.ts';
+import type { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
+import { hookPath } from '../../cmd/kubectl-chain/installation/founding/cluster-side.ts';
+import { withHeartbeat } from '../../cmd/kubectl-chain/installation/founding/heartbeat.ts';
+import { kubeconfigOf } from '../../cmd/kubectl-chain/installation/founding/host-node.ts';
+import { init, type InitOptions } from '../../cmd/kubectl-chain/installation/founding/init.ts';
+import { dutyValues, type PodSettings } from '../../cmd/kubectl-chain/installation/founding/layout.ts';
 import {
   applyAll,
   namespaceManifest,
   preparedValues,
   type PodRuntime,
-} from '../../cmd/kubectl-chain/founding/pod-node.ts';
-import { rememberGate } from '../../cmd/kubectl-chain/gate/founded-gate.ts';
+} from '../../cmd/kubectl-chain/installation/founding/pod-node.ts';
+import { rememberGate } from '../../cmd/kubectl-chain/installation/gate/founded-gate.ts';
 import { writeMemberKey } from '../../cmd/kubectl-chain/keys/key-files.ts';
-import { nodeObjects, nodeService } from '../../cmd/kubectl-chain/node/objects/all.ts';
-import { valuesWith, type NodeValues } from '../../cmd/kubectl-chain/node/values.ts';
+import { nodeObjects, nodeService } from '../../cmd/kubectl-chain/installation/node/objects/all.ts';
+import { valuesWith, type NodeValues } from '../../cmd/kubectl-chain/installation/node/values.ts';
 import { utf8Decode, utf8Encode } from '../../src/codec/index.ts';
 import { nativeBackend } from '../../src/crypto/index.ts';
 import { loadGenesis } from '../../src/ledger/index.ts';

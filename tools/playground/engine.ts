@@ -1,6 +1,6 @@
 /** The parts of a playground whose chain runs on CometBFT. It is created on the embedded engine like every chain, and moves by a real vote. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineJson } from '../../cmd/kubectl-chain/engine/engine-state.ts';
+import type { EngineJson } from '../../cmd/kubectl-chain/optional/engine/engine-state.ts';
 import type { NodeStatus } from '../../src/ports/api-backend.ts';
 import type { EngineName } from '../../src/types/chain.ts';
 import type { PlaygroundLayout } from './layout.ts';

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import { mergePatch } from '../../cmd/kubectl-chain/node/merge.ts';
-import { nodeConfig } from '../../cmd/kubectl-chain/node/objects/node-config.ts';
-import { valuesWith, type NodeValues } from '../../cmd/kubectl-chain/node/values.ts';
+import { mergePatch } from '../../cmd/kubectl-chain/installation/node/merge.ts';
+import { nodeConfig } from '../../cmd/kubectl-chain/installation/node/objects/node-config.ts';
+import { valuesWith, type NodeValues } from '../../cmd/kubectl-chain/installation/node/values.ts';
 import type { PlaygroundLayout } from './layout.ts';
 import { CLUSTER_NAME } from './paths.ts';
 import type { NodeState } from './state.ts';

@@ -1,6 +1,6 @@
 import { main } from '../../cmd/kubectl-chain/main.ts';
 import { machine } from '../../cmd/kubectl-chain/node-terminal.ts';
-import type { Terminal } from '../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { Terminal } from '../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { decodeText } from '../../src/files/text.ts';
 import { succeeded, TIMEOUT_MS_DEFAULT, type CommandOptions, type CommandResult } from './run-command.ts';
 

@@ -5,11 +5,11 @@ import { overriddenPolicies } from '../../../src/modules/access/coverage.ts';
 import { ACCESS_VERBS, accessNames, accessNamespaces } from '../../../src/modules/access/formats.ts';
 import type { AccessGrant, AccessVerb } from '../../../src/modules/access/types.ts';
 import { ACCESS_MS_MAX, SCOPE_LIST_MAX } from '../../../src/schema/limits.ts';
-import { clusterNameOf, durationOption } from '../chain/session.ts';
-import { evaluateOnState } from '../chain/state-documents.ts';
-import { proposeConfig } from '../config/propose-config.ts';
-import type { SigningOptions } from '../output/options.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { clusterNameOf, durationOption } from '../core/chain/session.ts';
+import { evaluateOnState } from '../core/chain/state-documents.ts';
+import { proposeConfig } from '../core/config/propose-config.ts';
+import type { SigningOptions } from '../core/output/options.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 import { boundUsers, incidentOption } from './incident.ts';
 import { DEFAULT_REPLICAS } from '../../../src/change/index.ts';
 

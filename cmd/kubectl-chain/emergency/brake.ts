@@ -4,16 +4,16 @@ import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Brake } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
-import { freshNonce, identityOf, signAndSubmit } from '../chain/identity.ts';
-import { clusterNameOf, durationOption, withSession } from '../chain/session.ts';
-import { documentOf } from '../chain/state-documents.ts';
-import { scopesOf, scopeText } from '../cluster/scope.ts';
-import { proposeConfig } from '../config/propose-config.ts';
-import { humanDuration } from '../output/age.ts';
-import type { SigningOptions } from '../output/options.ts';
-import { printOutcome } from '../output/outcome.ts';
-import { confirm } from '../terminal/confirm.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
+import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
+import { documentOf } from '../core/chain/state-documents.ts';
+import { scopesOf, scopeText } from '../core/cluster/scope.ts';
+import { proposeConfig } from '../core/config/propose-config.ts';
+import { humanDuration } from '../core/output/age.ts';
+import type { SigningOptions } from '../core/output/options.ts';
+import { printOutcome } from '../core/output/outcome.ts';
+import { confirm } from '../core/terminal/confirm.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 const hourMs = 3_600_000;
 

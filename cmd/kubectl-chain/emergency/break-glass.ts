@@ -1,14 +1,14 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem } from '../../../src/governance/emergency.ts';
-import { freshNonce, identityOf, signAndSubmit } from '../chain/identity.ts';
-import { clusterNameOf, durationOption, withSession } from '../chain/session.ts';
-import { scopesOf, scopeText } from '../cluster/scope.ts';
-import { humanDuration } from '../output/age.ts';
-import type { SigningOptions } from '../output/options.ts';
-import { printOutcome } from '../output/outcome.ts';
-import { confirm } from '../terminal/confirm.ts';
-import { printable } from '../terminal/printable.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
+import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
+import { scopesOf, scopeText } from '../core/cluster/scope.ts';
+import { humanDuration } from '../core/output/age.ts';
+import type { SigningOptions } from '../core/output/options.ts';
+import { printOutcome } from '../core/output/outcome.ts';
+import { confirm } from '../core/terminal/confirm.ts';
+import { printable } from '../core/terminal/printable.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 import { boundUsers, incidentOption } from './incident.ts';
 
 const hourMs = 3_600_000;

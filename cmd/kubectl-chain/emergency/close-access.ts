@@ -1,8 +1,8 @@
-import { freshNonce, signAndSubmit, type Identity } from '../chain/identity.ts';
-import type { Session } from '../chain/session.ts';
-import type { SigningOptions } from '../output/options.ts';
-import { printOutcome } from '../output/outcome.ts';
-import { confirm } from '../terminal/confirm.ts';
+import { freshNonce, signAndSubmit, type Identity } from '../core/chain/identity.ts';
+import type { Session } from '../core/chain/session.ts';
+import type { SigningOptions } from '../core/output/options.ts';
+import { printOutcome } from '../core/output/outcome.ts';
+import { confirm } from '../core/terminal/confirm.ts';
 
 export async function closeAccess(
   session: Session,

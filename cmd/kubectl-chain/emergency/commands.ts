@@ -1,5 +1,5 @@
-import type { CommandDefinition } from '../terminal/command-definition.ts';
-import { collect, proposalFlags, reviewFlags, signingFlags } from '../terminal/flags.ts';
+import type { CommandDefinition } from '../core/terminal/command-definition.ts';
+import { collect, proposalFlags, reviewFlags, signingFlags } from '../core/terminal/flags.ts';
 
 export const emergencyCommands: readonly CommandDefinition[] = [
   {

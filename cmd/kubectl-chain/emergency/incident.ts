@@ -3,9 +3,9 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { userBindingKey, userBindingsKey } from '../../../src/execution/state-keys.ts';
 import { EMERGENCY_REASON_MAX } from '../../../src/schema/limits.ts';
 import type { UserBinding } from '../../../src/types/chain.ts';
-import type { Identity } from '../chain/identity.ts';
-import type { Session } from '../chain/session.ts';
-import { listedDocuments } from '../chain/state-documents.ts';
+import type { Identity } from '../core/chain/identity.ts';
+import type { Session } from '../core/chain/session.ts';
+import { listedDocuments } from '../core/chain/state-documents.ts';
 
 /** The reference of an incident. Throws CLI_USAGE. */
 export function incidentOption(flag: string, given = ''): string {

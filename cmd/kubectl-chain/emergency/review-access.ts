@@ -1,9 +1,9 @@
 import { accessText, configTitle } from '../../../src/client/config-title.ts';
 import { accessKey } from '../../../src/modules/access/state-keys.ts';
 import type { Access, AccessGrant } from '../../../src/modules/access/types.ts';
-import { counted, dateOf, when, yamlDiff, type PartialReview } from '../config/change-review.ts';
-import type { ReviewContext } from '../config/review-context.ts';
-import { exactDuration } from '../output/age.ts';
+import { counted, dateOf, when, yamlDiff, type PartialReview } from '../core/config/change-review.ts';
+import type { ReviewContext } from '../core/config/review-context.ts';
+import { exactDuration } from '../core/output/age.ts';
 
 export const grantText = (grant: AccessGrant): string =>
   `for ${exactDuration(grant.forMs)} from the deciding vote, the Kubernetes user ${grant.user} needs no further votes to ${accessText(grant)}`;

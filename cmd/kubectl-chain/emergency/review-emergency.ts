@@ -1,7 +1,7 @@
 import { configTitle } from '../../../src/client/config-title.ts';
 import { BRAKES_KEY, breakGlassKey } from '../../../src/modules/emergency/state-keys.ts';
 import type { Brake, BreakGlass } from '../../../src/modules/emergency/types.ts';
-import { scopeText } from '../cluster/scope.ts';
+import { scopeText } from '../core/cluster/scope.ts';
 import {
   counted,
   dateOf,
@@ -10,11 +10,11 @@ import {
   yamlDiff,
   type ChangeOf,
   type PartialReview,
-} from '../config/change-review.ts';
-import { staleWarning, versionOf } from '../config/comparison.ts';
-import { recordAt, reviewRecord } from '../config/record-review.ts';
-import type { ReviewContext } from '../config/review-context.ts';
-import { exactDuration } from '../output/age.ts';
+} from '../core/config/change-review.ts';
+import { staleWarning, versionOf } from '../core/config/comparison.ts';
+import { recordAt, reviewRecord } from '../core/config/record-review.ts';
+import type { ReviewContext } from '../core/config/review-context.ts';
+import { exactDuration } from '../core/output/age.ts';
 import { overriddenVotes } from './overridden-votes.ts';
 
 export async function reviewBrake(context: ReviewContext, change: ChangeOf<'brake-set'>): Promise<PartialReview> {

@@ -5,12 +5,12 @@ import { isChainError } from '../../../src/errors/chain-error.ts';
 import { LOSSES_KEY } from '../../../src/modules/gaps/state-keys.ts';
 import type { DataLoss } from '../../../src/modules/gaps/types.ts';
 import { SINCE_VERSION } from '../../../src/types/rules.ts';
-import { openSession } from '../chain/session.ts';
-import type { GlobalOptions } from '../output/options.ts';
-import { confirm } from '../terminal/confirm.ts';
-import { lastSeenFile } from '../terminal/home.ts';
-import { printable } from '../terminal/printable.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { openSession } from '../core/chain/session.ts';
+import type { GlobalOptions } from '../core/output/options.ts';
+import { confirm } from '../core/terminal/confirm.ts';
+import { lastSeenFile } from '../core/terminal/home.ts';
+import { printable } from '../core/terminal/printable.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 /** Gives up the newest head that this machine has seen. Unless a loss explains why the nodes lack that head, it throws what every read throws. */
 export async function acceptLoss(

@@ -1,10 +1,10 @@
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { identityByAnyKey, organisations, signAndSubmit } from '../chain/identity.ts';
-import { withSession } from '../chain/session.ts';
-import type { SigningOptions } from '../output/options.ts';
-import { printOutcome } from '../output/outcome.ts';
-import { confirm } from '../terminal/confirm.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { identityByAnyKey, organisations, signAndSubmit } from '../core/chain/identity.ts';
+import { withSession } from '../core/chain/session.ts';
+import type { SigningOptions } from '../core/output/options.ts';
+import { printOutcome } from '../core/output/outcome.ts';
+import { confirm } from '../core/terminal/confirm.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 /** Makes a stolen key worthless at once: that of the signer, or that of a colleague if the signer is an operator. */
 export async function freezeKey(terminal: Terminal, word: string | undefined, options: SigningOptions): Promise<void> {

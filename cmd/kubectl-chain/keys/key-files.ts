@@ -7,14 +7,14 @@ import { ChainError } from '../../../src/errors/chain-error.ts';
 import { createDurableFile } from '../../../src/files/durable-file.ts';
 import type { OrgId, PublicKeyHex } from '../../../src/types/brand.ts';
 import type { MemberRole } from '../../../src/types/chain.ts';
-import { firstLine, keyNames, keyOfPublicFile, signedWith } from '../chain/signing-key.ts';
-import { agentKeys, publicKeyLine, readPublicKey } from '../chain/ssh-agent.ts';
-import type { KeyOptions, ListOptions } from '../output/options.ts';
-import { printOutcome } from '../output/outcome.ts';
-import { printList, type View } from '../output/print.ts';
-import { homeFolder, keysFolder, readHomeConfig, writeHomeConfig } from '../terminal/home.ts';
-import { printable } from '../terminal/printable.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { firstLine, keyNames, keyOfPublicFile, signedWith } from '../core/chain/signing-key.ts';
+import { agentKeys, publicKeyLine, readPublicKey } from '../core/chain/ssh-agent.ts';
+import type { KeyOptions, ListOptions } from '../core/output/options.ts';
+import { printOutcome } from '../core/output/outcome.ts';
+import { printList, type View } from '../core/output/print.ts';
+import { homeFolder, keysFolder, readHomeConfig, writeHomeConfig } from '../core/terminal/home.ts';
+import { printable } from '../core/terminal/printable.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 export interface GenerateOptions extends KeyOptions {
   readonly org: string;

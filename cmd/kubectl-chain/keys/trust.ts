@@ -5,11 +5,11 @@ import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
 import { openText } from '../../../src/files/text.ts';
 import { loadGenesis } from '../../../src/ledger/index.ts';
-import { caBundleOf } from '../chain/session.ts';
-import type { GlobalOptions, ListOptions } from '../output/options.ts';
-import { printOutcome } from '../output/outcome.ts';
-import { printList, type View } from '../output/print.ts';
-import { readInput } from '../terminal/files.ts';
+import { caBundleOf } from '../core/chain/session.ts';
+import type { GlobalOptions, ListOptions } from '../core/output/options.ts';
+import { printOutcome } from '../core/output/outcome.ts';
+import { printList, type View } from '../core/output/print.ts';
+import { readInput } from '../core/terminal/files.ts';
 import {
   genesisFile,
   homeFolder,
@@ -18,8 +18,8 @@ import {
   writeHomeConfig,
   writePrivately,
   type PinnedChain,
-} from '../terminal/home.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+} from '../core/terminal/home.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 export interface TrustAddOptions extends GlobalOptions {
   readonly genesis: string;

@@ -1,9 +1,9 @@
 import { keyIdOf } from '../../../src/crypto/index.ts';
-import { identityOf } from '../chain/identity.ts';
-import { withSession } from '../chain/session.ts';
-import type { KeyOptions, ListOptions } from '../output/options.ts';
-import { printOne, type View } from '../output/print.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { identityOf } from '../core/chain/identity.ts';
+import { withSession } from '../core/chain/session.ts';
+import type { KeyOptions, ListOptions } from '../core/output/options.ts';
+import { printOne, type View } from '../core/output/print.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 interface IdentityJson {
   readonly chain: string;

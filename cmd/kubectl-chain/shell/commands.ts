@@ -1,4 +1,4 @@
-import type { CommandDefinition } from '../terminal/command-definition.ts';
+import type { CommandDefinition } from '../core/terminal/command-definition.ts';
 
 export const shellCommands: readonly CommandDefinition[] = [
   {

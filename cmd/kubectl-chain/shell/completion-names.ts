@@ -1,13 +1,13 @@
 import { isChainError } from '../../../src/errors/chain-error.ts';
 import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ProposalState } from '../../../src/modules/proposals/types.ts';
-import { openSession, type Session } from '../chain/session.ts';
-import { keyNames } from '../chain/signing-key.ts';
-import { documentOf } from '../chain/state-documents.ts';
-import type { GlobalOptions } from '../output/options.ts';
-import { loadProposals, proposalIds } from '../proposals/proposal.ts';
-import { homeFolder, readHomeConfig } from '../terminal/home.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { openSession, type Session } from '../core/chain/session.ts';
+import { keyNames } from '../core/chain/signing-key.ts';
+import { documentOf } from '../core/chain/state-documents.ts';
+import type { GlobalOptions } from '../core/output/options.ts';
+import { loadProposals, proposalIds } from '../core/proposals/proposal.ts';
+import { homeFolder, readHomeConfig } from '../core/terminal/home.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 /** The shell is blocked meanwhile. */
 const REQUEST_TIMEOUT = '2s';

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { decisions } from '../records/decisions.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { decisions } from '../core/records/decisions.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 /** cobra's directive "no files", which kubectl's own completion understands from `kubectl_complete-chain`. */
 const noFiles = ':4';

@@ -1,8 +1,8 @@
 import { version as clientVersion } from '../../../src/version.ts';
-import { jsonText } from '../output/json.ts';
-import type { GlobalOptions } from '../output/options.ts';
-import { printable } from '../terminal/printable.ts';
-import type { Terminal } from '../terminal/terminal.ts';
+import { jsonText } from '../core/output/json.ts';
+import type { GlobalOptions } from '../core/output/options.ts';
+import { printable } from '../core/terminal/printable.ts';
+import type { Terminal } from '../core/terminal/terminal.ts';
 
 export interface VersionOptions extends GlobalOptions {
   readonly client?: boolean;
@@ -19,7 +19,7 @@ export async function version(terminal: Terminal, options: VersionOptions): Prom
   const nodes = options.client === true ? undefined : await nodeVersions(terminal, options).catch(withoutChain);
   const document = { clientVersion: own, ...(nodes === undefined ? {} : { nodes }) };
   if (options.output === 'json') return terminal.stdout(`${jsonText(document, 2)}\n`);
-  if (options.output === 'yaml') return terminal.stdout((await import('../output/yaml.ts')).stringify(document));
+  if (options.output === 'yaml') return terminal.stdout((await import('../core/output/yaml.ts')).stringify(document));
   terminal.stdout(`Client Version: ${own.version}\n`);
   for (const { endpoint, org, version: theirs } of nodes ?? [])
     terminal.stdout(
@@ -37,8 +37,8 @@ async function nodeVersions(
   terminal: Terminal,
   options: GlobalOptions,
 ): Promise<readonly { readonly endpoint: string; readonly org: string; readonly version: string }[]> {
-  const { withUnconfirmedSession } = await import('../chain/session.ts');
-  const { nodeStatuses } = await import('../chain/committee-nodes.ts');
+  const { withUnconfirmedSession } = await import('../core/chain/session.ts');
+  const { nodeStatuses } = await import('../core/chain/committee-nodes.ts');
   return withUnconfirmedSession(terminal, options, async (session) => {
     const text = (value: unknown): string => (typeof value === 'string' ? value : '');
     return (await nodeStatuses(session)).map(({ endpoint, status }) => ({

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { asAppliedBy } from '../../../cmd/kubectl-chain/prediction/applied-by.ts';
+import { asAppliedBy } from '../../../cmd/kubectl-chain/core/prediction/applied-by.ts';
 import type { CommandResult } from '../../../tools/playground/run-command.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { former, sentByHelm, wanted } from '../fixtures/helm-upgrade.ts';

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { mergePatch } from '../../../cmd/kubectl-chain/node/merge.ts';
+import { mergePatch } from '../../../cmd/kubectl-chain/installation/node/merge.ts';
 import { ReceiverServer } from '../../unit/notify/receiver.ts';
 import { withCompany } from '../harness/with-playground.ts';
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { firstPolicy } from '../../../cmd/kubectl-chain/founding/first-policy.ts';
+import { firstPolicy } from '../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
 import { proposalIn } from '../harness/committee.ts';
 import { asAdmin, createNamespace } from '../harness/objects.ts';
 import { withPlayground } from '../harness/with-playground.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Verification } from '../../../cmd/kubectl-chain/evidence/verification.ts';
-import { firstPolicy } from '../../../cmd/kubectl-chain/founding/first-policy.ts';
-import { clusterReports, isWatching } from '../../../cmd/kubectl-chain/gate/observer-reports.ts';
+import type { Verification } from '../../../cmd/kubectl-chain/audit/evidence/verification.ts';
+import { firstPolicy } from '../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { clusterReports, isWatching } from '../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import { LAST_APPLIED_PATH } from '../../../src/change/index.ts';
 import type { Finding } from '../../../src/modules/findings/types.ts';
 import type { MutatorStatus } from '../../../src/types/observing.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Verification } from '../../../cmd/kubectl-chain/evidence/verification.ts';
+import type { Verification } from '../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import { call } from '../harness/objects.ts';
 import { plugin } from './client.ts';
 import { BUILT_IN_KINDS, typeOf } from './kinds/catalogue.ts';

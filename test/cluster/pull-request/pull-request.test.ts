@@ -2,7 +2,7 @@ import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { kubeconfigOf } from '../../../cmd/kubectl-chain/founding/host-node.ts';
+import { kubeconfigOf } from '../../../cmd/kubectl-chain/installation/founding/host-node.ts';
 import { writeMemberKey } from '../../../cmd/kubectl-chain/keys/key-files.ts';
 import { ensureBinaries } from '../../../tools/control-plane/build.ts';
 import { ensurePackage } from '../../../tools/control-plane/conda.ts';

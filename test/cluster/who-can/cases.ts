@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
-import { CONFIGURATIONS, DEFAULT_GATE_NAME } from '../../../cmd/kubectl-chain/installed-gate/configurations.ts';
-import type { WayName } from '../../../cmd/kubectl-chain/who-can/ways.ts';
+import { CONFIGURATIONS, DEFAULT_GATE_NAME } from '../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import type { WayName } from '../../../cmd/kubectl-chain/core/who-can/ways.ts';
 import { ACCOUNT_PREFIX } from '../../../src/governance/accounts.ts';
 import { asAdmin, imageOf, withImage } from '../harness/objects.ts';
 import type { World } from '../harness/with-playground.ts';

@@ -1,9 +1,9 @@
 /** The answer of `who-can`, compared with what the API server lets each subject do. The last test removes the gate. */
 import { randomUUID } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
-import { userOf, type Subject } from '../../../cmd/kubectl-chain/cluster/rbac.ts';
-import type { Answer } from '../../../cmd/kubectl-chain/who-can/search.ts';
-import { WAYS } from '../../../cmd/kubectl-chain/who-can/ways.ts';
+import { userOf, type Subject } from '../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import type { Answer } from '../../../cmd/kubectl-chain/core/who-can/search.ts';
+import { WAYS } from '../../../cmd/kubectl-chain/core/who-can/ways.ts';
 import { createHttpsClient } from '../../../tools/control-plane/request.ts';
 import { hookUrl } from '../../../tools/playground/hooks.ts';
 import type { Playground } from '../../../tools/playground/playground.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Row } from '../../../cmd/kubectl-chain/report/row.ts';
-import type { GapJson } from '../../../cmd/kubectl-chain/status/gaps.ts';
-import type { StatusJson } from '../../../cmd/kubectl-chain/status/status-json.ts';
+import type { Row } from '../../../cmd/kubectl-chain/audit/report/row.ts';
+import type { GapJson } from '../../../cmd/kubectl-chain/installation/status/gaps.ts';
+import type { StatusJson } from '../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { timelineKey } from '../../../src/modules/gaps/state-keys.ts';
 import type { LoggedTimeline } from '../../../src/modules/gaps/types.ts';
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';

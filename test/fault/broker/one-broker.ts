@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
-import { invitationText } from '../../../cmd/kubectl-chain/founding/exchange.ts';
+import { invitationText } from '../../../cmd/kubectl-chain/installation/founding/exchange.ts';
 import { openMemberDescriptor } from '../../../src/client/descriptor.ts';
 import { descriptorLine } from '../../../src/config/files.ts';
 import type { NotarisedFile } from '../../../src/modules/notary/types.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { canonicaliseLocally, reviewRequest } from '../../../cmd/kubectl-chain/prediction/canonical.ts';
-import { writeRequest } from '../../../cmd/kubectl-chain/prediction/predict-request.ts';
+import { canonicaliseLocally, reviewRequest } from '../../../cmd/kubectl-chain/core/prediction/canonical.ts';
+import { writeRequest } from '../../../cmd/kubectl-chain/core/prediction/predict-request.ts';
 import { HELM_RELEASE } from '../../../src/governance/rights.ts';
 import { CLUSTER } from '../state-machine/test-chain.ts';
 

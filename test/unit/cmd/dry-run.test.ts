@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
-import type { Terminal } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { Terminal } from '../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { ticketReply } from '../../../src/codec/ticket-request.ts';
 import type { ClusterId, Hash, OrgId, ValidatorId } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';

@@ -1,4 +1,4 @@
-import type { KubectlResult } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { KubectlResult } from '../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { openRequest } from '../../../src/client/signed-request.ts';
 import type { OrgId } from '../../../src/types/brand.ts';
 import type { JsonObject } from '../../../src/types/json.ts';

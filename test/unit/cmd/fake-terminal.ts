@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 import { main } from '../../../cmd/kubectl-chain/main.ts';
-import type { KubectlResult, Terminal } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { KubectlResult, Terminal } from '../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import type { Transport } from '../../../src/client/transport.ts';
 import { encodePrivateKeyPem } from '../../../src/crypto/index.ts';
 import { sha256, type TestChain } from '../state-machine/test-chain.ts';

@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../../../cmd/kubectl-chain/program.ts';
-import { kubectlArguments } from '../../../cmd/kubectl-chain/terminal/arguments.ts';
-import type { Terminal } from '../../../cmd/kubectl-chain/terminal/terminal.ts';
+import { kubectlArguments } from '../../../cmd/kubectl-chain/core/terminal/arguments.ts';
+import type { Terminal } from '../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { importsOf } from '../tidy/rules.ts';
 
 const silent = { stdout: () => undefined, stderr: () => undefined } as unknown as Terminal;

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { periodOf } from '../../../cmd/kubectl-chain/audit/audit-filters.ts';
+import { periodOf } from '../../../cmd/kubectl-chain/audit/history/audit-filters.ts';
 import { parseTime } from '../../../src/files/time.ts';
 
 afterEach(() => vi.unstubAllEnvs());

@@ -1,4 +1,4 @@
-import { namespacePolicy } from '../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec, Selector } from '../../../src/governance/policy.ts';
 import type { Hash } from '../../../src/types/brand.ts';

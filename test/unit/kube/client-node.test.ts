@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { inClusterTransport } from '../../../cmd/kubectl-chain/service-bindings/api-transport.ts';
-import { SecretApi } from '../../../cmd/kubectl-chain/service-bindings/secret-api.ts';
-import type { KubectlOptions } from '../../../cmd/kubectl-chain/output/options.ts';
+import { inClusterTransport } from '../../../cmd/kubectl-chain/optional/service-bindings/api-transport.ts';
+import { SecretApi } from '../../../cmd/kubectl-chain/optional/service-bindings/secret-api.ts';
+import type { KubectlOptions } from '../../../cmd/kubectl-chain/core/output/options.ts';
 import { KubeHttp } from '../../../src/kube/kube-http.ts';
 import type { ClusterConfig } from '../../../src/kube/kubeconfig.ts';
 import { readPodMetrics } from '../../../src/kube/pod-metrics.ts';

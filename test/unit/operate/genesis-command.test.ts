@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { committeePlan } from '../../../cmd/kubectl-chain/committee/genesis-plan.ts';
+import { committeePlan } from '../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
 import { makeGenesis } from '../../../src/operate/genesis-command.ts';
 import { APP_VERSION_NEWEST, type LoadedGenesis } from '../../../src/ledger/index.ts';
 import { found } from '../../fault/harness/founding.ts';

@@ -99,45 +99,49 @@ const mayImportAll = ['node', 'cmd', 'manifests', 'test', 'tools'];
 const pureFolders = [...pure, 'consensus', 'governance', 'change', ...chain, 'state-machine'];
 /** Folders of the plugin: each may import those before it. The files directly in the plugin's folder come last. */
 const pluginFolders = [
-  ...['terminal', 'output', 'cluster', 'chain', 'records', 'proposals', 'installed-gate', 'config', 'prediction'],
-  'coverage',
-  'who-can',
-  ...[
-    'teams',
-    'policies',
-    'parameters',
-    'keys',
-    'emergency',
-    'findings',
-    'cluster-records',
-    'exemptions',
-    'gate',
-    'votes',
-  ],
-  ...[
-    'changes',
-    'committee',
-    'releases',
-    'tasks',
-    'metering',
-    'store',
-    'engine',
-    'notary',
-    'service-bindings',
-    'audit',
-    'report',
-    'evidence',
-    'feed',
-    'status',
-    'govern',
-    'node',
-    'founding',
-    'trial',
-    'shell',
-  ],
+  'core/terminal',
+  'core/output',
+  'core/cluster',
+  'core/chain',
+  'core/records',
+  'core/proposals',
+  'core/installed-gate',
+  'core/config',
+  'core/prediction',
+  'core/coverage',
+  'core/who-can',
+  'configuration/teams',
+  'configuration/policies',
+  'configuration/parameters',
+  'keys',
+  'emergency',
+  'audit/findings',
+  'configuration/cluster-records',
+  'configuration/exemptions',
+  'installation/gate',
+  'change/votes',
+  'change/changes',
+  'configuration/committee',
+  'optional/releases',
+  'optional/tasks',
+  'optional/metering',
+  'optional/store',
+  'optional/engine',
+  'audit/notary',
+  'optional/service-bindings',
+  'audit/history',
+  'audit/report',
+  'audit/evidence',
+  'audit/feed',
+  'installation/status',
+  'configuration/govern',
+  'installation/node',
+  'installation/founding',
+  'installation/trial',
+  'shell',
 ];
 /** The one exception: this table names the `review-*.ts` of every subject. */
-const pluginViews = 'cmd/kubectl-chain/config/change-views.ts';
+const pluginViews = 'cmd/kubectl-chain/core/config/change-views.ts';
 /** `founding` and `trial` may import these, to create the keys of nodes and a genesis. */
 const foundersFiles = ['src/operate/keygen.ts', 'src/operate/keygen-once.ts', 'src/operate/genesis-command.ts'];
 
@@ -169,7 +173,9 @@ function resolveImport(from: string, target: string): string {
 
 function isUpwards(path: string, file: string): boolean {
   if (path === pluginViews && file.includes('/review-')) return false;
-  const [from, to] = [path, file].map((each) => pluginFolders.indexOf(each.split('/')[2] ?? ''));
+  const [from, to] = [path, file].map((each) =>
+    pluginFolders.findIndex((folder) => each.startsWith(`cmd/kubectl-chain/${folder}/`)),
+  );
   return from !== -1 && file.startsWith('cmd/kubectl-chain/') && (to === -1 || (to ?? 0) > (from ?? 0));
 }
 
@@ -185,7 +191,7 @@ export function wrongImports(path: string, text: string): string[] {
     }
     const file = resolveImport(path, target);
     const other = folderOf(file);
-    if (/^cmd\/kubectl-chain\/(founding|trial)\//.test(path) && foundersFiles.includes(file)) return [];
+    if (/^cmd\/kubectl-chain\/installation\/(founding|trial)\//.test(path) && foundersFiles.includes(file)) return [];
     if (path === 'webhook/failover-main.ts' && file === 'cmd/chain-node.ts') return [];
     if (folder === 'plugin' && isUpwards(path, file)) return [`${path} imports ${file}, which is above it`];
     if (other === folder || allowed.includes(other)) return [];

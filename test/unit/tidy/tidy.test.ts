@@ -128,9 +128,13 @@ describe('each rule finds a planted violation', () => {
     expect(
       wrongImports('cmd/kubectl-chain/audit.ts', "const n = await import('../../src/node/node.ts');"),
     ).toHaveLength(1);
-    expect(wrongImports('cmd/kubectl-chain/output/x.ts', "import { x } from '../audit/x.ts';")).toHaveLength(1);
-    expect(wrongImports('cmd/kubectl-chain/output/x.ts', "import { x } from '../program.ts';")).toHaveLength(1);
-    expect(wrongImports('cmd/kubectl-chain/audit/x.ts', "import { x } from '../output/x.ts';")).toEqual([]);
+    expect(
+      wrongImports('cmd/kubectl-chain/core/output/x.ts', "import { x } from '../../audit/history/x.ts';"),
+    ).toHaveLength(1);
+    expect(wrongImports('cmd/kubectl-chain/core/output/x.ts', "import { x } from '../../program.ts';")).toHaveLength(1);
+    expect(wrongImports('cmd/kubectl-chain/audit/history/x.ts', "import { x } from '../../core/output/x.ts';")).toEqual(
+      [],
+    );
     expect(wrongImports('src/ledger/x.ts', "import { toHex } from '../codec/index.ts';")).toEqual([]);
   });
 

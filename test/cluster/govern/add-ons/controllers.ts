@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { createHttpsClient, type HttpsClient } from '../../../../tools/control-plane/request.ts';
 import {
   container,

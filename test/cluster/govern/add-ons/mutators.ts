@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clusterReports, isWatching } from '../../../../cmd/kubectl-chain/gate/observer-reports.ts';
+import { clusterReports, isWatching } from '../../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import { proposalIn } from '../../harness/committee.ts';
 import { allFindings, openFindings } from '../../harness/findings.ts';
 import { call, proposalOf } from '../../harness/objects.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lastApplierOf } from '../../../../cmd/kubectl-chain/prediction/applied-by.ts';
+import { lastApplierOf } from '../../../../cmd/kubectl-chain/core/prediction/applied-by.ts';
 import { attestReview, bytesOf, clone, context, review, type Plain } from '../reviews.ts';
 
 const target = { group: 'example.com', resource: 'shops', kind: 'Shop', name: 'shop' };

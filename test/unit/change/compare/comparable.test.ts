@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { comparedForm } from '../../../../cmd/kubectl-chain/evidence/as-recorded.ts';
+import { comparedForm } from '../../../../cmd/kubectl-chain/audit/evidence/as-recorded.ts';
 import { comparableSides, CustomResource, jsonEqual } from '../../../../src/change/index.ts';
 import { attestReview, bytesOf, context, secret, secretUpdate, type Plain } from '../reviews.ts';
 

@@ -3,9 +3,9 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { agentKeys, agentSign } from '../../../../cmd/kubectl-chain/chain/ssh-agent.ts';
-import { signedWith, signingKey } from '../../../../cmd/kubectl-chain/chain/signing-key.ts';
-import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
+import { agentKeys, agentSign } from '../../../../cmd/kubectl-chain/core/chain/ssh-agent.ts';
+import { signedWith, signingKey } from '../../../../cmd/kubectl-chain/core/chain/signing-key.ts';
+import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { signerOf } from '../../state-machine/test-chain.ts';
 

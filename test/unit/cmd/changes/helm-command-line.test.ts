@@ -5,7 +5,7 @@ import {
   parseHelmCommand,
   timeoutMsOf,
   withHelmConnection,
-} from '../../../../cmd/kubectl-chain/changes/helm/command-line.ts';
+} from '../../../../cmd/kubectl-chain/change/changes/helm/command-line.ts';
 import { newWorld } from '../fake-terminal.ts';
 
 const parsed = (line: string) => parseHelmCommand(line.split(' '));

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { definitionsIn } from '../../../../cmd/kubectl-chain/prediction/helm-release.ts';
+import { definitionsIn } from '../../../../cmd/kubectl-chain/core/prediction/helm-release.ts';
 import { decodeDetails } from '../../../../src/modules/proposals/details.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { checkOperators } from '../../../../cmd/kubectl-chain/cluster-records/operator-exemptions.ts';
-import { PLATFORMS } from '../../../../cmd/kubectl-chain/cluster-records/platforms.ts';
+import { checkOperators } from '../../../../cmd/kubectl-chain/configuration/cluster-records/operator-exemptions.ts';
+import { PLATFORMS } from '../../../../cmd/kubectl-chain/configuration/cluster-records/platforms.ts';
 
 describe('exemptions for the control plane of a platform', () => {
   test.each(PLATFORMS.map(({ name, operators = [] }) => [name, operators] as const))('%s: the chain accepts them', (_name, operators) => {

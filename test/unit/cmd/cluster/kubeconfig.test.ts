@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { KubeApi } from '../../../../cmd/kubectl-chain/cluster/kube-api.ts';
-import { kubeContext } from '../../../../cmd/kubectl-chain/cluster/kubeconfig.ts';
-import { withoutUserDefaults } from '../../../../cmd/kubectl-chain/terminal/kuberc.ts';
-import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
+import { KubeApi } from '../../../../cmd/kubectl-chain/core/cluster/kube-api.ts';
+import { kubeContext } from '../../../../cmd/kubectl-chain/core/cluster/kubeconfig.ts';
+import { withoutUserDefaults } from '../../../../cmd/kubectl-chain/core/terminal/kuberc.ts';
+import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 import { cleanUp, newWorld, type World } from '../fake-terminal.ts';
 
 cleanUp();

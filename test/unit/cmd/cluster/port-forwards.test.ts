@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { PortForwards } from '../../../../cmd/kubectl-chain/cluster/port-forwards.ts';
+import { PortForwards } from '../../../../cmd/kubectl-chain/core/cluster/port-forwards.ts';
 import { identify } from '../../../../tools/control-plane/process.ts';
 
 /** Much less than the processes would run by themselves. */
@@ -39,7 +39,7 @@ test('one kubectl connects to a Service for all requests, and ends with the comm
 
 test('kubectl also ends if the plugin is killed', async () => {
   const { env, pids } = fakeKubectl(stays);
-  const module = join(import.meta.dirname, '../../../../cmd/kubectl-chain/cluster/port-forwards.ts');
+  const module = join(import.meta.dirname, '../../../../cmd/kubectl-chain/core/cluster/port-forwards.ts');
   const script = `const { PortForwards } = await import(${JSON.stringify(module)});
     await new PortForwards(process.env, [], 5000).portTo('dev.shop.svc', 7001); process.kill(process.pid, 'SIGKILL');`;
   const plugin = spawn(process.execPath, ['--input-type=module', '--eval', script], { env, stdio: 'inherit' });

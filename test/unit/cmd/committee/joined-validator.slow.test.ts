@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { main } from '../../../../cmd/kubectl-chain/main.ts';
-import type { StatusJson } from '../../../../cmd/kubectl-chain/status/status-json.ts';
-import { publishedNodesFile } from '../../../../cmd/kubectl-chain/terminal/home.ts';
+import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
+import { publishedNodesFile } from '../../../../cmd/kubectl-chain/core/terminal/home.ts';
 import type { TransportOptions } from '../../../../src/client/transport.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { NodeStatus } from '../../../../src/ports/api-backend.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { withUsers } from '../../../../cmd/kubectl-chain/cluster/client-access.ts';
+import { withUsers } from '../../../../cmd/kubectl-chain/core/cluster/client-access.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { newChain } from '../chain-fixtures.ts';

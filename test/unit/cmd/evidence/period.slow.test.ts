@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { approvalText } from '../../../../cmd/kubectl-chain/evidence/approval-text.ts';
+import { approvalText } from '../../../../cmd/kubectl-chain/audit/evidence/approval-text.ts';
 import { toHex } from '../../../../src/codec/index.ts';
 import { inclusionProof } from '../../../../src/ledger/index.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Site } from '../../../../cmd/kubectl-chain/cluster/survey.ts';
-import type { Allowance } from '../../../../cmd/kubectl-chain/exemptions/arguments.ts';
-import { exemptionOf } from '../../../../cmd/kubectl-chain/exemptions/exemption.ts';
-import { withControllers } from '../../../../cmd/kubectl-chain/govern/choose-controllers.ts';
+import type { Site } from '../../../../cmd/kubectl-chain/core/cluster/survey.ts';
+import type { Allowance } from '../../../../cmd/kubectl-chain/configuration/exemptions/arguments.ts';
+import { exemptionOf } from '../../../../cmd/kubectl-chain/configuration/exemptions/exemption.ts';
+import { withControllers } from '../../../../cmd/kubectl-chain/configuration/govern/choose-controllers.ts';
 import { groupedSpec } from '../../../../src/governance/exemptions.ts';
 import { policyMatches } from '../../../../src/governance/match.ts';
 import type { PolicySpec } from '../../../../src/governance/policy.ts';

@@ -1,5 +1,5 @@
-import { Rbac } from '../../../../cmd/kubectl-chain/cluster/rbac.ts';
-import type { Site } from '../../../../cmd/kubectl-chain/cluster/survey.ts';
+import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import type { Site } from '../../../../cmd/kubectl-chain/core/cluster/survey.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 export const account = (name: string): string => `system:serviceaccount:ops:${name}`;

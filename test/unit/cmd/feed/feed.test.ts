@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FeedFolder, lockFolder } from '../../../../cmd/kubectl-chain/feed/feed-folder.ts';
+import { FeedFolder, lockFolder } from '../../../../cmd/kubectl-chain/audit/feed/feed-folder.ts';
 import { alone, changeOf } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, newWorld, pin } from '../fake-terminal.ts';

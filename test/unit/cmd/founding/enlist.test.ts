@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withEnlisted } from '../../../../cmd/kubectl-chain/founding/enlist-plan.ts';
+import { withEnlisted } from '../../../../cmd/kubectl-chain/installation/founding/enlist-plan.ts';
 import { announcedClient, concealedUrl, hookClientHash } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';

@@ -6,11 +6,11 @@ import {
   readRequest,
   sealSecrets,
   type InvitationFile,
-} from '../../../../cmd/kubectl-chain/founding/exchange.ts';
-import { firstPolicy } from '../../../../cmd/kubectl-chain/founding/first-policy.ts';
-import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/founding/prepare.ts';
-import { committeePlan } from '../../../../cmd/kubectl-chain/committee/genesis-plan.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+} from '../../../../cmd/kubectl-chain/installation/founding/exchange.ts';
+import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { prepareNode, requestOf } from '../../../../cmd/kubectl-chain/installation/founding/prepare.ts';
+import { committeePlan } from '../../../../cmd/kubectl-chain/configuration/committee/genesis-plan.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { readNodeConfig } from '../../../../src/config/config.ts';
 import { makeGenesis } from '../../../../src/operate/genesis-command.ts';

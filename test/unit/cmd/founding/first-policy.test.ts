@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { firstPolicy } from '../../../../cmd/kubectl-chain/founding/first-policy.ts';
+import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { untilServed } from '../../../../cmd/kubectl-chain/gate/founded-gate.ts';
+import { untilServed } from '../../../../cmd/kubectl-chain/installation/gate/founded-gate.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf, type World } from '../fake-terminal.ts';
 import { newChain } from '../chain-fixtures.ts';

@@ -6,7 +6,7 @@ import {
   isReadingAudit,
   notAppliedLines,
   assessObservers,
-} from '../../../../cmd/kubectl-chain/gate/observer-reports.ts';
+} from '../../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import { observerSummary } from '../../../../src/node/status.ts';

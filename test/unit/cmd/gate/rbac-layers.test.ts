@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Rbac } from '../../../../cmd/kubectl-chain/cluster/rbac.ts';
-import { CREDENTIAL_ROUTES } from '../../../../cmd/kubectl-chain/gate/credential-routes.ts';
-import type { Layer } from '../../../../cmd/kubectl-chain/gate/layer.ts';
-import { rbacLayers } from '../../../../cmd/kubectl-chain/gate/rbac-layers.ts';
+import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import { CREDENTIAL_ROUTES } from '../../../../cmd/kubectl-chain/installation/gate/credential-routes.ts';
+import type { Layer } from '../../../../cmd/kubectl-chain/installation/gate/layer.ts';
+import { rbacLayers } from '../../../../cmd/kubectl-chain/installation/gate/rbac-layers.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';

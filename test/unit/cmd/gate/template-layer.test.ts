@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { templateLayer } from '../../../../cmd/kubectl-chain/gate/template-layer.ts';
-import { MutatorReports } from '../../../../cmd/kubectl-chain/gate/mutator-reports.ts';
-import { clusterReports } from '../../../../cmd/kubectl-chain/gate/observer-reports.ts';
+import { templateLayer } from '../../../../cmd/kubectl-chain/installation/gate/template-layer.ts';
+import { MutatorReports } from '../../../../cmd/kubectl-chain/installation/gate/mutator-reports.ts';
+import { clusterReports } from '../../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import { mutatorObject, textAt } from '../../../../src/change/index.ts';
 import { sha256 } from '../../state-machine/test-chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';

@@ -7,8 +7,8 @@ import {
   entriesOf,
   entryOf,
   itemsOf,
-} from '../../../../cmd/kubectl-chain/installed-gate/configurations.ts';
-import { urlOf } from '../../../../cmd/kubectl-chain/installed-gate/settings.ts';
+} from '../../../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { urlOf } from '../../../../cmd/kubectl-chain/core/installed-gate/settings.ts';
 import { EDITIONS } from '../../../../src/change/exclusions/exclusion-list.ts';
 import { hookEntryHash, webhookConfiguration, type WebhookConfigurationOptions } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { withNewerRules } from '../../../../cmd/kubectl-chain/govern/newer-rules.ts';
-import { openToEditors } from '../../../../cmd/kubectl-chain/policies/open-to-editors.ts';
+import { withNewerRules } from '../../../../cmd/kubectl-chain/configuration/govern/newer-rules.ts';
+import { openToEditors } from '../../../../cmd/kubectl-chain/configuration/policies/open-to-editors.ts';
 import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
 import { zonedCluster } from '../../governance/random-policies.ts';

@@ -1,7 +1,7 @@
 /** What `propose govern` does to a chain. There is no API server here: test/cluster/govern has what it reads from one. */
 import { expect, test } from 'vitest';
-import { withTemplates } from '../../../../cmd/kubectl-chain/govern/store-templates.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { withTemplates } from '../../../../cmd/kubectl-chain/configuration/govern/store-templates.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { genesisOf, type ChainOptions } from '../../state-machine/test-chain.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { signingKey } from '../../../../cmd/kubectl-chain/chain/signing-key.ts';
+import { signingKey } from '../../../../cmd/kubectl-chain/core/chain/signing-key.ts';
 import { ensurePackages } from '../../../install/machine/packages.ts';
 import { FakeTransport } from '../../client/fake-node.ts';
 import { cleanUp, keyFile, newWorld, pin, terminalOf } from '../fake-terminal.ts';

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { verifyBundle } from '../../../../src/client/bundle.ts';
-import { filesIn } from '../../../../cmd/kubectl-chain/terminal/files.ts';
+import { filesIn } from '../../../../cmd/kubectl-chain/core/terminal/files.ts';
 import { CLUSTER, genesisOf, ORGS, TestChain } from '../../state-machine/test-chain.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';
 import * as metered from '../../modules/metering/metered-chain.ts';

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { ageOf, humanDuration } from '../../../../cmd/kubectl-chain/output/age.ts';
-import { jsonPath } from '../../../../cmd/kubectl-chain/output/json-path.ts';
-import { printList, type View } from '../../../../cmd/kubectl-chain/output/print.ts';
-import { printable } from '../../../../cmd/kubectl-chain/terminal/printable.ts';
-import { table } from '../../../../cmd/kubectl-chain/output/table.ts';
-import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
+import { ageOf, humanDuration } from '../../../../cmd/kubectl-chain/core/output/age.ts';
+import { jsonPath } from '../../../../cmd/kubectl-chain/core/output/json-path.ts';
+import { printList, type View } from '../../../../cmd/kubectl-chain/core/output/print.ts';
+import { printable } from '../../../../cmd/kubectl-chain/core/terminal/printable.ts';
+import { table } from '../../../../cmd/kubectl-chain/core/output/table.ts';
+import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { printList, type View } from '../../../../cmd/kubectl-chain/output/print.ts';
-import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
+import { printList, type View } from '../../../../cmd/kubectl-chain/core/output/print.ts';
+import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 
 const view: View<{ readonly state: string }> = {
   kind: 'Thing',

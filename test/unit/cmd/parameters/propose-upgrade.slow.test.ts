@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { StatusJson } from '../../../../cmd/kubectl-chain/status/status-json.ts';
+import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import type { ValidatorId } from '../../../../src/types/brand.ts';
 import { APP_VERSION_NEWEST, upgradeMark } from '../../../../src/ledger/index.ts';
 import { FakeNode, FakeTransport } from '../../client/fake-node.ts';

@@ -1,13 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { accountCover, backendCover, RBAC_COVER, volumeCover } from '../../../../cmd/kubectl-chain/coverage/covers.ts';
-import { holeLines } from '../../../../cmd/kubectl-chain/coverage/hole-lines.ts';
-import { coveredNamespaces, isCircumvented } from '../../../../cmd/kubectl-chain/coverage/holes.ts';
-import { enforcer, requestOf, type Probe, type Rules } from '../../../../cmd/kubectl-chain/coverage/requests.ts';
-import { reviewHoles } from '../../../../cmd/kubectl-chain/coverage/review-holes.ts';
-import { firstPolicy } from '../../../../cmd/kubectl-chain/founding/first-policy.ts';
-import { namespacePolicy } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import {
+  accountCover,
+  backendCover,
+  RBAC_COVER,
+  volumeCover,
+} from '../../../../cmd/kubectl-chain/core/coverage/covers.ts';
+import { holeLines } from '../../../../cmd/kubectl-chain/core/coverage/hole-lines.ts';
+import { coveredNamespaces, isCircumvented } from '../../../../cmd/kubectl-chain/core/coverage/holes.ts';
+import { enforcer, requestOf, type Probe, type Rules } from '../../../../cmd/kubectl-chain/core/coverage/requests.ts';
+import { reviewHoles } from '../../../../cmd/kubectl-chain/core/coverage/review-holes.ts';
+import { firstPolicy } from '../../../../cmd/kubectl-chain/installation/founding/first-policy.ts';
+import { namespacePolicy } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';

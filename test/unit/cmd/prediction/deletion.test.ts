@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deletionRequest, optionsApproved } from '../../../../cmd/kubectl-chain/prediction/deletion.ts';
+import { deletionRequest, optionsApproved } from '../../../../cmd/kubectl-chain/core/prediction/deletion.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { asAppliedBy } from '../../../../cmd/kubectl-chain/prediction/applied-by.ts';
-import { generatorOf } from '../../../../cmd/kubectl-chain/prediction/generations.ts';
+import { asAppliedBy } from '../../../../cmd/kubectl-chain/core/prediction/applied-by.ts';
+import { generatorOf } from '../../../../cmd/kubectl-chain/core/prediction/generations.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const [OLD, NEW] = ['settings-5t6m5cfhdh', 'settings-2t5db24tb9'];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { threeWayMerge, applyMergePatch } from '../../../../cmd/kubectl-chain/prediction/helm-merge.ts';
+import { threeWayMerge, applyMergePatch } from '../../../../cmd/kubectl-chain/core/prediction/helm-merge.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 
 const containers = (...list: readonly JsonObject[]): JsonObject => ({ spec: { containers: list } });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { withAccountAsRecorded } from '../../../../cmd/kubectl-chain/evidence/as-recorded.ts';
-import { contentWarningText } from '../../../../cmd/kubectl-chain/proposals/content-warnings.ts';
+import { withAccountAsRecorded } from '../../../../cmd/kubectl-chain/audit/evidence/as-recorded.ts';
+import { contentWarningText } from '../../../../cmd/kubectl-chain/core/proposals/content-warnings.ts';
 import { renderDiff, TOKEN_ACCOUNT, verifyBody, type VerifiedBody } from '../../../../src/change/index.ts';
 import {
   attestReview,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { highlightsOf, summaryText } from '../../../../cmd/kubectl-chain/proposals/summary/summary.ts';
+import { highlightsOf, summaryText } from '../../../../cmd/kubectl-chain/core/proposals/summary/summary.ts';
 import { textAt } from '../../../../src/change/json.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { writesAfter } from '../../../../cmd/kubectl-chain/evidence/controller-writes.ts';
-import { lossOf } from '../../../../cmd/kubectl-chain/evidence/lost-writes.ts';
+import { writesAfter } from '../../../../cmd/kubectl-chain/audit/evidence/controller-writes.ts';
+import { lossOf } from '../../../../cmd/kubectl-chain/audit/evidence/lost-writes.ts';
 import {
   afterDeletion,
   deletionIn,
   madeByControlPlane,
   latestChange,
   undecidedSince,
-} from '../../../../cmd/kubectl-chain/records/latest-change.ts';
+} from '../../../../cmd/kubectl-chain/core/records/latest-change.ts';
 import { LAST_APPLIED_PATH } from '../../../../src/change/index.ts';
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { Decision } from '../../../../src/types/transaction.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { ReleaseJson } from '../../../../cmd/kubectl-chain/releases/releases.ts';
+import type { ReleaseJson } from '../../../../cmd/kubectl-chain/optional/releases/releases.ts';
 import { genesisBytes } from '../../../../src/ledger/index.ts';
 import type { ClusterId, Hash, ValidatorId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';

@@ -1,8 +1,8 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Verification } from '../../../../cmd/kubectl-chain/evidence/verification.ts';
-import { BASIS_TEXT, EXCEPTIONS, type Basis, type Row } from '../../../../cmd/kubectl-chain/report/row.ts';
+import type { Verification } from '../../../../cmd/kubectl-chain/audit/evidence/verification.ts';
+import { BASIS_TEXT, EXCEPTIONS, type Basis, type Row } from '../../../../cmd/kubectl-chain/audit/report/row.ts';
 import { notPersisted } from '../../state-machine/test-chain.ts';
 import { attested, updateRequest } from '../chain-fixtures.ts';
 import { cleanUp } from '../fake-terminal.ts';

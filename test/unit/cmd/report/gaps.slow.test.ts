@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import type { StatusJson } from '../../../../cmd/kubectl-chain/status/status-json.ts';
+import type { StatusJson } from '../../../../cmd/kubectl-chain/installation/status/status-json.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { HEARTBEAT_MS } from '../../../../src/modules/gaps/timeline.ts';
 import type { NodeStatus } from '../../../../src/ports/api-backend.ts';

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Verification } from '../../../../cmd/kubectl-chain/evidence/verification.ts';
+import type { Verification } from '../../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import {

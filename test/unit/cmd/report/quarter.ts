@@ -1,5 +1,5 @@
-import type { Summary } from '../../../../cmd/kubectl-chain/report/collect.ts';
-import type { Row } from '../../../../cmd/kubectl-chain/report/row.ts';
+import type { Summary } from '../../../../cmd/kubectl-chain/audit/report/collect.ts';
+import type { Row } from '../../../../cmd/kubectl-chain/audit/report/row.ts';
 import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import {

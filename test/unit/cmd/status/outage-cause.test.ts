@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outageCause, type NodeFacts } from '../../../../cmd/kubectl-chain/status/outage-cause.ts';
+import { outageCause, type NodeFacts } from '../../../../cmd/kubectl-chain/installation/status/outage-cause.ts';
 
 const NOW_MS = Date.parse('2030-01-01T03:00:00Z');
 const NOT_READY = { type: 'Ready', status: 'False' };

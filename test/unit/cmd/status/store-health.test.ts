@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { storeHealth } from '../../../../cmd/kubectl-chain/status/store-health.ts';
+import { storeHealth } from '../../../../cmd/kubectl-chain/installation/status/store-health.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { CLUSTER, hashOf } from '../../state-machine/test-chain.ts';
 

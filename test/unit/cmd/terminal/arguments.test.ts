@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { kubectlArguments } from '../../../../cmd/kubectl-chain/terminal/arguments.ts';
+import { kubectlArguments } from '../../../../cmd/kubectl-chain/core/terminal/arguments.ts';
 import { buildProgram } from '../../../../cmd/kubectl-chain/program.ts';
-import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
+import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 
 const program = buildProgram(
   { stdout: () => undefined, stderr: () => undefined } as unknown as Terminal,

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { findKubectl } from '../../../../cmd/kubectl-chain/terminal/kubectl-process.ts';
+import { findKubectl } from '../../../../cmd/kubectl-chain/core/terminal/kubectl-process.ts';
 import { memoryLastSeen } from '../../../../src/client/last-seen.ts';
 import { ChainReader } from '../../../../src/client/reader.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';

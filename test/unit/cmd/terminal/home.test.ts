@@ -7,7 +7,7 @@ import {
   parseHomeConfig,
   readHomeConfig,
   writeHomeConfig,
-} from '../../../../cmd/kubectl-chain/terminal/home.ts';
+} from '../../../../cmd/kubectl-chain/core/terminal/home.ts';
 import { expectCode } from '../../codec/expect-code.ts';
 
 const config = (endpoints: string): string => `chains:

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { poll, pollUntil } from '../../../../cmd/kubectl-chain/terminal/poll.ts';
+import { poll, pollUntil } from '../../../../cmd/kubectl-chain/core/terminal/poll.ts';
 
 function newClock() {
   let nowMs = 5_000;

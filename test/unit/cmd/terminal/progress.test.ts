@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Progress } from '../../../../cmd/kubectl-chain/terminal/progress.ts';
-import type { Terminal } from '../../../../cmd/kubectl-chain/terminal/terminal.ts';
+import { Progress } from '../../../../cmd/kubectl-chain/core/terminal/progress.ts';
+import type { Terminal } from '../../../../cmd/kubectl-chain/core/terminal/terminal.ts';
 
 let screen: string;
 let progress: Progress;

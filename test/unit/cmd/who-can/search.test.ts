@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Rbac } from '../../../../cmd/kubectl-chain/cluster/rbac.ts';
-import { whoCanChange, type Answer } from '../../../../cmd/kubectl-chain/who-can/search.ts';
+import { Rbac } from '../../../../cmd/kubectl-chain/core/cluster/rbac.ts';
+import { whoCanChange, type Answer } from '../../../../cmd/kubectl-chain/core/who-can/search.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
-import { deployerEntry } from '../../../../cmd/kubectl-chain/policies/namespace-policy.ts';
+import { deployerEntry } from '../../../../cmd/kubectl-chain/configuration/policies/namespace-policy.ts';
 import { shopExcluding } from '../../governance/governed-namespace.ts';
 
 const on = (verb: string, resource: string) => (name: string) => ({

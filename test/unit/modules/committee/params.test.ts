@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { versionOf } from '../../../../cmd/kubectl-chain/config/comparison.ts';
+import { versionOf } from '../../../../cmd/kubectl-chain/core/config/comparison.ts';
 import { validateGenesis } from '../../../../src/ledger/genesis-rules.ts';
 import { genesisOf, TestChain } from '../../state-machine/test-chain.ts';
 import { decide } from './set-changes.ts';

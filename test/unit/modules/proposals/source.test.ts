@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { askedSource } from '../../../../cmd/kubectl-chain/proposals/source.ts';
+import { askedSource } from '../../../../cmd/kubectl-chain/core/proposals/source.ts';
 import { termsHashOf } from '../../../../src/modules/proposals/terms.ts';
 import { sourceSchema } from '../../../../src/schema/source.ts';
 import { alone, sha256 } from '../../state-machine/test-chain.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { zonedTime } from '../../../../../cmd/kubectl-chain/output/zoned-time.ts';
-import { grantsText } from '../../../../../cmd/kubectl-chain/proposals/grant-lines.ts';
-import type { ProposalJson } from '../../../../../cmd/kubectl-chain/proposals/proposal-json.ts';
-import { rollbackNote } from '../../../../../cmd/kubectl-chain/proposals/rollback-notes.ts';
+import { zonedTime } from '../../../../../cmd/kubectl-chain/core/output/zoned-time.ts';
+import { grantsText } from '../../../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
+import type { ProposalJson } from '../../../../../cmd/kubectl-chain/core/proposals/proposal-json.ts';
+import { rollbackNote } from '../../../../../cmd/kubectl-chain/core/proposals/rollback-notes.ts';
 import { grantsOf } from '../../../../../src/modules/admission/grants/list.ts';
 import { checkDetails } from '../../../../../src/modules/proposals/details.ts';
 import type { DetailedChange } from '../../../../../src/modules/proposals/types.ts';

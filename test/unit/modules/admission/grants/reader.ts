@@ -1,4 +1,4 @@
-import { grantsText, type GrantLine } from '../../../../../cmd/kubectl-chain/proposals/grant-lines.ts';
+import { grantsText, type GrantLine } from '../../../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
 import type { Content } from '../results/governed-object.ts';
 
 // A voter who has read the reviews and watches the cluster. He knows nothing of the gate's code or tables.

@@ -1,4 +1,4 @@
-import { grantLines, type GrantLine } from '../../../../../cmd/kubectl-chain/proposals/grant-lines.ts';
+import { grantLines, type GrantLine } from '../../../../../cmd/kubectl-chain/core/proposals/grant-lines.ts';
 import type { ProposalDetails } from '../../../../../src/modules/proposals/types.ts';
 import { FOLLOW_UP_GRANTS, type FollowUpGrant, type Terms } from '../../../../../src/types/grant.ts';
 import { alone, changeOf, type TestChain } from '../../../state-machine/test-chain.ts';

@@ -1,0 +1,71 @@
+import type { ProvenApproval } from '../../../../src/client/approvals/approval.ts';
+import type { GrantCheck, ProvenGrant } from '../../../../src/client/approvals/grant.ts';
+import { groupName } from '../../../../src/governance/approvers.ts';
+import { grantText } from '../../../../src/governance/basis.ts';
+
+const list = new Intl.ListFormat('en-GB');
+
+const COVERS = {
+  digest: '',
+  result: '; it leads to the object that they approved',
+  difference: '; it makes the difference that they approved',
+  access:
+    '; they approved an access that covers this request, not the request itself; the validators state that it was still open',
+  grant: '; it is none of the changes of that proposal',
+  validators: '; they did not see this request: the validators found that their approval covers it, as for a rollback',
+} as const;
+
+const CHECKED = { list: 'the list of grants', object: 'the object', user: 'the user', time: 'the time' } as const;
+
+const checksWith = ({ checks }: ProvenGrant, outcome: GrantCheck): readonly string[] =>
+  (Object.keys(CHECKED) as (keyof typeof CHECKED)[])
+    .filter((one) => checks[one] === outcome)
+    .map((one) => CHECKED[one]);
+
+function grantRemark(grant: ProvenGrant): string {
+  const unread = grant.name === 'helm-storage' ? '; no voter saw its content' : '';
+  const stated = list.format([...checksWith(grant, 'validators'), 'earlier uses']);
+  return `${unread}; ${grantText(grant)}: only the validators vouch for ${stated}`;
+}
+
+/** `approved by beta/bob and gamma/carol, as policy production required`, and whatever weakens that. */
+export function approvalText(approval: ProvenApproval): string {
+  const { status, proposal, state, approvers, requirements, ballots, covers, grant, incident, asOfMs } = approval;
+  const failed = grant === undefined ? [] : checksWith(grant, 'failed');
+  if (grant !== undefined && failed.length > 0)
+    return `the ${grantText(grant)} does not cover this record: it fails the check of ${list.format(failed)}`;
+  const policies = `${requirements.length === 1 ? 'policy' : 'policies'} ${list.format(requirements.map(({ policy }) => policy))}`;
+  const by = `by ${list.format(approvers)}, as ${policies} required (proposal/${proposal})`;
+  const asOf = new Date(asOfMs).toISOString();
+  // Escaped, so that an incident cannot close its quotes and go on as a verdict.
+  const emergency =
+    incident === null
+      ? ''
+      : `made without votes${incident === '' ? '' : ` for incident ${JSON.stringify(incident)}`}; `;
+  const remarks = ballots.flatMap(({ org, member, choice, status: counts }) => {
+    const verb = { approve: 'approved', reject: 'rejected', abstain: 'abstained' }[choice];
+    if (counts === 'void') return `; ${org}/${member} ${verb} with a key or role that is void by now`;
+    if (counts === 'replaced') return `; ${org}/${member} had ${verb}, and voted again after this record`;
+    return choice === 'approve' ? [] : `; ${org}/${member} ${verb}`;
+  });
+  const silent = [...new Set(requirements.flatMap(({ requiredOrgs }) => requiredOrgs))].filter(
+    (org) => !approvers.some((name) => name.startsWith(`${org}/`)),
+  );
+  const consent = silent.length === 0 ? '' : `; ${list.format(silent)} consented as the author, without a ballot`;
+  const seats = (approval.groups ?? []).map((group) => `; for ${groupName(group)}: ${list.format(group.approvedBy)}`);
+  const rest = `${seats.join('')}${consent}${remarks.join('')}${covers === null ? '' : COVERS[covers]}${grant === undefined ? '' : grantRemark(grant)}`;
+  switch (status) {
+    case 'APPROVED':
+      return `approved ${by}${rest}`;
+    case 'APPROVED_THEN':
+      return `approved at the time ${by}; these signatures would not be enough any more${rest}`;
+    case 'RATIFIED':
+      return `${emergency}ratified ${by}${rest}`;
+    case 'NOT_RATIFIED':
+      return `${emergency}no ratification up to ${asOf}${approval.unaccepted ? ': the committee rejected it, or let the vote expire' : ''}`;
+    case 'NOT_APPROVED':
+      return `proposal/${proposal} was ${state} on ${asOf}${remarks.join('')}`;
+    case 'UNPROVEN':
+      return `${emergency}the ballots that are proven for proposal/${proposal} do not meet ${policies}${remarks.join('')}`;
+  }
+}

@@ -1,0 +1,122 @@
+import { normalDifference, pathsOfChanges, verbOf } from '../../../../src/change/index.ts';
+import type { VerifiedRecord } from '../../../../src/client/answer.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { basisOf, grantText, isWarned, type Basis } from '../../../../src/governance/basis.ts';
+import {
+  historyOf,
+  isFormOf,
+  storedResult,
+  validResultsOf,
+} from '../../../../src/modules/admission/results/history.ts';
+import type { ChangeAttestation } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Identity } from '../../core/chain/identity.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { approvedObjects } from '../../core/proposals/approved-object.ts';
+import { adoptedText } from './verify-baseline.ts';
+
+export interface Approval {
+  /** The proposal that approved the object; null if no voter saw it. */
+  readonly proposal: number | null;
+  readonly text: string;
+  readonly adopted?: true;
+  /** Paths at which it differs from the approved object; absent if there are none, or they are unknown. */
+  readonly unapproved?: readonly string[];
+}
+
+/** Compares an object, as its newest record left it, with the state that the committee approved. */
+export async function approvalOf(
+  session: Session,
+  identity: Identity,
+  record: VerifiedRecord,
+  attestation: ChangeAttestation,
+  object: JsonObject,
+): Promise<Approval> {
+  const [basis, { result }, { attributes, commitment }] = [basisOf(record), record.leaf, attestation];
+  const compared = (fallback: Approval): Promise<Approval> =>
+    approvalOfContent(session, identity, { kind: basis.kind, fallback }, attestation, object);
+  switch (basis.kind) {
+    case 'approval':
+    case 'repetition':
+    case 'restoration':
+      return result.binding === 'result' && commitment.base !== undefined
+        ? compared(asApproved(basis.proposal))
+        : asApproved(basis.proposal);
+    case 'reversal':
+    case 'hook':
+      return { proposal: basis.proposal, text: `as reviewed for the ${grantText(basis.grant)}` };
+    case 'helm-storage':
+      return unvoted(`written by ${attributes.user} under the ${grantText(basis.grant)}; no voter saw its content`);
+    case 'access': {
+      // The voters of an access saw no content, and its use changes nothing that a result contains.
+      const content = await compared(unvoted('as it was before'));
+      const did = verbOf(attributes) === 'scale' ? 'scaled' : 'restarted';
+      return { ...content, text: `${did} under the access of proposal/${basis.proposal}, otherwise ${content.text}` };
+    }
+    case 'break-glass':
+    case 'ticket':
+      return compared(unvoted('made without the votes that it needed'));
+    case 'none':
+    case 'free':
+    case 'baseline':
+      return compared(
+        unvoted(isWarned(result) ? 'made without the votes that a policy in mode warn asks for' : 'no vote was needed'),
+      );
+  }
+}
+
+const asApproved = (proposal: number): Approval => ({ proposal, text: `as approved by proposal/${proposal}` });
+
+const unvoted = (text: string): Approval => ({ proposal: null, text });
+
+/** `fallback`: what the record says by itself. */
+async function approvalOfContent(
+  session: Session,
+  identity: Identity,
+  { kind, fallback }: { readonly kind: Basis['kind']; readonly fallback: Approval },
+  { attributes, commitment }: ChangeAttestation,
+  object: JsonObject,
+): Promise<Approval> {
+  const { proposal } = fallback;
+  const isAccess = kind === 'access';
+  const writer = isAccess ? 'an earlier write' : attributes.user;
+  const forms = [commitment.result, commitment.exact, commitment.next];
+  const results = await evaluateOnState(session.reader, (docs) =>
+    validResultsOf(historyOf(docs, nativeBackend.sha256, attributes)),
+  );
+  const [{ approved }, lasting] = [results, storedResult(results)];
+  const rolledBack = `, rolled back from proposal/${approved[0]?.proposal}`;
+  const baseline = approved.find(({ adopted }) => adopted !== undefined);
+  if (baseline !== undefined && proposal === null) {
+    const isAsAdopted = forms.some((form) => isFormOf(baseline, form));
+    const release = baseline === approved[0] ? '' : rolledBack;
+    if (isAsAdopted || kind === 'baseline') {
+      const except = isAsAdopted ? '' : ', except for what others wrote without votes';
+      return { proposal, adopted: true, text: `${adoptedText(baseline)}${release}${except}` };
+    }
+    if (baseline === lasting)
+      return { proposal, text: `not ${adoptedText(baseline)}: ${writer} changed it without votes` };
+  }
+  const kept = isAccess ? approved.find((one) => forms.includes(one.object)) : undefined;
+  const result = proposal === null ? (kept ?? lasting) : approved.find((one) => one.proposal === proposal);
+  if (result === undefined) return fallback;
+  const isNewest = result.proposal === approved[0]?.proposal;
+  const since = isNewest
+    ? ''
+    : result === lasting
+      ? rolledBack
+      : `, which proposal/${approved[0]?.proposal} has replaced`;
+  if (forms.includes(result.object))
+    return { proposal: result.proposal, text: `${asApproved(result.proposal).text}${since}` };
+  const voted = await approvedObjects(session, identity)(result);
+  const paths = voted && pathsOfChanges(normalDifference(attributes, voted, object)).paths;
+  // It differs only in a status that somebody has reported.
+  if (paths?.length === 0) return asApproved(result.proposal);
+  const where = paths === undefined ? '' : `: ${paths.join(', ')}`;
+  const text =
+    proposal === null
+      ? `not as approved by proposal/${result.proposal}: ${writer} changed it without votes${where}`
+      : `${asApproved(proposal).text}${since}, except for what others wrote without votes${where}`;
+  return { proposal, text, ...(paths && { unapproved: paths }) };
+}

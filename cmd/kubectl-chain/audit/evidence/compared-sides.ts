@@ -1,0 +1,71 @@
+import {
+  comparableSides,
+  CustomResource,
+  DEFINITIONS,
+  jsonEqual,
+  withoutReports,
+} from '../../../../src/change/index.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Identity } from '../../core/chain/identity.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { fetchBody } from '../../core/records/bodies.ts';
+import type { LatestChange } from '../../core/records/latest-change.ts';
+import { comparedForm } from './as-recorded.ts';
+import { hasFreeReports } from './harmless-change.ts';
+
+const DEFINITION_RECORDS_MAX = 500;
+
+/** Both objects in the form in which they are compared. The CRD may explain a difference, for a user who may read it. */
+export async function comparedWithRecord(
+  session: Session,
+  identity: Identity,
+  { record, attributes }: Pick<LatestChange, 'record' | 'attributes'>,
+  live: JsonObject | null,
+  recorded: JsonObject | null,
+): Promise<readonly [live: JsonObject, recorded: JsonObject]> {
+  const sides = [comparedForm(live), comparedForm(recorded)] as const;
+  if (jsonEqual(...sides)) return sides;
+  const intents = async ([now, then]: typeof sides): Promise<typeof sides> =>
+    (await hasFreeReports(session, attributes)) ? [withoutReports(now), withoutReports(then)] : [now, then];
+  if (!attributes.group.includes('.')) return attributes.resource === 'pods' ? intents(sides) : sides;
+  const name = `${attributes.resource}.${attributes.group}`;
+  const definition = await new KubeApi(session.terminal, session.options)
+    .get(pathOf(DEFINITIONS, '', name))
+    .catch((error: unknown) => {
+      if (isChainError(error, 'CLI_KUBECTL') && error.message.includes('(Forbidden)')) return undefined;
+      throw error;
+    });
+  if (definition === undefined) return sides;
+  const place = { ...attributes, ...DEFINITIONS, namespace: '', name };
+  const custom = new CustomResource(definition, await replacedSince(session, identity, place, record.index));
+  const decoded = comparableSides(...sides, custom);
+  return custom.hasStatus(attributes.version) ? intents(decoded) : decoded;
+}
+
+/** The contents that admitted changes of an object have replaced after this record, as far as their bodies are kept. */
+async function replacedSince(
+  session: Session,
+  identity: Identity,
+  place: ChangeAttributes,
+  since: number,
+): Promise<readonly JsonObject[]> {
+  const key = objectKey(nativeBackend.sha256, place);
+  const { records } = await session.reader.history('object', auditKey.object(place), key, DEFINITION_RECORDS_MAX);
+  const replaced: JsonObject[] = [];
+  for (const { index, leaf, transaction } of records) {
+    const { payload } = transaction;
+    if (index < since || payload.kind !== 'mutation' || leaf.result.decision !== 'ADMITTED') continue;
+    const body = await fetchBody(session, identity, payload.attestation).catch((error: unknown) => {
+      if (!isChainError(error)) throw error;
+    });
+    if (body?.whole.old) replaced.push(body.whole.old);
+  }
+  return replaced;
+}

@@ -1,0 +1,95 @@
+import type { VerifiedRecord } from '../../../../src/client/answer.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { baselineOf, isFormOf, type ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
+import { adoptionKey } from '../../../../src/modules/baselines/state-keys.ts';
+import type { Adoption } from '../../../../src/modules/baselines/types.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import type { ChangeAttestation } from '../../../../src/types/change.ts';
+import { identityIfAny } from '../../core/chain/identity.ts';
+import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import type { KeyOptions } from '../../core/output/options.ts';
+import { canonicalise, reviewRequest } from '../../core/prediction/canonical.ts';
+import { writeRequest } from '../../core/prediction/predict-request.ts';
+import { controlPlaneWrites, type ObjectName } from '../../core/records/latest-change.ts';
+import { openFindings } from '../findings/findings.ts';
+import { mayChangeUnrecorded } from './harmless-change.ts';
+import type { Verification } from './verification.ts';
+
+export const adoptedText = ({ adopted, proposal }: ApprovedResult): string =>
+  `as adopted when policy ${adopted?.policy} began (${proposal === 0 ? 'genesis' : `proposal/${proposal}`})`;
+
+/** Whether observers adopted the object after this record, and not as the record left it: it may have changed in a gap. */
+export function isAdoptedSince(
+  session: Session,
+  record: number,
+  { attributes, commitment }: ChangeAttestation,
+): Promise<boolean> {
+  return evaluateOnState(session.reader, (docs) => {
+    const baseline = baselineOf(docs, nativeBackend.sha256, attributes);
+    if (baseline?.adopted === undefined) return false;
+    const isAsRecorded =
+      attributes.operation !== 'DELETE' &&
+      [commitment.result, commitment.exact, commitment.next].some((form) => isFormOf(baseline, form));
+    return !isAsRecorded && record < (docs.get<Adoption>(adoptionKey(baseline.adopted.policy))?.leaf ?? -1);
+  });
+}
+
+/** Compares an object whose content is not in the log with its baseline; undefined if it has none. `records`: its history. */
+export async function verifyBaseline(
+  session: Session,
+  object: ObjectName,
+  records: readonly VerifiedRecord[],
+  options: KeyOptions,
+): Promise<Omit<Verification, 'subject' | 'record'> | undefined> {
+  const baseline = await evaluateOnState(session.reader, (docs) => baselineOf(docs, nativeBackend.sha256, object));
+  if (baseline === undefined) return undefined;
+  const { cluster, namespace, name } = object;
+  const adopted = adoptedText(baseline);
+  const kube = new KubeApi(session.terminal, session.options);
+  const resource = await kube.servedResource(object.group, object.resource);
+  const live = await kube.get(pathOf(resource, resource.isNamespaced ? namespace : '', name));
+  if (live === undefined)
+    return { outcome: 'DRIFT', reason: 'the adopted object is gone, but no deletion is recorded' };
+  const unknown = (why: string) =>
+    ({ outcome: 'BODY_UNAVAILABLE', reason: `cannot tell whether the object is ${adopted}: ${why}` }) as const;
+  const identity = await identityIfAny(session, options);
+  if (identity === undefined) return unknown('only members may compare contents; use --key');
+  const request = reviewRequest(
+    writeRequest({ username: 'verify', groups: [] }, { resource, namespace, old: live }, live),
+  );
+  const rules = await attestRulesInForce(session);
+  const now = await canonicalise(session, identity, cluster, request, name, rules).catch((error: unknown) => {
+    if (!isChainError(error) || error.code === 'CLI_CANONICAL') throw error;
+    return error.message;
+  });
+  if (typeof now === 'string') return unknown(now);
+  const { base, exact, replicas } = now.change.commitment;
+  const writes = records
+    .flatMap(({ transaction }) => controlPlaneWrites(transaction.payload))
+    .filter((write) => auditKey.object(write) === auditKey.object(object));
+  const writerOf = (subresource: string): string | undefined =>
+    writes.find((write) => write.subresource === subresource)?.user;
+  if (baseline.replicas !== null && replicas?.asked !== baseline.replicas && writerOf('scale') === undefined)
+    return { outcome: 'DRIFT', reason: `the replicas are not ${adopted}` };
+  if (isFormOf(baseline, base) || isFormOf(baseline, exact))
+    return {
+      outcome: 'MATCH',
+      proposal: null,
+      adopted: true,
+      reason: `the object is ${adopted}; nobody voted on its content`,
+    };
+  const isFound = async (): Promise<boolean> =>
+    (await openFindings(session.reader, [cluster])).some(({ objects }) =>
+      objects.some((one) => one.resource === object.resource && one.name === name),
+    );
+  if (mayChangeUnrecorded(object, rules.policies) && !(await isFound()))
+    return unknown('it has changed, perhaps harmlessly; observers report any other change');
+  const writer = writerOf('');
+  if (writer !== undefined) return unknown(`${writer} wrote values that the log does not have`);
+  return { outcome: 'DRIFT', reason: `the object is not ${adopted}` };
+}

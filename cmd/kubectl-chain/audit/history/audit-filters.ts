@@ -1,0 +1,100 @@
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts';
+import { parseTime, type TimeSpan } from '../../../../src/files/time.ts';
+import { KEY, orgKey, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import type { Organisation, UserBinding } from '../../../../src/types/chain.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { proposalIds } from '../../core/proposals/proposal.ts';
+import { decisions } from '../../core/records/decisions.ts';
+import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../core/records/transaction-views.ts';
+import { printable } from '../../core/terminal/printable.ts';
+
+// The filters of `audit`. A mistyped one would find nothing, as if there were no such records, so each is checked.
+
+/** The value in the spelling of `known`. Throws CLI_USAGE. */
+export function oneOf(flag: string, text: string | undefined, known: readonly string[]): string | undefined {
+  const found = known.find((word) => word.toUpperCase() === text?.toUpperCase());
+  if (text === undefined || found !== undefined) return found;
+  throw new ChainError('CLI_USAGE', { problem: `${flag} ${text}: must be one of ${known.join(', ')}` });
+}
+
+export const decisionOf = (text: string | undefined): string | undefined => oneOf('--decision', text, decisions);
+
+/** Throws CLI_USAGE. */
+export function operationOf(text: string | undefined, isRaw: boolean): string | undefined {
+  const operation = oneOf('--operation', text, [...OPERATIONS, ...HOUSEKEEPING_OPERATIONS]);
+  if (isRaw || !HOUSEKEEPING_OPERATIONS.some((one) => one === operation)) return operation;
+  throw new ChainError('CLI_USAGE', { problem: `--operation ${text}: only --raw shows these records` });
+}
+
+/** Throws CLI_NOT_FOUND. */
+export async function checkProposal({ reader }: Session, id: string): Promise<void> {
+  if (Number(id) > (await proposalIds(reader)).last) throw new ChainError('CLI_NOT_FOUND', { what: `proposal/${id}` });
+}
+
+/** A name in the log. A Kubernetes user is a member only in the cluster of its user mapping. */
+export interface Actor {
+  readonly name: string;
+  readonly cluster?: string;
+}
+
+/** The actor itself; for ORG/MEMBER also the Kubernetes users that are bound to the member. Throws CLI_USAGE for a member who never existed. */
+export async function actorsOf(session: Session, name: string): Promise<readonly Actor[]> {
+  const { reader, terminal } = session;
+  const [, org, member] = /^([a-z0-9-]{1,63})\/([^/]+)$/i.exec(name) ?? [];
+  if (org === undefined || member === undefined) return [{ name }];
+  const { values } = await reader.state([orgKey(org.toLowerCase()), KEY.clusters]);
+  const organisation = documentOf<Organisation>(values, orgKey(org.toLowerCase()));
+  // The name of a Kubernetes user may contain a slash too.
+  if (organisation === undefined) return [{ name }];
+  const members = organisation.members.map((one) => `${organisation.name}/${one.name}`);
+  if (!members.includes(name) && !(await hasActed(session, name)))
+    throw new ChainError('CLI_USAGE', { problem: `--actor ${name}: the members are ${members.join(', ')}` });
+  const users: Required<Actor>[] = [];
+  for (const cluster of documentOf<string[]>(values, KEY.clusters) ?? []) {
+    const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, cluster, user);
+    for (const binding of await listedDocuments<UserBinding>(reader, userBindingsKey(cluster), keyOf))
+      if (binding.org === org && binding.member === member) users.push({ name: binding.user, cluster });
+  }
+  const bound = [...new Set(users.map((user) => user.name))].join(', ');
+  const note =
+    bound === ''
+      ? `no Kubernetes user is mapped to ${name} now, so this list has only what the member signed`
+      : `with the changes of the Kubernetes users that are mapped to ${name} now: ${bound}`;
+  terminal.stderr(`note: ${printable(note)}\n`);
+  return [{ name }, ...users];
+}
+
+export async function hasActed({ reader }: Session, actor: string): Promise<boolean> {
+  return (await reader.records({ actor, limit: '1' })).records.length > 0;
+}
+
+/** Numbers that are seconds, but look like a year, a month, a day or a Unix time. */
+const AMBIGUOUS = /^(?:(?:19[7-9]\d|20\d\d)(?:\d\d){0,2}|\d{9,})$/;
+
+/** `--since` and `--until`, both inclusive; null without the flag. Throws CLI_USAGE. */
+export function periodOf(
+  { since, until }: { readonly since?: string; readonly until?: string },
+  nowMs: number,
+): { readonly sinceMs: number | null; readonly untilMs: number | null } {
+  const sinceMs = since === undefined ? null : spanOf('--since', since, nowMs).firstMs;
+  const untilMs = until === undefined ? null : spanOf('--until', until, nowMs).lastMs;
+  if (sinceMs !== null && untilMs !== null && sinceMs > untilMs)
+    throw new ChainError('CLI_USAGE', { problem: `--since ${since} is later than --until ${until}` });
+  return { sinceMs, untilMs };
+}
+
+/** The value of a flag that takes a time. Throws CLI_USAGE. */
+export function spanOf(flag: string, text: string, nowMs: number): TimeSpan {
+  const refuse = (problem: string): ChainError =>
+    new ChainError('CLI_USAGE', { problem: `${flag} ${text}: ${problem}` });
+  if (AMBIGUOUS.test(text)) throw refuse(`ambiguous: write a day such as 2026-01-01, or ${text}s for seconds`);
+  const agoMs = parseDurationFlag(text);
+  if (agoMs !== undefined) return { firstMs: nowMs - agoMs, lastMs: nowMs - agoMs };
+  if (!/\d{4}/.test(text)) throw refuse(`must be ${A_DURATION}, a day such as 2026-11-24, or an RFC 3339 time`);
+  const time = parseTime(text);
+  if ('problem' in time) throw refuse(time.problem);
+  return time;
+}

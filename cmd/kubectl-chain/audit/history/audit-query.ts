@@ -1,0 +1,245 @@
+import type { RecordQuery } from '../../../../src/client/history.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { basisOfResult } from '../../../../src/governance/basis.ts';
+import { namespaceKey, objectKey } from '../../../../src/modules/admission/state-keys.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import {
+  actorsOf,
+  checkProposal,
+  decisionOf,
+  hasActed,
+  oneOf,
+  operationOf,
+  periodOf,
+  type Actor,
+} from './audit-filters.ts';
+import { auditTargetOf } from './audit-target.ts';
+import { clusterNameOf, type Session } from '../../core/chain/session.ts';
+import { checkNamespace, withScope, type ResourceType } from '../../core/cluster/resource-types.ts';
+import type { ListOptions } from '../../core/output/options.ts';
+import { isTable } from '../../core/output/print.ts';
+import { proposalNumber } from '../../core/proposals/proposal.ts';
+import {
+  ACCESS,
+  ADOPTED,
+  BREAK_GLASS,
+  isBookkeeping,
+  NO_QUORUM,
+  shownDecision,
+  WARNED,
+  type RecordJson,
+} from '../../core/records/record.ts';
+
+export interface AuditOptions extends ListOptions {
+  readonly actor?: string;
+  readonly operation?: string;
+  readonly decision?: string;
+  /** yes, no or unknown. */
+  readonly persisted?: string;
+  readonly proposal?: string;
+  readonly findings?: boolean;
+  readonly since?: string;
+  readonly until?: string;
+  readonly limit?: string;
+  readonly follow?: boolean;
+  /** Every record of the log without processing, including transactions of the nodes. */
+  readonly raw?: boolean;
+  /** For one object, also show updates of status and metadata by controllers. */
+  readonly all?: boolean;
+}
+
+export interface Query {
+  /** One object or namespace, whose history is proven complete; otherwise a list from one index of the node. */
+  readonly chain: {
+    readonly by: 'object' | 'namespace';
+    readonly cluster: string;
+    readonly key: string;
+    readonly latestKey: string;
+  } | null;
+  /** The lists of the node that together have all matching records. */
+  readonly api: readonly RecordQuery[];
+  readonly resource: ResourceType | null;
+  readonly name: string | null;
+  readonly namespace: string | null;
+  /** Empty for anybody. */
+  readonly actors: readonly Actor[];
+  /** `beside`: the lines that were read together with it. */
+  readonly fits: (record: RecordJson, beside: readonly RecordJson[]) => boolean;
+  /** The line matches, but is only counted. */
+  readonly isLeftOut: (record: RecordJson) => boolean;
+}
+
+/** The query for the arguments. Filters that the index of the node does not support are applied here. */
+export async function queryOf(session: Session, words: readonly string[], options: AuditOptions): Promise<Query> {
+  const { sinceMs, untilMs } = periodOf(options, session.terminal.nowMs());
+  const operation = operationOf(options.operation, options.raw === true);
+  const decision = decisionOf(options.decision);
+  const persisted = oneOf('--persisted', options.persisted, ['yes', 'no', 'unknown']) ?? null;
+  checkNamespace(options.namespace);
+  const cluster = options.clusterName === undefined ? undefined : await clusterNameOf(session);
+  if (options.proposal !== undefined) await checkProposal(session, proposalNumber(options.proposal));
+  const actors = options.actor === undefined ? [] : await actorsOf(session, options.actor);
+  const { resource: given, name, isMeant, isOfChain } = auditTargetOf(words);
+  const isElsewhere = isOfChain || given === null || name === null || options.namespace !== undefined;
+  const resource = isElsewhere ? given : await withScope(session.reader, await clusterNameOf(session), given, name);
+  const namespace = namespaceOf(session, resource, options);
+  const fits = (record: RecordJson, beside: readonly RecordJson[]): boolean =>
+    isMeant(record) &&
+    (namespace === null || record.namespace === namespace) &&
+    (cluster === undefined || [cluster, ''].includes(record.cluster)) &&
+    (actors.length === 0 || actors.some((actor) => isBy(record, actor))) &&
+    (operation === undefined || record.operation === operation) &&
+    (decision === undefined || [record.decision, shownDecision(record)].includes(decision)) &&
+    (options.proposal === undefined || String(record.proposal) === proposalNumber(options.proposal)) &&
+    (options.findings !== true || isFinding(record, beside)) &&
+    (persisted === null || (record.decision === 'ADMITTED' && persistedWord(record) === persisted)) &&
+    (sinceMs === null || Date.parse(record.time) >= sinceMs) &&
+    (untilMs === null || Date.parse(record.time) <= untilMs);
+  const isListed = isOfChain || (resource === null && namespace === null);
+  const chain = isListed ? null : await chainOf(session, resource, name, namespace);
+  const isShortened = name !== null && isTable(options) && !options.all && !options.raw && !isFiltered(options);
+  const bounds = {
+    ...(sinceMs === null ? {} : { since: String(sinceMs) }),
+    ...(untilMs === null ? {} : { until: String(untilMs) }),
+  };
+  const recorded = recordedDecision(decision);
+  const indexes =
+    isOfChain && given?.resource === 'files' ? [filesIndex(name)] : indexesFor(options, actors, operation, recorded);
+  return {
+    chain,
+    resource,
+    name,
+    namespace,
+    actors,
+    api: indexes.map((index) => ({ ...index, ...bounds })),
+    fits,
+    isLeftOut: (record) => isShortened && isBookkeeping(record),
+  };
+}
+
+/** The decision that the log has for one that `audit` shows. */
+function recordedDecision(shown: string | undefined): string | undefined {
+  if (shown === NO_QUORUM) return 'RECORDED';
+  return shown === ACCESS || shown === ADOPTED || shown === WARNED || shown === BREAK_GLASS ? 'ADMITTED' : shown;
+}
+
+const isBy = (record: RecordJson, { name, cluster = record.cluster }: Actor): boolean =>
+  record.actor === name && record.cluster === cluster;
+
+/** Notarised files: all, or those with this name or SHA-256. */
+function filesIndex(name: string | null): RecordQuery {
+  return name === null ? { kind: 'notarisation' } : { object: auditKey.file(name) };
+}
+
+/** The most selective index of the node; for a member, that of each of its names. */
+function indexesFor(
+  options: AuditOptions,
+  actors: readonly Actor[],
+  operation: string | undefined,
+  decision: string | undefined,
+): readonly RecordQuery[] {
+  if (options.proposal !== undefined) return [{ proposal: proposalNumber(options.proposal) }];
+  if (actors.length > 0) return [...new Set(actors.map(({ name }) => name))].map((actor) => ({ actor }));
+  if (decision !== undefined) return [{ decision }];
+  // Only an admitted change can be stored.
+  if (options.persisted !== undefined) return [{ decision: 'ADMITTED' }];
+  if (operation !== undefined && ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'].includes(operation)) return [{ operation }];
+  return [{}];
+}
+
+async function chainOf(
+  session: Session,
+  resource: ResourceType | null,
+  name: string | null,
+  namespace: string | null,
+): Promise<Query['chain']> {
+  const { sha256 } = nativeBackend;
+  if (resource !== null && name !== null && (namespace !== null || !resource.isNamespaced)) {
+    const cluster = await clusterNameOf(session);
+    // For the API server, a Namespace is in itself.
+    const own = resource.group === '' && resource.resource === 'namespaces' ? name : '';
+    const object = { cluster, group: resource.group, resource: resource.resource, namespace: namespace ?? own, name };
+    return {
+      by: 'object',
+      cluster,
+      key: auditKey.object(object),
+      latestKey: objectKey(sha256, object as ChangeAttributes),
+    };
+  }
+  if (namespace === null || namespace === '') return null;
+  const cluster = await clusterNameOf(session);
+  return {
+    by: 'namespace',
+    cluster,
+    key: auditKey.namespace(cluster, namespace),
+    latestKey: namespaceKey(sha256, { cluster: cluster as ClusterId, namespace } as ChangeAttributes),
+  };
+}
+
+/** The namespace to search, null for all. Without a type, all namespaces are searched; with a type, that of the kube context, as in kubectl. */
+function namespaceOf(
+  session: Session,
+  resource: ResourceType | null,
+  { namespace, allNamespaces }: AuditOptions,
+): string | null {
+  if (allNamespaces === true) return null;
+  if (resource === null) return namespace ?? null;
+  if (!resource.isNamespaced) return null;
+  return namespace ?? session.context.namespace;
+}
+
+export const isFiltered = ({ operation, decision, actor, persisted }: AuditOptions): boolean =>
+  [operation, decision, actor, persisted].some((filter) => filter !== undefined);
+
+/**
+ * True for records that somebody should check: changes around the log, double signing, and changes that were approved and admitted but not stored.
+ * Without a policy, a change that was not stored is normal (a quota, another webhook, a conflict), and `--persisted no` lists it. An approved change
+ * that lost a conflict is normal too, if the same request was stored later.
+ */
+function isFinding(record: RecordJson, beside: readonly RecordJson[]): boolean {
+  const { type, persisted, decision, proposal, digest, index } = record;
+  if (type === 'finding' || type === 'evidence') return true;
+  if (decision !== 'ADMITTED' || persisted !== false || proposal === null) return false;
+  if (basisOfResult(record).kind === 'helm-storage') return false;
+  const isRepeated = (other: RecordJson): boolean =>
+    other.index > index && other.proposal === proposal && other.digest === digest && other.persisted === true;
+  return !beside.some(isRepeated);
+}
+
+function persistedWord({ persisted }: RecordJson): string {
+  if (persisted === null) return 'unknown';
+  return persisted ? 'yes' : 'no';
+}
+
+/**
+ * Why a list is empty, if a name in the query does not occur in the log. That may be the true answer, so it is a note. Throws CLI_USAGE and
+ * CLI_RESOURCE_TYPE if it can only be a mistake.
+ */
+export async function whyEmpty(
+  session: Session,
+  { chain, resource, name, namespace, actors }: Query,
+  { actor }: AuditOptions,
+): Promise<readonly string[]> {
+  // Checked only now, because the names of roles and users may contain an asterisk.
+  const pattern = [name, actor].find((text) => text?.includes('*') === true);
+  if (typeof pattern === 'string')
+    throw new ChainError('CLI_USAGE', { problem: `"${pattern}": audit takes exact names, not patterns` });
+  const type = resource === null ? '' : [resource.resource, resource.group].filter((part) => part !== '').join('.');
+  // The group of a custom resource has a dot.
+  if (resource?.isCustom === true && !resource.group.includes('.')) throw new ChainError('CLI_RESOURCE_TYPE', { type });
+  const notes = resource?.isCustom === true ? [`the type ${type} is not checked: it must be PLURAL.GROUP`] : [];
+  if (actors.length === 1 && actor !== undefined && !(await hasActed(session, actor)))
+    notes.push(`no record has the actor ${actor}; write the whole name of a Kubernetes user, or ORG/MEMBER`);
+  if (chain === null) return notes;
+  const { values } = await session.reader.state([chain.latestKey]);
+  const where = namespace === null ? '' : `namespace ${namespace} of `;
+  const what = chain.by === 'object' ? `of ${type}/${name} ` : '';
+  if (values.get(chain.latestKey) === undefined)
+    notes.push(`the log has no record at all ${what}in ${where}cluster ${chain.cluster}; check the spelling`);
+  else if (chain.by === 'namespace' && resource !== null)
+    notes.push(`only ${where}cluster ${chain.cluster} was searched; -A searches all`);
+  return notes;
+}

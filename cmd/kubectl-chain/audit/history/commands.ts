@@ -1,0 +1,92 @@
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { keyFlags, namespaceFlags, once, outputFlags, proposalFlags, reviewFlags } from '../../core/terminal/flags.ts';
+
+export const auditCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'audit [what...]',
+    description: 'list recorded changes: all, those of TYPE or TYPE/NAME, or one record by INDEX',
+    examples: [
+      ['Show the history of a Deployment, proven complete', 'audit deployment/web -n shop'],
+      ['List what was refused in the last day', 'audit --decision REFUSED --since 24h'],
+      ['List what a member and their Kubernetes users did', 'audit --actor alpha/alice'],
+      ['Follow the findings', 'audit --findings --follow'],
+    ],
+    flags: (command) =>
+      namespaceFlags(outputFlags(command))
+        .option(
+          '--actor <user>',
+          'only records of this Kubernetes user, or of ORG/MEMBER and the users mapped to it',
+          once,
+        )
+        .option('--operation <operation>', 'only this operation: CREATE, UPDATE, DELETE, CONNECT, APPROVE, ...', once)
+        .option(
+          '--decision <decision>',
+          'only this decision: ADMITTED, REFUSED, WARNED (a policy in mode warn would refuse it), ...',
+          once,
+        )
+        .option('--proposal <id>', 'only records of this proposal', once)
+        .option(
+          '--persisted <answer>',
+          'only changes that observers saw stored in the cluster: yes, no or unknown',
+          once,
+        )
+        .option(
+          '--findings',
+          'only findings: changes that bypassed the log, double signing, approved changes that were never stored',
+        )
+        .option('--since <time>', 'only records since a duration ago (30m, 7d), a day (UTC) or an RFC 3339 time')
+        .option('--until <time>', 'only records until a duration ago, the end of a day (UTC) or an RFC 3339 time')
+        .option('--limit <n>', 'maximum number of lines (default 50)')
+        .option('--raw', 'show the unprocessed records of the log')
+        .option('--all', 'for one object: include updates of status and metadata by controllers')
+        .option('-f, --follow', 'print new records as they arrive, until interrupted')
+        .option('-w, --watch', 'the same as --follow'),
+    run: async (terminal, words, options) => (await import('./audit.ts')).audit(terminal, words, options),
+  },
+  {
+    usage: 'show <what>',
+    description: 'show a record (INDEX) or a proposal (proposal/ID) in full, with its diff',
+    examples: [
+      ['Show record 42 with its diff', 'show 42'],
+      ['Show proposal 7 with every diff in full', 'show proposal/7 --full'],
+      ['Show a finding', 'show finding/3'],
+      ['Print proposal 7 as a comment for a pull request', 'show proposal/7 -o markdown'],
+    ],
+    ownOutput: 'markdown',
+    flags: (command) =>
+      keyFlags(outputFlags(reviewFlags(command))).option('--no-diff', 'with -o markdown: leave out the diffs'),
+    run: async (terminal, [word = ''], options) => (await import('./show.ts')).show(terminal, word, options),
+  },
+  {
+    usage: 'blocks [height]',
+    description: 'list blocks, newest first',
+    examples: [
+      ['List the five newest blocks', 'blocks --limit 5'],
+      ['Print block 100 as JSON', 'blocks 100 -o json'],
+    ],
+    flags: (command) => outputFlags(command).option('--limit <n>', 'maximum number of blocks (default 20)'),
+    run: async (terminal, [word], options) => (await import('./list-blocks.ts')).blocks(terminal, word, options),
+  },
+  {
+    usage: 'propose amendment <record>',
+    description: 'propose an annotation, correction or retraction of a record; the record itself never changes',
+    examples: [['Propose a correction beside record 42', 'propose amendment 42 --correct "CHG-7, not CHG-1"']],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('--annotate <text>', 'add a remark')
+        .option('--correct <text>', 'corrected statement')
+        .option('--retract <text>', 'reason why the record must not be relied on'),
+    run: async (terminal, [word = ''], options) =>
+      (await import('./propose-amendment.ts')).proposeAmendment(terminal, word, options),
+  },
+  {
+    usage: 'propose erasure <record...>',
+    description: 'propose that all nodes delete the content of these records; the proofs remain',
+    examples: [
+      ['Propose to delete the content of two records on all nodes', 'propose erasure 42 43 --reason "personal data"'],
+    ],
+    flags: proposalFlags,
+    run: async (terminal, words, options) =>
+      (await import('./propose-erasure.ts')).proposeErasure(terminal, words, options),
+  },
+];

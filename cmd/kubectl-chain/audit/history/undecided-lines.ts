@@ -1,0 +1,26 @@
+import type { VerifiedRecord } from '../../../../src/client/answer.ts';
+import { NO_QUORUM, referenceText, shownDecision, type RecordJson } from '../../core/records/record.ts';
+import { UndecidedWrites } from '../../core/records/undecided-writes.ts';
+
+const isUndecided = (line: RecordJson): boolean => shownDecision(line) === NO_QUORUM;
+
+/** One line for a write that several nodes have spooled in these records, with all of them as witnesses. */
+export function mergeUndecided(
+  lines: readonly RecordJson[],
+  records: readonly VerifiedRecord[],
+): readonly RecordJson[] {
+  if (!lines.some(isUndecided)) return lines;
+  const undecided = new UndecidedWrites();
+  const writes = records.toSorted((a, b) => a.index - b.index).flatMap((record) => undecided.add(record));
+  const byReference = new Map(writes.map((write) => [referenceText(write), write]));
+  return lines.flatMap((line) => {
+    if (!isUndecided(line)) return [line];
+    const write = byReference.get(referenceText(line));
+    return write === undefined ? [] : [{ ...line, witnesses: write.witnesses }];
+  });
+}
+
+export function undecidedNote(lines: readonly RecordJson[]): string {
+  if (!lines.some(isUndecided)) return '';
+  return `note: ${NO_QUORUM}: admitted while the chain could not decide, on the word of its witnesses alone. Another line with its digest (-o wide) may be the same write\n`;
+}

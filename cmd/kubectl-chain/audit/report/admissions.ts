@@ -1,0 +1,236 @@
+import { isNodeConnection, isObservedOnly, LAST_APPLIED_PATH } from '../../../../src/change/index.ts';
+import type { LoggedRecord } from '../../../../src/client/log-range.ts';
+import { basisOf, grantText, isWarned, reviewedAs, usedGrant } from '../../../../src/governance/basis.ts';
+import { isAbout, matchedPolicies, warningPolicies } from '../../../../src/governance/match.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
+import type { MutationPayload, RecordedChange } from '../../../../src/modules/admission/types.ts';
+import { ticketName } from '../../../../src/modules/emergency/tickets.ts';
+import type { ChangeAttestation, ChangeAttributes } from '../../../../src/types/change.ts';
+import { when } from '../../core/config/change-review.ts';
+import { resourceCell } from '../../core/records/record.ts';
+import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
+import { Ballots } from './ballots.ts';
+import type { Decisions } from './decisions.ts';
+import { isNoOp, ObjectHistory } from './object-history.ts';
+import { newRow, timeText, UNKNOWN_AUTHOR, type Row } from './row.ts';
+import type { Source } from './source/source.ts';
+
+/** A row before the reports of the observers, which come later in the log. */
+export interface Change {
+  readonly row: Row;
+  /** The chain waited in vain for a report about a change of its proposal. */
+  readonly isUncertain?: boolean;
+}
+
+/** A vote takes effect within its block, or at the end of an epoch. */
+const ENFORCED_WITHIN_MS = 10_000;
+
+const namesOf = (policies: readonly Policy[]): readonly string[] => policies.map(({ name }) => name);
+
+/** Says why a change got in, and who made it, from what was known at its time. */
+export class Admissions {
+  /** Callers must add each record to it before they ask about that record. */
+  readonly history: ObjectHistory;
+  readonly #ballots: Ballots;
+  readonly #decisions: Decisions;
+
+  constructor(source: Source, decisions: Decisions) {
+    this.history = new ObjectHistory(source);
+    this.#ballots = new Ballots(source);
+    this.#decisions = decisions;
+  }
+
+  /** Undefined if the change did not get in. */
+  async ofMutation(record: LoggedRecord, payload: MutationPayload, timeMs: number): Promise<Change | undefined> {
+    const change = await this.#byBasis(record, payload, timeMs);
+    if (change === undefined) return undefined;
+    const { row } = change;
+    if (row.basis === 'no-policy') return { row: this.#unlessRead(row, payload.attestation.attributes) };
+    return { ...change, row: { ...row, secondPerson: row.secondPerson ?? false } };
+  }
+
+  async #byBasis(record: LoggedRecord, { attestation }: MutationPayload, timeMs: number): Promise<Change | undefined> {
+    const [basis, { result }] = [basisOf(record), record.leaf];
+    if (basis.kind === 'none') return undefined;
+    const { attributes, bodyHash } = attestation;
+    const row = this.#rowOf(attributes, timeMs, {
+      record: record.index,
+      proposal: result.proposal,
+      stored: 'unknown',
+      bodyHash,
+      ...('grant' in basis && { grant: basis.grant, notes: [`admitted by the ${grantText(basis.grant)}`] }),
+    });
+    const all = this.#decisions.configuration.policies.allAt(timeMs);
+    const withoutVotes = (fields: Partial<Row>): Change => ({
+      row: { ...row, policies: namesOf(matchedPolicies(all, attributes)), ...fields },
+    });
+    const withWarning = (plain: Row): Row => {
+      if (!isWarned(result)) return plain;
+      const policies = [...plain.policies, ...namesOf(warningPolicies(all, attributes))];
+      return { ...plain, exception: 'warned', basis: plain.basis === 'exemption' ? plain.basis : 'warning', policies };
+    };
+    switch (basis.kind) {
+      case 'ticket': {
+        const { ticket, isReused } = basis;
+        const notes = [
+          `made at about ${timeText(ticket.timeMs)}, while the chain had no quorum`,
+          ...when(isReused, 'a node admitted it with a ticket that was already used'),
+        ];
+        return withoutVotes({ basis: 'emergency', exception: 'ticket', reason: `ticket ${ticketName(ticket)}`, notes });
+      }
+      case 'break-glass':
+        return withoutVotes({ basis: 'emergency', exception: 'break-glass' });
+      case 'access':
+        return withoutVotes(await this.#access(basis.proposal));
+      case 'baseline':
+        return withoutVotes({
+          basis: isNoOp(attestation) ? 'baseline' : 'rollback',
+          reason: 'leads to the adopted baseline',
+        });
+      case 'free':
+        return { row: withWarning({ ...row, ...this.#unmatched(attributes, timeMs) }) };
+      case 'approval':
+        return this.#approved(withWarning(row), record, attestation, undefined);
+      case 'restoration':
+      case 'reversal':
+        return this.#approved(withWarning(row), record, attestation, 'rollback');
+      case 'repetition':
+      case 'hook':
+      case 'helm-storage':
+        return this.#approved(withWarning(row), record, attestation, basis.kind);
+    }
+  }
+
+  /** Has `policies` only if it concerns an auditor: an exempt write, or the end of a governed object that no controller will replace. */
+  ofSpooled({ attributes, owners, undecided }: RecordedChange, record: number, entry: number, timeMs: number): Row {
+    const { policies, clusters } = this.#decisions.configuration;
+    const { cluster, user, operation, paths } = attributes;
+    const isOperator = clusters.at(cluster, timeMs)?.operators?.some((one) => one.user === user) === true;
+    const isNamed =
+      undecided !== undefined || isOperator || (operation === 'DELETE' && !owners.some(({ controller }) => controller));
+    const fields = {
+      record,
+      entry,
+      policies: isNamed ? namesOf(matchedPolicies(policies.allAt(timeMs), attributes)) : [],
+    };
+    if (undecided !== undefined) {
+      const row = this.#rowOf(attributes, timeMs, { ...fields, basis: 'no-quorum', exception: 'no-quorum' });
+      return row.policies.length > 0 ? { ...row, secondPerson: false } : this.#unlessRead(row, attributes);
+    }
+    const what = isOperator
+      ? 'an exempt operator'
+      : paths.includes(LAST_APPLIED_PATH)
+        ? "only kubectl's last-applied-configuration"
+        : 'the control plane';
+    const notes = [`a write of ${what}: recorded without a decision and without its content`];
+    return this.#rowOf(attributes, timeMs, { ...fields, basis: isOperator ? 'exemption' : 'observed', notes });
+  }
+
+  /** For a request that no policy matches. Webhooks record reads under rules before 9, and without a quorum. */
+  #unlessRead(row: Row, attributes: ChangeAttributes): Row {
+    if (attributes.operation !== 'CONNECT') return row;
+    const [{ configuration }, timeMs] = [this.#decisions, Date.parse(row.time)];
+    const cluster = configuration.clusters.at(attributes.cluster, timeMs);
+    if (!isNodeConnection(attributes, cluster, configuration.validatorsAt(timeMs))) return row;
+    const notes = ['a connection to a node of the chain, which changes nothing'];
+    return { ...row, type: 'event', exception: null, basis: '', stored: '', readsChain: true, notes };
+  }
+
+  #rowOf(attributes: ChangeAttributes, timeMs: number, fields: Partial<Row>): Row {
+    const { cluster, namespace, operation, group, resource, name, user, paths, subresource } = attributes;
+    const object = `${resourceCell({ group, resource, subresource: '' })}/${name}${subresource === '' ? '' : ` (${subresource})`}`;
+    const author = this.#decisions.configuration.personAt(cluster, user, timeMs);
+    return newRow('change', timeMs, {
+      cluster,
+      namespace,
+      operation,
+      object,
+      author,
+      appliedBy: user,
+      paths,
+      ...fields,
+    });
+  }
+
+  #unmatched(attributes: ChangeAttributes, timeMs: number): Partial<Row> {
+    const { policies } = this.#decisions.configuration;
+    const isFree = (policy: Policy): boolean => matchedPolicies([policy], attributes).length === 0;
+    const excluding = policies
+      .allAt(timeMs)
+      .filter(
+        ({ spec: { mode, clusters, match } }) =>
+          mode !== 'warn' && isAbout({ clusters, match, exclude: [] }, attributes),
+      )
+      // The chain says that no policy matched. So a version that would match came into force just after the record.
+      .flatMap((one) => (isFree(one) ? one : (policies.at(one.name, timeMs - ENFORCED_WITHIN_MS) ?? [])))
+      .filter(isFree);
+    const forAnybody = excluding.map((one) => {
+      const exclude = one.spec.exclude.filter(({ users, groups }) => users === undefined && groups === undefined);
+      return { ...one, spec: { ...one.spec, exclude } };
+    });
+    const exempting = matchedPolicies(forAnybody, attributes);
+    if (exempting.length > 0) return { basis: 'exemption', policies: namesOf(exempting) };
+    return {
+      basis: 'no-policy',
+      notes: excluding.map(({ name }) => `policy ${name} leaves such changes free for everybody`),
+    };
+  }
+
+  async #access(id: number): Promise<Partial<Row>> {
+    const proposal = await this.#decisions.proposal(id);
+    const granted =
+      proposal === undefined
+        ? { notes: ['the proposal of its access is not available'] }
+        : { approvers: approversOf(proposal), reason: proposal.reason };
+    return { basis: 'access', exception: 'access', ...granted };
+  }
+
+  /** `stated`: undefined if only the object's history tells how the approval was used. */
+  async #approved(
+    row: Row,
+    record: LoggedRecord,
+    attestation: ChangeAttestation,
+    stated: Row['basis'] | undefined,
+  ): Promise<Change> {
+    const proposal = await this.#decisions.proposal(row.proposal as number);
+    if (proposal === undefined)
+      return {
+        row: {
+          ...row,
+          basis: stated ?? 'approval',
+          author: UNKNOWN_AUTHOR,
+          notes: [...row.notes, 'approved, but its proposal is not available'],
+        },
+      };
+    const votes = await this.#ballots.before(proposal, record.index);
+    const { hasSecondPerson, selfApprovals: own } = fourEyesOf(proposal, votes);
+    const isChange = reviewedAs(basisOf(record)) === 'change';
+    const use = isChange ? await this.history.useOf(record, attestation, proposal) : undefined;
+    const [basis, earlier] = [stated ?? use?.basis ?? 'approval', use?.earlier];
+    const grant = usedGrant(basisOf(record), proposal);
+    // Observers attest such a change under the name in its proposal.
+    const isObserved = isObservedOnly(attestation.attributes.group);
+    const again = `${basis === 'rollback' ? 'a rollback to' : 'a repetition of'} record ${earlier}, which ${authorOf(proposal)} proposed`;
+    const approved: Row = {
+      ...row,
+      basis,
+      ...(grant && { grant }),
+      exception: own.length > 0 ? 'self-approved' : row.exception,
+      author: basis === 'approval' ? authorOf(proposal) : row.author,
+      approvers: approversOf(proposal, votes),
+      secondPerson: hasSecondPerson && basis !== 'helm-storage',
+      reason: proposal.reason,
+      ...(proposal.source && { source: proposal.source }),
+      policies: [...new Set([...proposal.requirements.map(({ policy }) => policy), ...row.policies])],
+      ...(isObserved && stated !== undefined && { author: UNKNOWN_AUTHOR }),
+      ...(isObserved && { basis: 'observed', appliedBy: UNKNOWN_AUTHOR }),
+      notes: [
+        ...when(earlier !== undefined, `${again}; the votes and the reason are from then`),
+        ...when(isObserved, 'observers found the approved change in the cluster; nobody knows who made it'),
+        ...row.notes,
+        ...own,
+      ],
+    };
+    return { row: approved, isUncertain: isChange && proposal.uncertain > 0 };
+  }
+}

@@ -1,0 +1,266 @@
+import type { LoggedRecord, LogRange } from '../../../../src/client/log-range.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { version } from '../../../../src/version.ts';
+import { when } from '../../core/config/change-review.ts';
+import { absentGates } from './gate/absent-gates.ts';
+import type { Change } from './admissions.ts';
+import { Changes } from './changes.ts';
+import type { VotedPolicy } from './configuration.ts';
+import { countsOf, type Counts } from './counts.ts';
+import { dataLosses } from './data-losses.ts';
+import { Decisions } from './decisions.ts';
+import { EarlyEnds } from './early-ends.ts';
+import { unenforcedTimes, type Span } from './gate/enforcement.ts';
+import { eventsIn, opposedBy, oppositionOf } from './events.ts';
+import { Findings } from './findings.ts';
+import { Observers } from './observers.ts';
+import { openGates } from './gate/open-gates.ts';
+import { openZoneGaps } from './gate/open-zones.ts';
+import type { Progress } from './progress.ts';
+import { recordingGaps } from './recording-gaps.ts';
+import { EXCEPTIONS, newRow, timeOf, timeText, type Exception, type Row } from './row.ts';
+import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from './scope.ts';
+import type { Source } from './source/source.ts';
+import { Spool } from './spool.ts';
+
+/** The log is read this much beyond both ends of the period: a brake or break-glass lasts at most an hour, and observers report within minutes. */
+const MARGIN_MS = 3_600_000;
+
+/** The first line of `-o jsonl`; fields may be added, never removed. */
+export interface Summary extends Counts {
+  readonly chain: string;
+  readonly genesis: string;
+  readonly since: string;
+  readonly until: string;
+  readonly asOf: string;
+  readonly clusters: readonly string[];
+  /** Clusters whose gate covers only these namespaces. */
+  readonly gates: Readonly<Record<string, readonly string[]>>;
+  /** Clusters that had an open zone in the period: the log may lack writes of that zone. */
+  readonly openZones: readonly string[];
+  /** Null for all. */
+  readonly namespace: string | null;
+  /** Of the log, not of the clusters. */
+  readonly provenComplete: boolean;
+  /** Why it is not. */
+  readonly problems: readonly string[];
+  /** The leaves of the period, and the log in which they were proven; `root` is empty offline. */
+  readonly log: LogRange & { readonly height: number; readonly size: number; readonly root: string };
+  /** Votes that retracted a record. */
+  readonly retractions: number;
+  /** In force at the end of the period. */
+  readonly policies: readonly VotedPolicy[];
+  /** The parts of the period in which no policy refused anything that the report covers. */
+  readonly unenforced: readonly Span[];
+  readonly refused: number;
+  readonly controlPlaneWrites: number;
+  /** Of the plugin. */
+  readonly version: string;
+}
+
+/** The account of a period, from nodes or from an export. Its rows are on disk, so memory does not grow with their number. */
+export class Report {
+  readonly scope: Scope;
+  readonly #source: Source;
+  readonly decisions: Decisions;
+  readonly #spools = new Map<Exception | null, Spool<Row>>();
+  /** Observers must report on these. */
+  readonly #approved = new Spool<Change>();
+  readonly #findings = new Findings();
+  readonly #problems: string[] = [];
+  readonly #observers = new Map<string, Observers>();
+  /** Rows that are not changes of a cluster: people and incidents cause them, so there are few. */
+  readonly #others: Row[] = [];
+  readonly #ends: EarlyEnds;
+  /** Connections to the chain's own nodes, by `referenceOf`. They are no changes. */
+  reads: ReadonlySet<string> = new Set();
+  #summary: Summary | undefined;
+
+  /** Runs `use` with the report, and then removes its files. */
+  static async with<T>(
+    source: Source,
+    scope: Scope,
+    progress: Progress,
+    use: (report: Report) => Promise<T>,
+  ): Promise<T> {
+    const report = new Report(source, scope, await new Decisions(source).read(scope.head.header.timeMs, progress));
+    try {
+      await report.#collect(progress).finally(() => progress.clear());
+      return await use(report);
+    } finally {
+      for (const file of [report.#approved, ...report.#spools.values(), ...report.#observers.values()]) file.close();
+    }
+  }
+
+  private constructor(source: Source, scope: Scope, decisions: Decisions) {
+    this.#source = source;
+    this.scope = scope;
+    this.decisions = decisions;
+    this.#ends = new EarlyEnds(decisions);
+  }
+
+  get summary(): Summary {
+    return this.#summary as Summary;
+  }
+
+  /** The exceptions by kind, then all other rows. */
+  *rows(): Generator<Row> {
+    for (const exception of [...EXCEPTIONS, null]) yield* this.rowsOf(exception);
+  }
+
+  /** Oldest first. */
+  *rowsOf(exception: Exception | null): Generator<Row> {
+    const others = this.#others
+      .filter((row) => row.exception === exception)
+      .map((row) => this.#ends.applyTo(this.decisions.amended(row)))
+      .filter(({ until }) => until === undefined || until === null || Date.parse(until) >= this.scope.sinceMs)
+      .toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))
+      .toReversed();
+    for (const row of this.#spools.get(exception) ?? []) {
+      while (others.length > 0 && (others.at(-1) as Row).time <= row.time) yield others.pop() as Row;
+      yield this.#withStored(row);
+    }
+    yield* others.toReversed();
+  }
+
+  #withStored(row: Row): Row {
+    const observers = this.#observers.get(row.cluster);
+    if (row.stored === '' || observers === undefined) return row;
+    const { needed } = this.decisions.configuration.observersAt(row.cluster, Date.parse(row.time));
+    const stored = observers.stored(row, needed);
+    return stored === row.stored ? row : { ...row, stored };
+  }
+
+  async #collect(progress: Progress): Promise<void> {
+    const [source, scope, { configuration }] = [this.#source, this.scope, this.decisions];
+    const sizeAt = (ms: number): Promise<number> => source.sizeAt(Math.min(ms, scope.head.header.timeMs));
+    const period = { from: await sizeAt(scope.sinceMs - 1), to: await sizeAt(scope.untilMs) };
+    const read = { from: await sizeAt(scope.sinceMs - MARGIN_MS), to: await sizeAt(scope.untilMs + MARGIN_MS) };
+    const clusters = configuration.clusters.allAt(scope.untilMs).filter(({ name }) => coversCluster(scope, name));
+    for (const { name } of clusters) this.#observers.set(name, new Observers(name, scope, period.from));
+    const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
+    await changes.recallEmergencies(period.from);
+    for await (const { index, block, records } of source.blocks(read)) {
+      for (const record of records)
+        if (record.leaf.result.decision === 'DONE') await this.#addEvents(record, block.timeMs);
+        else await changes.add(record, block.timeMs);
+      progress.show('the log', index + 1 - read.from, read.to - read.from);
+    }
+    await changes.addLateTickets(period.to);
+    this.#others.push(...changes.finish());
+    this.reads = changes.reads;
+    const retractions = this.#addVotes();
+    const openZones = await this.#addBlindTimes();
+    const problems = this.#addProblems();
+    const { genesis, hash } = await source.genesis();
+    const { header, state } = scope.head;
+    this.#summary = {
+      chain: genesis.chainName,
+      genesis: hash,
+      since: timeOf(scope.sinceMs),
+      until: timeOf(scope.untilMs),
+      asOf: timeOf(scope.asOfMs),
+      clusters: clusters.map(({ name }) => name),
+      gates: Object.fromEntries(clusters.flatMap(({ name, namespaces }) => (namespaces ? [[name, namespaces]] : []))),
+      openZones,
+      namespace: scope.namespace,
+      provenComplete: problems.length === 0,
+      problems,
+      log: { ...period, height: header.height, size: state.logSize, root: state.logRoot },
+      ...countsOf(this.rows()),
+      retractions,
+      policies: configuration.policies
+        .allAt(scope.untilMs)
+        .filter(({ spec }) => scope.cluster === null || matchesAnyGlob(spec.clusters, scope.cluster)),
+      unenforced: unenforcedTimes(configuration, scope),
+      refused: changes.refused,
+      controlPlaneWrites: changes.controlPlaneWrites,
+      version,
+    };
+  }
+
+  #keep(change: Change): void {
+    const { row } = change;
+    const spool = this.#spools.get(row.exception) ?? new Spool();
+    this.#spools.set(row.exception, spool);
+    spool.add(row);
+    if (row.proposal !== null) this.#approved.add(change);
+  }
+
+  async #addEvents(record: LoggedRecord, timeMs: number): Promise<void> {
+    const { payload } = record.transaction;
+    this.#others.push(...eventsIn(record, timeMs, this.scope));
+    this.#ends.add(record, timeMs);
+    if (payload.kind === 'observation') this.#observers.get(payload.cluster)?.add(payload, record.index, timeMs);
+    if (payload.kind === 'finding') this.#findings.add(payload);
+    const opposed = opposedBy(record);
+    if (opposed !== undefined) this.#addIfCovered(oppositionOf(record, timeMs, await this.decisions.proposal(opposed)));
+  }
+
+  /** A row about a proposal; without a cluster or namespace, it may be about any. */
+  #addIfCovered(row: Row): void {
+    const [{ scope }, { cluster, namespace }, timeMs] = [this, row, Date.parse(row.time)];
+    if (!isInPeriod(scope, timeMs) || timeMs > scope.head.header.timeMs) return;
+    if (cluster !== '' && !coversCluster(scope, cluster)) return;
+    if (namespace === '' || (scope.namespace ?? namespace) === namespace) this.#others.push(row);
+  }
+
+  /** Returns the number of retractions. */
+  #addVotes(): number {
+    for (const lapse of this.decisions.lapses.values()) this.#addIfCovered(lapse);
+    const votes = this.decisions.configuration.changes.filter(({ row: { time, until } }) =>
+      // An access or a brake from before the period may still hold in it.
+      overlapsPeriod(this.scope, Date.parse(time), Date.parse(until ?? time)),
+    );
+    for (const { row } of votes) this.#others.push(row);
+    return votes.filter(({ change }) => change.type === 'amendment-put' && change.action === 'retract').length;
+  }
+
+  /** The times in which the gate was open or bypassed, or nobody watched it. Returns the clusters with an open zone. */
+  async #addBlindTimes(): Promise<readonly string[]> {
+    const [source, scope, { configuration, findings }] = [this.#source, this.scope, this.decisions];
+    for (const change of this.#approved) this.#observers.get(change.row.cluster)?.expectReport(change);
+    const openZones: string[] = [];
+    const unrecorded = await recordingGaps(source, scope);
+    for (const [cluster, observers] of this.#observers) {
+      const gaps = await openZoneGaps(source, scope, cluster, configuration);
+      if (gaps !== undefined) openZones.push(cluster);
+      this.#others.push(...observers.gaps(), ...(gaps ?? []));
+      const absent = await absentGates(source, scope, cluster, this.decisions);
+      this.#others.push(...absent.rows, ...(await openGates(source, scope, cluster)));
+      this.#problems.push(...absent.problems);
+    }
+    this.#others.push(...unrecorded.rows, ...(await this.#findings.rows(source, scope, findings)));
+    const lost = await dataLosses(source, scope);
+    this.#others.push(...lost.rows);
+    this.#problems.push(...unrecorded.problems, ...lost.problems);
+    return openZones;
+  }
+
+  #addProblems(): readonly string[] {
+    const [{ untilMs, asOfMs }, missing] = [this.scope, [...this.decisions.missing]];
+    const named = `${missing.slice(0, 10).join(', ')}${missing.length > 10 ? ` and ${missing.length - 10} more` : ''}`;
+    const { namespace, isNamespaceUnseen } = this.scope;
+    const isInPolicy = this.decisions.configuration.policies
+      .allAt(untilMs)
+      .some(({ spec }) => spec.match.some(({ namespaces }) => namespaces?.includes(namespace ?? '')));
+    const problems = [
+      ...when(
+        isNamespaceUnseen === true && !isInPolicy,
+        `the log has never seen a namespace ${namespace}: check the spelling`,
+      ),
+      ...this.#problems,
+      ...when(
+        untilMs > asOfMs,
+        `the log is proven only until ${timeText(asOfMs)}: no quorum confirmed that it has no later records`,
+      ),
+      ...when(
+        missing.length > 0,
+        `these proposals are not available, so approvers and changes of policies may be missing: ${named}`,
+      ),
+    ];
+    const fields = { exception: 'incomplete', unresolved: true, object: 'this report is not proven complete' } as const;
+    for (const problem of problems) this.#others.push(newRow('event', asOfMs, { ...fields, notes: [problem] }));
+    return problems;
+  }
+}

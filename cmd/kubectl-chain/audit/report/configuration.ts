@@ -1,0 +1,316 @@
+import type { TimedSet } from '../../../../src/client/approvals/period.ts';
+import { configTitle, descriptorIn } from '../../../../src/client/config-title.ts';
+import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { policyDigest } from '../../../../src/ledger/version-hash.ts';
+import { observersNeeded } from '../../../../src/execution/active-config.ts';
+import type { Amendment } from '../../../../src/modules/amendments/types.ts';
+import { adopts } from '../../../../src/modules/baselines/adoption.ts';
+import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
+import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
+import { factsOf } from '../../../../src/modules/findings/finding-facts.ts';
+import type { Finding } from '../../../../src/modules/findings/types.ts';
+import type { Tariff } from '../../../../src/modules/metering/types.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type {
+  ChainParams,
+  ClusterRecord,
+  ConfigPolicy,
+  Genesis,
+  Member,
+  Team,
+  UserBinding,
+  Validator,
+} from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { ERASURE_WEAKENINGS } from '../history/review-erasure.ts';
+import { bindingWeakenings, clusterWeakenings } from '../../configuration/cluster-records/review-cluster.ts';
+import { memberEffects } from '../../configuration/committee/review-member.ts';
+import {
+  joinWeakenings,
+  removalWeakenings,
+  replacementWeakenings,
+} from '../../configuration/committee/review-validator.ts';
+import { when, yamlDiff, type ChangeOf } from '../../core/config/change-review.ts';
+import { versionOf } from '../../core/config/comparison.ts';
+import { reviewTickets } from '../../emergency/review-emergency.ts';
+import { EFFECTS_OF_MOVE } from '../../optional/engine/review-engine.ts';
+import { exemptionWeakenings } from '../../configuration/exemptions/review-exemption.ts';
+import { findingWeakenings } from '../findings/review-finding.ts';
+import { hookWeakenings } from '../../installation/gate/review-hook.ts';
+import { tariffWeakenings } from '../../optional/metering/review-tariff.ts';
+import { configPolicyWeakenings, paramsWeakenings } from '../../configuration/parameters/review-params.ts';
+import { canonical, policyChangeWeakenings } from '../../configuration/policies/review-policy.ts';
+import { reviewStore } from '../../optional/store/review-store.ts';
+import { approversOf, authorOf, fourEyesOf } from './approvals.ts';
+import { newRow, timeOf, timeText, type Row } from './row.ts';
+import { Versions } from './versions.ts';
+import { grantText } from '../../emergency/review-access.ts';
+import { teamAfter, teamEffects } from '../../configuration/teams/review-team.ts';
+
+/** When an executed proposal came into force: after its delay or, without one, with its last ballot. */
+export function inForceMs({ deadlineExecutionMs, openedMs, votes }: Proposal): number {
+  return deadlineExecutionMs ?? Math.max(openedMs, ...votes.map(({ atMs }) => atMs));
+}
+
+interface Voted {
+  readonly since: string;
+  /** Null for the genesis. */
+  readonly proposal: number | null;
+}
+
+/** One version of a policy. */
+export interface VotedPolicy extends Policy, Voted {
+  /** When the policy was added, or last changed its mode. */
+  readonly origin: Voted;
+}
+
+interface Effect {
+  readonly title?: string;
+  readonly weakenings?: readonly string[];
+  readonly notes?: readonly string[];
+  readonly diff?: readonly string[];
+}
+
+/** The configuration at any time, from the genesis and the executed proposals. */
+export class Configuration {
+  readonly policies = new Versions<VotedPolicy>();
+  readonly clusters = new Versions<ClusterRecord>();
+  /** By organisation: how many of its members make its vote. */
+  readonly votesRequired = new Versions<number>();
+  readonly teams = new Versions<Team>();
+  /** Hashes of erased contents. */
+  readonly erased = new Set<string>();
+  readonly amendments = new Map<number, Amendment>();
+  /** Oldest first. */
+  readonly changes: { readonly change: ConfigChange; readonly row: Row }[] = [];
+  readonly sets: readonly TimedSet[];
+  readonly #createdMs: number;
+  readonly #findings: readonly Finding[];
+  readonly #bindings = new Versions<UserBinding>();
+  readonly #members = new Versions<Member>();
+  readonly #tariffs = new Versions<Tariff>();
+  #params: ChainParams;
+  #configPolicy: ConfigPolicy;
+
+  constructor(
+    genesis: Genesis,
+    executed: readonly Proposal[],
+    sets: readonly TimedSet[],
+    findings: readonly Finding[],
+  ) {
+    this.sets = sets;
+    this.#findings = findings;
+    this.#createdMs = genesis.createdMs;
+    for (const { name, members } of genesis.orgs) this.#addMembers(name, members, 0);
+    for (const { name, votesRequired } of genesis.orgs) this.votesRequired.put(name, 0, votesRequired);
+    this.#params = genesis.params;
+    this.#configPolicy = genesis.configPolicy;
+    for (const { name, spec } of genesis.policies)
+      this.#apply({ type: 'policy-put', name, spec, replaces: null }, 0, 0);
+    for (const cluster of genesis.clusters) this.clusters.put(cluster.name, 0, cluster);
+    for (const binding of genesis.bindings) this.#apply({ type: 'binding-put', binding, replaces: null }, 0, 0);
+    const lastBallot = ({ votes }: Proposal): number => Math.max(0, ...votes.map(({ leaf }) => leaf));
+    for (const proposal of executed.toSorted((a, b) => inForceMs(a) - inForceMs(b) || lastBallot(a) - lastBallot(b)))
+      for (const change of proposal.config)
+        this.changes.push({
+          change,
+          row: rowOf(proposal, change, this.#apply(change, inForceMs(proposal), proposal.id)),
+        });
+  }
+
+  /** ORG/MEMBER if the Kubernetes user was bound to a person then, and otherwise the user. */
+  personAt(cluster: string, user: string, timeMs: number): string {
+    const { org, member = null } = this.#bindings.at(`${cluster}/${user}`, timeMs) ?? {};
+    return member === null ? user : `${org}/${member}`;
+  }
+
+  /** Who observed the cluster then, and how many of them had to agree. */
+  observersAt(cluster: string, timeMs: number): Pick<ClusterRecord, 'observers'> & { readonly needed: number } {
+    const observers = this.clusters.at(cluster, timeMs)?.observers ?? [];
+    return { observers, needed: observersNeeded(this.validatorsAt(timeMs).length, { observers }) };
+  }
+
+  validatorsAt(timeMs: number): readonly Validator[] {
+    return this.sets.findLast(({ fromMs }) => fromMs <= timeMs)?.validators ?? [];
+  }
+
+  #addMembers(org: string, members: readonly Member[], timeMs: number): void {
+    for (const member of members) this.#members.put(`${org}/${member.name}`, timeMs, member);
+  }
+
+  #putMember({ org, member, replaces }: ChangeOf<'member-put'>, timeMs: number): Effect {
+    const who = `${org}/${member.name}`;
+    const voted = this.#members.put(who, timeMs, member);
+    // Keys are rotated and frozen without a vote: only `replaces` tells what the voters compared with.
+    const versions =
+      voted === undefined || replaces === null
+        ? []
+        : [voted, { ...voted, key: member.key }].flatMap((one) => [one, { ...one, frozen: true as const }]);
+    const before = versions.find((one) => versionOf(one) === replaces) ?? versions[0];
+    const staff = { teams: this.teams.allAt(timeMs), policies: this.policies.allAt(timeMs) };
+    if (!member.roles.includes('member')) this.#leaveTeams(timeMs, (id) => id === who);
+    return { ...memberEffects(who, before, member, staff), diff: yamlDiff(undefined, member) };
+  }
+
+  #leaveTeams(timeMs: number, isGone: (id: string) => boolean): void {
+    for (const { name, members } of this.teams.allAt(timeMs))
+      this.teams.put(name, timeMs, { name, members: members.filter((id) => !isGone(id)) });
+  }
+
+  /** The weakenings come from the code of the voters' reviews. There is no default: a new kind does not compile without its case. */
+  #apply(change: ConfigChange, timeMs: number, proposal: number): Effect {
+    switch (change.type) {
+      case 'policy-put':
+      case 'policy-delete': {
+        const { name } = change;
+        const [spec] = change.type === 'policy-put' ? canonical(change.spec) : [];
+        const vote = { since: timeOf(Math.max(timeMs, this.#createdMs)), proposal: proposal === 0 ? null : proposal };
+        const last = this.policies.at(name, timeMs);
+        const origin =
+          last !== undefined && (last.spec.mode === 'warn') === (spec?.mode === 'warn') ? last.origin : vote;
+        const policy = spec && { name, spec, digest: policyDigest(nativeBackend.sha256, name, spec), ...vote, origin };
+        const isSole = this.validatorsAt(timeMs).length === 1;
+        const before = this.policies.put(name, timeMs, policy)?.spec;
+        return {
+          title: `${spec === undefined ? 'remove' : before === undefined ? 'add' : 'change'} policy ${name}`,
+          weakenings:
+            before === undefined ? [] : policyChangeWeakenings(before, spec, this.clusters.allAt(timeMs), isSole),
+          notes: when(adopts(before, spec), 'it adopts existing objects as baselines, without a vote on their content'),
+          diff: yamlDiff(before, spec),
+        };
+      }
+      case 'exemption-put': {
+        const before = this.policies.at(change.policy, timeMs);
+        if (before === undefined) return {};
+        const exemptions = parseExemptions(change, APP_VERSION_NEWEST);
+        const spec = withExemptions(before.spec, exemptions);
+        const put = { type: 'policy-put', name: before.name, spec, replaces: before.digest } as const;
+        return { ...this.#apply(put, timeMs, proposal), weakenings: exemptionWeakenings(exemptions) };
+      }
+      case 'cluster-put': {
+        const after = votedCluster(this.clusters.at(change.cluster.name, timeMs), change.cluster);
+        const before = this.clusters.put(after.name, timeMs, after);
+        const title = `${before === undefined ? 'add' : 'change'} cluster ${after.name}`;
+        return { title, weakenings: clusterWeakenings(before, after), diff: yamlDiff(before, after) };
+      }
+      case 'params-put': {
+        const [before, after] = [this.#params, (this.#params = change.params)];
+        const title = 'change the parameters of the chain';
+        return { title, weakenings: paramsWeakenings(before, after), diff: yamlDiff(before, after) };
+      }
+      case 'config-policy-put': {
+        const [before, after] = [this.#configPolicy, (this.#configPolicy = change.configPolicy)];
+        const title = 'change the votes that configuration needs';
+        return { title, weakenings: configPolicyWeakenings(before, after), diff: yamlDiff(before, after) };
+      }
+      case 'votes-required-put':
+        this.votesRequired.put(change.org, timeMs, change.votesRequired);
+        return {
+          weakenings: when(change.votesRequired < change.from, `${change.org} needs fewer members for its vote`),
+        };
+      case 'binding-put':
+      case 'binding-delete': {
+        const after = change.type === 'binding-put' ? change.binding : undefined;
+        const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
+        const before = this.#bindings.put(`${cluster}/${user}`, timeMs, after);
+        return { weakenings: bindingWeakenings(before, after), diff: yamlDiff(before, after) };
+      }
+      case 'member-put':
+        return this.#putMember(change, timeMs);
+      case 'member-delete':
+        this.#leaveTeams(timeMs, (id) => id === `${change.org}/${change.name}`);
+        return {};
+      case 'team-put':
+      case 'team-delete': {
+        const after = teamAfter(change);
+        const before = this.teams.put(change.name, timeMs, after);
+        const title = `${after === undefined ? 'remove' : before === undefined ? 'add' : 'change'} team ${change.name}`;
+        return { title, ...teamEffects(change, before, this.policies.allAt(timeMs)), diff: yamlDiff(before, after) };
+      }
+      case 'validator-join':
+      case 'validator-replace': {
+        const descriptor = descriptorIn(change.descriptor);
+        if (descriptor === undefined) return {};
+        if (change.type === 'validator-join') {
+          this.#addMembers(descriptor.org, descriptor.members, timeMs);
+          this.votesRequired.put(descriptor.org, timeMs, descriptor.votesRequired);
+          return { weakenings: joinWeakenings(descriptor) };
+        }
+        const before = this.validatorsAt(timeMs - 1).find(({ org }) => org === descriptor.org);
+        return { weakenings: replacementWeakenings(before, descriptor.validator) };
+      }
+      case 'validator-remove': {
+        this.#leaveTeams(timeMs, (id) => id.startsWith(`${change.org}/`));
+        const before = this.validatorsAt(timeMs - 1);
+        const shrinks = before.some(({ org }) => org === change.org);
+        return { weakenings: removalWeakenings(change.org, shrinks ? before.length : undefined) };
+      }
+      case 'guard-put':
+        return { weakenings: hookWeakenings(change.announced), diff: yamlDiff(undefined, change.announced) };
+      case 'finding-ratify': {
+        const finding = this.#findings.find(({ cluster, id }) => cluster === change.cluster && id === change.finding);
+        const { observers, needed } = this.observersAt(change.cluster, timeMs);
+        const isConfirmed = finding !== undefined && finding.confirmedMs !== null;
+        return { weakenings: findingWeakenings(isConfirmed ? factsOf(finding, observers, needed) : undefined) };
+      }
+      case 'tariff-put': {
+        const before = this.#tariffs.put(change.cluster, timeMs, change.tariff ?? undefined);
+        return { weakenings: tariffWeakenings(before, change.tariff) };
+      }
+      case 'tombstone':
+        this.erased.add(change.body);
+        return versionActivatedBy(change.body) === undefined ? { weakenings: ERASURE_WEAKENINGS } : {};
+      case 'amendment-put':
+        this.amendments.set(change.record, { action: change.action, text: change.text, proposal });
+        return { notes: [change.text] };
+      case 'brake-set':
+        return { notes: when(change.untilMs !== 0, `until ${timeText(change.untilMs)}`) };
+      case 'engine-set':
+        return { weakenings: EFFECTS_OF_MOVE[change.engine].weakenings };
+      case 'store-put':
+        return { weakenings: reviewStore(change).weakenings ?? [] };
+      case 'access-grant':
+        return { notes: [grantText(change)] };
+      case 'tickets-put':
+        return { weakenings: reviewTickets(change).weakenings ?? [] };
+      case 'breakglass-ratify':
+      case 'correction-put':
+        return {};
+    }
+  }
+}
+
+const OWN_EXCEPTIONS: { readonly [T in ConfigChange['type']]?: Row['exception'] } = {
+  'brake-set': 'brake',
+  'access-grant': 'access',
+};
+
+/** Of what a vote allows or stops only for a time. */
+function endOf(change: ConfigChange, timeMs: number): Pick<Row, 'until'> {
+  if (change.type === 'access-grant') return { until: timeOf(timeMs + change.forMs) };
+  return change.type === 'brake-set' && change.untilMs !== 0 ? { until: timeOf(change.untilMs) } : {};
+}
+
+function rowOf(proposal: Proposal, change: ConfigChange, effect: Effect): Row {
+  const { title = configTitle(change), weakenings = [], notes = [], diff = [] } = effect;
+  const own = fourEyesOf(proposal).selfApprovals;
+  const exception = weakenings.length > 0 ? 'weakened' : own.length > 0 ? 'self-approved' : null;
+  return newRow('configuration', inForceMs(proposal), {
+    exception: OWN_EXCEPTIONS[change.type] ?? exception,
+    operation: 'CONFIGURE',
+    object: title,
+    author: authorOf(proposal),
+    approvers: approversOf(proposal),
+    reason: proposal.reason,
+    policies: proposal.requirements.map(({ policy }) => policy),
+    proposal: proposal.id,
+    ...(proposal.source && { source: proposal.source }),
+    ...endOf(change, inForceMs(proposal)),
+    notes: [...weakenings, ...own, ...notes],
+    diff,
+  });
+}

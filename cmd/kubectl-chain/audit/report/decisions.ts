@@ -1,0 +1,207 @@
+import type { Subject } from '../../../../src/client/approvals/approval-file.ts';
+import { usesOf } from '../../../../src/client/approvals/approval.ts';
+import { isLive } from '../../../../src/governance/transitions.ts';
+import type { Meta } from '../../../../src/execution/active-config.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
+import type { BreakGlass } from '../../../../src/modules/emergency/types.ts';
+import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
+import { findingKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
+import type { Finding } from '../../../../src/modules/findings/types.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { when } from '../../core/config/change-review.ts';
+import { isOpposed } from '../../core/proposals/objections.ts';
+import { amendmentText } from '../../core/records/record.ts';
+import { approversOf } from './approvals.ts';
+import { Configuration, inForceMs } from './configuration.ts';
+import { lapseOf } from './events.ts';
+import type { Progress } from './progress.ts';
+import { timeOf, type Ratification, type Row } from './row.ts';
+import { documentsOf, type Source } from './source/source.ts';
+
+const PROPOSALS_PER_REQUEST = 100;
+/** Proposals are mostly used in the order of their ids. */
+const READ_AHEAD = 20;
+const CACHED_MAX = 2_000;
+
+/** A change without votes: under break-glass, or with a ticket. */
+interface EmergencyUse {
+  readonly id: number;
+  readonly incident: string;
+  readonly ratification: Ratification;
+}
+
+const idsBetween = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+/**
+ * What the committee and the observers decided. The log has ballots and reports, but only the state says what came of them. The ids of proposals and
+ * findings have no gaps, so no source can hide one.
+ */
+export class Decisions {
+  /** By the index of the record. */
+  readonly emergencyUses = new Map<number, EmergencyUse>();
+  /** By the record that opened it: when the chain began the vote on its uses. */
+  readonly breakGlassEnds = new Map<number, number>();
+  /** Proposals of changes that somebody voted against. */
+  readonly opposed = new Map<number, Proposal>();
+  /** Proposals that have left the state, and that no node has archived. */
+  readonly missing = new Set<number>();
+  /** By proposal. */
+  readonly lapses = new Map<number, Row>();
+  readonly #source: Source;
+  readonly #aboutConfiguration = new Map<number, Proposal>();
+  readonly #findings = new Map<string, Finding>();
+  readonly #live = new Set<number>();
+  readonly #cached = new Map<number, Proposal>();
+  #lastId = 0;
+  #built: { readonly inputs: number; readonly configuration: Configuration } | undefined;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  get configuration(): Configuration {
+    return this.#built?.configuration as Configuration;
+  }
+
+  get findings(): readonly Finding[] {
+    return [...this.#findings.values()];
+  }
+
+  /** The earliest time at which an approved configuration is due. It may wait some blocks longer, for an epoch or a handover. */
+  get dueMs(): number {
+    return Math.min(
+      ...this.#aboutConfiguration
+        .values()
+        .filter(({ state }) => state === 'APPROVED')
+        .map(inForceMs),
+    );
+  }
+
+  /** Call this first, with the time of the source's last block. A further call reads only what may have changed. */
+  async read(headMs: number, progress?: Progress): Promise<this> {
+    const [{ genesis }, sets] = [await this.#source.genesis(), await this.#source.validatorSets()];
+    // Before the proposals: if break-glass ends in between, its uses are in one of them.
+    const orgs = new Set(
+      sets.flatMap(({ fromMs, validators }) => (fromMs <= headMs ? validators.map(({ org }) => org) : [])),
+    );
+    for (const glass of await documentsOf<BreakGlass>(this.#source, [...orgs].map(breakGlassKey))) {
+      const { uses = [], id = 0, incident = '' } = glass?.open ?? {};
+      for (const use of uses) this.emergencyUses.set(use, { id, incident, ratification: NOT_OPENED });
+    }
+    await this.#readProposals(progress);
+    await this.#readFindings();
+    const proposals = [...this.#aboutConfiguration.values()];
+    this.#noteRatifications(proposals, headMs);
+    const executed = proposals.filter((one) => one.state === 'EXECUTED' && inForceMs(one) <= headMs);
+    const inputs = executed.length + sets.length;
+    if (inputs !== this.#built?.inputs)
+      this.#built = { inputs, configuration: new Configuration(genesis, executed, sets, this.findings) };
+    return this;
+  }
+
+  /** With what votes have said about its record, or about these other records of the same change. */
+  amended(row: Row, others: readonly number[] = []): Row {
+    const { configuration } = this;
+    const amendments = [row.record ?? -1, ...others].flatMap((index) => configuration.amendments.get(index) ?? []);
+    const erased = configuration.erased.has(row.bodyHash);
+    if (amendments.length === 0 && !erased) return row;
+    const notes = [
+      ...row.notes,
+      ...when(erased, 'the committee voted to erase its content'),
+      ...amendments.map((amendment) => amendmentText({ amendment })),
+    ];
+    return { ...row, erased, retracted: amendments.some(({ action }) => action === 'retract'), notes };
+  }
+
+  /** Records that were retracted after this time, as far as the source happens to know. */
+  retractedAfter(timeMs: number): readonly number[] {
+    return [...this.#aboutConfiguration.values()]
+      .flatMap((one) => (one.state === 'EXECUTED' && inForceMs(one) > timeMs ? one.config : []))
+      .flatMap((change) => (change.type === 'amendment-put' && change.action === 'retract' ? [change.record] : []));
+  }
+
+  emergencyUseOf(record: Subject): EmergencyUse | undefined {
+    return usesOf(record)
+      .map((index) => this.emergencyUses.get(index))
+      .find(Boolean);
+  }
+
+  /** Undefined if it is missing. */
+  async proposal(id: number): Promise<Proposal | undefined> {
+    if (!this.#cached.has(id) && !this.missing.has(id))
+      await this.#load(idsBetween(id, Math.min(id + READ_AHEAD, this.#lastId)));
+    return this.#cached.get(id);
+  }
+
+  async #load(ids: readonly number[]): Promise<readonly Proposal[]> {
+    const found = await this.#source.proposals(ids);
+    if (this.#cached.size > CACHED_MAX) this.#cached.clear();
+    for (const proposal of found) this.#cached.set(proposal.id, proposal);
+    for (const id of ids) if (!this.#cached.has(id)) this.missing.add(id);
+    return found;
+  }
+
+  async #readProposals(progress: Progress | undefined): Promise<void> {
+    const [meta] = await documentsOf<Meta>(this.#source, [KEY.meta]);
+    const lastId = meta?.proposals ?? 0;
+    const ids = [...this.#live, ...idsBetween(this.#lastId + 1, lastId)];
+    for (let at = 0; at < ids.length; at += PROPOSALS_PER_REQUEST) {
+      progress?.show('proposals', at, ids.length);
+      for (const proposal of await this.#load(ids.slice(at, at + PROPOSALS_PER_REQUEST))) {
+        if (isLive(proposal)) this.#live.add(proposal.id);
+        else this.#live.delete(proposal.id);
+        if (proposal.kind === 'configuration') this.#aboutConfiguration.set(proposal.id, proposal);
+        if (isOpposed(proposal)) this.opposed.set(proposal.id, proposal);
+        const lapse = lapseOf(proposal);
+        if (lapse !== undefined) this.lapses.set(proposal.id, lapse);
+      }
+    }
+    this.#lastId = lastId;
+  }
+
+  async #readFindings(): Promise<void> {
+    const [clusters = []] = await documentsOf<readonly string[]>(this.#source, [KEY.clusters]);
+    const lists = await documentsOf<OpenFindings>(this.#source, clusters.map(openFindingsKey));
+    const keys = clusters
+      .flatMap((cluster, i) => idsBetween(1, lists[i]?.last ?? 0).map((id) => findingKey(cluster, id)))
+      .filter((key) => (this.#findings.get(key)?.closedMs ?? null) === null);
+    for (const finding of await documentsOf<Finding>(this.#source, keys))
+      if (finding !== undefined) this.#findings.set(findingKey(finding.cluster, finding.id), finding);
+  }
+
+  #noteRatifications(proposals: readonly Proposal[], headMs: number): void {
+    const ratifying = proposals.flatMap((proposal) =>
+      proposal.config.flatMap((change) => (change.type === 'breakglass-ratify' ? [{ proposal, change }] : [])),
+    );
+    for (const [id, votes] of Map.groupBy(ratifying, ({ change }) => change.id)) {
+      // The chain opens the first vote itself, with the incident as its reason.
+      const [{ proposal: first, change }] = votes as [(typeof votes)[number]];
+      const ratification = ratificationOf(
+        votes.map(({ proposal }) => proposal),
+        headMs,
+      );
+      if (first.openedMs <= headMs) this.breakGlassEnds.set(id, first.openedMs);
+      for (const use of change.uses) this.emergencyUses.set(use, { id, incident: first.reason, ratification });
+    }
+  }
+}
+
+export const NOT_OPENED: Ratification = { state: 'not-opened', proposal: null, time: null, approvers: [] };
+
+/** As it stood at `timeMs`. */
+function ratificationOf(proposals: readonly Proposal[], timeMs: number): Ratification {
+  const accepted = proposals.find((one) => one.state === 'EXECUTED' && inForceMs(one) <= timeMs);
+  if (accepted !== undefined) {
+    const time = timeOf(inForceMs(accepted));
+    return { state: 'ratified', proposal: accepted.id, time, approvers: approversOf(accepted) };
+  }
+  const latest = proposals.findLast(({ origin, openedMs }) => origin === 'refusal' && openedMs <= timeMs);
+  if (latest === undefined) return NOT_OPENED;
+  const { id, state, endCode, votes, deadlineVotingMs } = latest;
+  const isRejected =
+    state === 'REJECTED' && endCode !== 'GOVERNANCE_VOTING_OVER' && votes.every(({ atMs }) => atMs <= timeMs);
+  const isLate = (deadlineVotingMs ?? Infinity) <= timeMs && state !== 'APPROVED' && state !== 'EXECUTED';
+  return { state: isRejected ? 'rejected' : isLate ? 'overdue' : 'pending', proposal: id, time: null, approvers: [] };
+}

@@ -1,0 +1,35 @@
+import type { LoggedRecord } from '../../../../src/client/log-range.ts';
+import type { Decisions } from './decisions.ts';
+import { timeOf, type Row } from './row.ts';
+
+/** A brake, a break-glass or an access has the time at which it would expire. This finds out whether it ended before that. */
+export class EarlyEnds {
+  readonly #decisions: Decisions;
+  readonly #closings: { readonly what: string; readonly timeMs: number }[] = [];
+
+  constructor(decisions: Decisions) {
+    this.#decisions = decisions;
+    for (const { change, row } of decisions.configuration.changes)
+      if (change.type === 'brake-set' && change.untilMs === 0)
+        this.#closings.push({ what: `brake ${change.org}`, timeMs: Date.parse(row.time) });
+  }
+
+  /** Only for records that the chain accepted. */
+  add({ transaction: { payload } }: LoggedRecord, timeMs: number): void {
+    if (payload.kind === 'access-close') this.#closings.push({ what: `access ${payload.proposal}`, timeMs });
+    if (payload.kind === 'breakglass' && payload.open === null)
+      this.#closings.push({ what: `break-glass ${payload.org}`, timeMs });
+  }
+
+  /** Call this after all records were added. */
+  applyTo(row: Row): Row {
+    const { exception, author, proposal, incident = -1, time, until } = row;
+    if (until === undefined || until === null) return row;
+    const what = `${exception} ${exception === 'access' ? proposal : author.split('/')[0]}`;
+    const endMs = Math.min(
+      this.#decisions.breakGlassEnds.get(incident) ?? Infinity,
+      ...this.#closings.filter((one) => one.what === what && one.timeMs >= Date.parse(time)).map((one) => one.timeMs),
+    );
+    return endMs < Date.parse(until) ? { ...row, until: timeOf(endMs) } : row;
+  }
+}

@@ -1,0 +1,114 @@
+import { OBSERVER_HEARTBEAT_MS } from '../../../../src/modules/admission/observation.ts';
+import { LEASE_MS } from '../../../../src/modules/admission/reservation.ts';
+import type { ObservationPayload } from '../../../../src/modules/admission/types.ts';
+import { counted } from '../../core/config/change-review.ts';
+import type { Change } from './admissions.ts';
+import { newRow, timeText, type Row } from './row.ts';
+import { overlapsPeriod, type Scope } from './scope.ts';
+import { TemporaryFile } from './spool.ts';
+
+const HEARTBEAT_VALID_MS = 2.5 * OBSERVER_HEARTBEAT_MS;
+/** For each record, two sets of observers with one bit each: those that saw it stored, and those that did not. */
+const REPORT_BYTES = 8;
+
+const recordsOf = ({ record, retries = [] }: Row): readonly number[] => [record ?? 0, ...retries];
+
+/** What the observers of one cluster reported: which changes were stored, and when they did not see the cluster. */
+export class Observers {
+  readonly #cluster: string;
+  readonly #scope: Scope;
+  readonly #firstRecord: number;
+  /** A report may come any time after its change, so they are kept on disk, at the position of the record. */
+  readonly #reports = new TemporaryFile();
+  readonly #nodes: string[] = [];
+  /** Until when the last heartbeat of each node says that it sees the cluster. */
+  readonly #seesUntilMs = new Map<string, number>();
+  readonly #gaps: Row[] = [];
+  #unreported: { readonly first: Row; readonly lastMs: number; readonly count: number } | undefined;
+
+  constructor(cluster: string, scope: Scope, firstRecord: number) {
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#firstRecord = firstRecord;
+  }
+
+  /** Only for observations that the chain accepted. */
+  add({ node, results, sees }: ObservationPayload, record: number, timeMs: number): void {
+    if (!this.#nodes.includes(node)) this.#nodes.push(node);
+    // More than 32 observers in one period share bits, which can only make a result unknown.
+    const bit = 2 ** (this.#nodes.indexOf(node) % 32);
+    for (const { decision, persisted } of results) {
+      if (decision < this.#firstRecord || decision >= record) continue;
+      const position = (decision - this.#firstRecord) * REPORT_BYTES + (persisted ? 0 : 4);
+      const set = this.#reports.read(4, position);
+      set.writeUInt32LE((set.readUInt32LE() | bit) >>> 0);
+      this.#reports.write(set, position);
+    }
+    if (sees === undefined) return;
+    if (sees) this.#endBlindness(timeMs);
+    const untilMs = sees ? timeMs + HEARTBEAT_VALID_MS : Math.min(timeMs, this.#seesUntilMs.get(node) ?? timeMs);
+    this.#seesUntilMs.set(node, untilMs);
+  }
+
+  /** By the rule of `audit`: `no` needs so many observers that one of them is honest. */
+  stored(row: Row, needed: number): Row['stored'] {
+    const verdicts = recordsOf(row).map((record) => {
+      const [yes, no] = this.#reportsOn(record);
+      return no > 0 && no >= needed && yes < needed ? 'no' : yes > 0 ? 'yes' : 'unknown';
+    });
+    return verdicts.includes('yes') ? 'yes' : (verdicts.at(-1) ?? 'unknown');
+  }
+
+  /** Observers must report on each approved change. Call this for those in order, after all reports were added. */
+  expectReport({ row, isUncertain }: Change): void {
+    const timeMs = Date.parse(row.time);
+    if (
+      recordsOf(row)
+        .flatMap((record) => this.#reportsOn(record))
+        .some((count) => count > 0)
+    )
+      return this.#endUnreported();
+    if (isUncertain !== true || timeMs + LEASE_MS > this.#scope.head.header.timeMs) return;
+    const { first = row, count = 0 } = this.#unreported ?? {};
+    this.#unreported = { first, lastMs: timeMs, count: count + 1 };
+  }
+
+  /** The times in which nobody observed. Call this once, last. */
+  gaps(): readonly Row[] {
+    this.#endUnreported();
+    this.#endBlindness(Math.min(this.#scope.untilMs, this.#scope.asOfMs));
+    return this.#gaps;
+  }
+
+  close(): void {
+    this.#reports.close();
+  }
+
+  #reportsOn(record: number): readonly [yes: number, no: number] {
+    if (this.#nodes.length === 0) return [0, 0];
+    const sets = this.#reports.read(REPORT_BYTES, (record - this.#firstRecord) * REPORT_BYTES);
+    const [yes, no] = [sets.readUInt32LE(0), sets.readUInt32LE(4)];
+    const size = (set: number): number => (set >>> 0).toString(2).replaceAll('0', '').length;
+    return [size(yes), size(no & ~yes)];
+  }
+
+  #endBlindness(timeMs: number): void {
+    const fromMs = Math.max(...this.#seesUntilMs.values());
+    if (this.#seesUntilMs.size > 0 && fromMs < timeMs && overlapsPeriod(this.#scope, fromMs, timeMs))
+      this.#addGap(fromMs, null, `until ${timeText(timeMs)}, no observer said that it saw the cluster`);
+  }
+
+  #endUnreported(): void {
+    if (this.#unreported === undefined) return;
+    const { first, lastMs, count } = this.#unreported;
+    const note = `until at least ${timeText(lastMs + LEASE_MS)}, no observer reported on ${counted(count, 'approved change')}`;
+    this.#addGap(Date.parse(first.time), first.record, note);
+    this.#unreported = undefined;
+  }
+
+  #addGap(fromMs: number, record: number | null, note: string): void {
+    const cluster = this.#cluster;
+    const object = `nobody observed cluster ${cluster}`;
+    this.#gaps.push(newRow('event', fromMs, { exception: 'unobserved', record, cluster, object, notes: [note] }));
+  }
+}

@@ -1,0 +1,125 @@
+import { createHash } from 'node:crypto';
+import { visibleLines } from '../../../../../src/codec/visible-text.ts';
+import type { Report } from '../collect.ts';
+import { hasContent } from '../diffs.ts';
+import { numberText } from '../progress.ts';
+import { approverText, BASIS_TEXT, ratificationText, referenceOf, shortTime, type Row } from '../row.ts';
+import { flagsOf } from '../scope.ts';
+import { Chart } from './chart.ts';
+import { Groups, groupsOf } from './groups.ts';
+import { dataLine, html } from './markup.ts';
+import { policySection } from './policies.ts';
+import { SCRIPT } from './script.ts';
+import {
+  exceptionSection,
+  figureSection,
+  filterOptions,
+  headlineSection,
+  isCaveat,
+  objectionSection,
+  unresolvedSection,
+} from './sections.ts';
+import { STYLE } from './style.ts';
+import { amount, effectOf, GLOSSARY, labelOf, placeOf, titleOf, whoOf } from './words.ts';
+
+/** Whole lines of a report. In a page, a line with the diff may follow that of a row. */
+export type Piece = string | { readonly text: string; readonly row: Row };
+
+/** One file that loads nothing. Only the full list needs a script: its rows are data, of which the script shows a page at a time. */
+export function* pagePieces(report: Report): Generator<Piece> {
+  const { summary } = report;
+  const source = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+  const period = `${shortTime(summary.since)} to ${shortTime(summary.until)} UTC`;
+  const where = summary.namespace === null ? 'All namespaces' : `Namespace ${summary.namespace}`;
+  const [groups, chart] = [new Groups(), new Chart(report.scope)];
+  const caveats = new Set<Row['exception']>();
+  for (const row of report.rows()) {
+    if (isCaveat(row, summary)) caveats.add(row.exception);
+    groups.add(row);
+    chart.add(row);
+  }
+  yield `<!doctype html>
+<html lang="en"><head><meta charset="utf-8">
+<meta name="generator" content="kubectl-chain ${summary.version}">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src ${source(SCRIPT)}; style-src ${source(STYLE)}; base-uri 'none'; form-action 'none'">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Change report, ${html(summary.chain)}, ${period}</title>
+<style>${STYLE}</style></head><body>
+<header><h1>Change report</h1>
+<p class="period">${period}</p>
+<p>${html(`${where} of cluster${summary.clusters.length === 1 ? '' : 's'} ${summary.clusters.join(', ')}, from the log "${summary.chain}".`)} It shows what was known on ${shortTime(summary.asOf)}. All times are UTC.</p>
+${headlineSection(summary)}
+<nav><a href="#policies">Policies</a> <a href="#figures">Figures</a> <a href="#exceptions">Exceptions</a> <a href="#objections">Rejections</a> <a href="#changes">Full list</a> <a href="#terms">Terms</a> <a href="#verify">How to verify this page</a></nav></header>
+<main>
+${unresolvedSection(summary, groups, caveats)}
+${policySection(report)}
+${figureSection(summary, groups, chart.markup())}
+${exceptionSection(summary, groups)}
+${objectionSection(summary, groups)}
+<section id="changes"><h2>Full list of changes and events</h2>
+<p class="quiet">Exceptions come first. "Took effect" says whether observers saw the change arrive in the cluster; they check this for changes that needed approval.</p>
+<noscript><p>This table needs JavaScript. The same report as CSV has the same rows.</p></noscript>
+<div class="controls"><label>Search <input id="search" type="search" placeholder="person, object, ticket, policy"></label>
+<label>Show <select id="kind">${filterOptions(groups)}</select></label>
+<label>From <input id="from" type="date"></label> <label>To <input id="to" type="date"></label></div>
+<p class="paging"><span id="count" role="status"></span> <button id="previous">Previous</button> <button id="next">Next</button></p>
+<table id="table"><thead><tr><th>Time<th>What<th>Why it got in<th>Author<th>Approved by<th>Reason or ticket<th>Policy<th>Applied by<th>Took effect</thead><tbody id="rows"></tbody></table>
+</section>
+<section id="terms"><h2>Terms</h2><dl>${GLOSSARY.map(([term, meaning]) => `<dt>${term}<dd>${meaning}`).join('')}</dl></section>
+${verifySection(report)}
+</main>
+<div hidden id="data">
+`;
+  for (const row of report.rows()) yield { row, text: `${dataLine(shownRow(row))}\n` };
+  yield `</div>\n<script>${SCRIPT}</script>\n</body></html>\n`;
+}
+
+function verifySection({ summary, scope }: Report): string {
+  const { since, until, genesis, log, asOf, version } = summary;
+  const period = `--since ${since} --until ${until}`;
+  return `<section id="verify"><h2>How to verify this page</h2>
+<p>Anybody can edit a file. This command makes the report again from the log, compares it with this file, saved as report.html, and prints MATCH if they are equal. It needs kubectl chain ${version} and access to a node of any organisation. If the page shows the contents of changes (diffs), it also needs a member's key (--key), and prints UNPROVEN without one.</p>
+<pre id="command">${html(`kubectl chain report ${flagsOf(scope)} -o html --verify report.html`)}</pre>
+<p>MATCH names the hash of the chain. Ask at least two organisations whether it is theirs:</p>
+<pre>${genesis}</pre>
+<p>Without access to a node, ask a member to run the first of these commands. The second proves from its files, offline, the account as it stood at the end of the period.</p>
+<pre>kubectl chain export ${period} --out evidence
+kubectl chain verify --bundle evidence --offline --genesis ${genesis} ${period}</pre>
+<p class="quiet">State of the log on ${shortTime(asOf)}: block ${log.height}, ${amount(log.size, 'record')} with the root hash ${log.root}. The period has ${numberText(log.to - log.from)} of them.</p>
+<h3>What this report does not prove</h3>
+<ul><li>That the cluster had no other changes. A change that bypassed the log appears only if an observer found it. The log does not show every time in which observers were down.</li>
+<li>That a change was tested, safe or wise, or that its reason or ticket is true.</li>
+<li>That the policies ask for approval of the right things, or who the person behind a key is. The cluster states the names of its users.</li></ul></section>`;
+}
+
+/** The fields in the order in which the script of the page reads them. */
+function shownRow(row: Row): readonly unknown[] {
+  const { basis, proposal, approvers, paths } = row;
+  const details = [
+    ...approvers.flatMap(({ member, reason }) => (reason === '' ? [] : [`${member} wrote: ${reason}`])),
+    proposal === null ? '' : `Proposal ${proposal}`,
+    paths.length === 0 ? '' : `Changed fields: ${paths.join(', ')}`,
+  ];
+  const lines = (texts: readonly string[]): string => texts.filter((line) => line !== '').join('\n');
+  const own = [
+    groupsOf(row).join(' '),
+    labelOf(row),
+    shortTime(row.time),
+    basis && BASIS_TEXT[basis],
+    effectOf(row),
+    referenceOf(row),
+  ];
+  const foreign = [
+    ...[titleOf(row), placeOf(row), whoOf(row), lines(approvers.map(approverText)), row.reason],
+    ...[
+      row.policies.join(', '),
+      row.appliedBy,
+      lines([ratificationText(row), ...row.notes]),
+      lines(details),
+      row.source?.url ?? '',
+      row.source?.commit ?? '',
+      row.diff.join('\n'),
+    ],
+  ];
+  return [...own, ...foreign.map(visibleLines), hasContent(row) ? 1 : 0];
+}

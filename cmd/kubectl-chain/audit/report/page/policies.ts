@@ -1,0 +1,111 @@
+import { approversText } from '../../../../../src/governance/approvers.ts';
+import type { Team } from '../../../../../src/types/chain.ts';
+import type { PolicySpec, ResourcePattern, Selector } from '../../../../../src/governance/policy.ts';
+import type { Trait } from '../../../../../src/types/change.ts';
+import { when } from '../../../core/config/change-review.ts';
+import { shortTime } from '../row.ts';
+import type { Report } from '../collect.ts';
+import type { VotedPolicy } from '../configuration.ts';
+import { html, htmlLines, table } from './markup.ts';
+import { amount, capitalised } from './words.ts';
+
+const BUILT_IN_GROUP = /^[a-z]*$|\.k8s\.io$/;
+const ACTS = { CREATE: 'creating', UPDATE: 'updating', DELETE: 'deleting', CONNECT: 'connecting to' } as const;
+const TRAITS: Readonly<Record<Trait, string>> = {
+  'replaced-pod': 'the Pod is replaced automatically',
+  drain: 'it is part of a drain, and the Pod is replaced automatically',
+  'empty-namespace': 'the namespace is empty',
+  'no-namespaced-objects': 'it stores nothing in a namespace',
+  'status-report': 'it only reports a status',
+  'harmless-mutator': 'it makes no difference to governed objects',
+};
+const AUTHOR_RULES = {
+  org: "The author's organisation does not count.",
+  person: "The author's own vote does not count.",
+  none: 'The author may approve.',
+} as const;
+
+export function policySection({ summary, scope, decisions: { configuration } }: Report): string {
+  const { validators = [] } = configuration.sets.findLast(({ fromMs }) => fromMs <= scope.untilMs) ?? {};
+  const voters = validators.map(
+    ({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
+  );
+  const teams = configuration.teams.allAt(scope.untilMs);
+  const rows = summary.policies.map(({ name, spec, origin, ...last }) => [
+    `<b>${html(name)}</b><small>since ${voteText(origin)}</small>${last.proposal === origin.proposal ? '' : `<small>last changed ${voteText(last)}</small>`}`,
+    htmlLines([
+      ...spec.match.map(selectorSentence),
+      ...when(!spec.clusters.includes('*'), `Only in cluster ${spec.clusters.join(', ')}.`),
+      ...when(spec.when !== undefined, `Only under this condition: ${spec.when}`),
+    ]),
+    `${spec.mode === 'warn' ? '<div class="caution">Not enforced: it only warns.</div>' : ''}${htmlLines([...approversOf(spec, teams, voters.length === 1), ...demandsOf(spec, voters)])}`,
+    htmlLines(spec.exclude.map(selectorSentence)) || 'None.',
+  ]);
+  const content =
+    rows.length === 0
+      ? '<p>None at the end of the period: changes needed no approval.</p>'
+      : `<p>At the end of the period. What no policy covers needs no approval, nor does the routine work of Kubernetes itself. A * stands for any text.</p>
+${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
+<p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`;
+  return `<section id="policies"><h2>Policies in force</h2>\n${content}</section>`;
+}
+
+const voteText = ({ since, proposal }: VotedPolicy['origin']): string =>
+  `${shortTime(since)}, ${proposal === null ? 'from the start' : `by proposal/${proposal}`}`;
+
+function approversOf({ require }: PolicySpec, teams: readonly Team[], isSole: boolean): readonly string[] {
+  const { approvers, excludeAuthor } = require;
+  if (approvers === undefined) return [];
+  const named = teams.filter(({ name }) => approvers.some((group) => group.teams.includes(name)));
+  return [
+    `Approval by ${approversText(approvers)}. ${AUTHOR_RULES[isSole && excludeAuthor === 'org' ? 'person' : excludeAuthor]}`,
+    ...named.map(({ name, members }) => `Team ${name}: ${members.join(', ') || 'nobody'}.`),
+  ];
+}
+
+function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]): readonly string[] {
+  const { approvals, requiredOrgs, veto, excludeAuthor, signedAuthor } = require;
+  return [
+    ...when(
+      approvals > 0,
+      voters.length > 1
+        ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
+        : `Approval by ${voters[0]}. ${excludeAuthor === 'person' || (excludeAuthor === 'org' && require.approvers) ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
+    ),
+    ...when(requiredOrgs.length > 0, `Must agree: ${requiredOrgs.join(', ')}.`),
+    ...when(veto.length > 0, `May veto: ${veto.join(', ')}.`),
+    ...when(signedAuthor === true, 'The author must sign.'),
+    ...when(binding === 'result', 'A repetition or rollback may get in without a new vote.'),
+  ];
+}
+
+function resourceText({ group, resource }: ResourcePattern): string {
+  const name = resource.replace(/\/\*$/, '').replace(/^\*$/, 'anything');
+  if (group === '*' || (BUILT_IN_GROUP.test(group) && name !== 'anything')) return name;
+  return `${name} (${group || 'core'})`;
+}
+
+function selectorSentence(selector: Selector): string {
+  const part = (words: string, values: readonly string[] | undefined): string =>
+    values === undefined ? '' : ` ${words} ${values.join(' or ')}`;
+  // The compiler reports a new field of Selector, which the sentence must not omit.
+  const parts: Record<keyof Selector, string> = {
+    operations: selector.operations?.map((operation) => ACTS[operation]).join(' or ') ?? 'changing',
+    resources: ` ${selector.resources?.map(resourceText).join(', ') ?? 'anything'}`,
+    names: part('named', selector.names),
+    secretTypes: part('of the Secret type', selector.secretTypes),
+    owners: part('owned by a', selector.owners),
+    namespaces: part('in namespace', selector.namespaces),
+    scopes: selector.scopes === undefined ? '' : ' outside of namespaces',
+    paths: part('in the field', selector.paths),
+    users: part('by', selector.users),
+    credentials: part('with its own', selector.credentials),
+    rights: part('under the right to', selector.rights),
+    groups: part('by members of', selector.groups),
+    traits: part(
+      'if',
+      selector.traits?.map((trait) => TRAITS[trait]),
+    ),
+  };
+  return `${capitalised(Object.values(parts).join(''))}.`;
+}

@@ -1,0 +1,179 @@
+import { when } from '../../../core/config/change-review.ts';
+import { sourceText } from '../../../core/proposals/source.ts';
+import { headline } from '../headline.ts';
+import { numberText } from '../progress.ts';
+import { BASIS_TEXT, ratificationText, shortTime, type Basis, type Exception, type Row } from '../row.ts';
+import type { Summary } from '../collect.ts';
+import { linkTo, type Group, type Groups } from './groups.ts';
+import { html, htmlLines, table } from './markup.ts';
+import {
+  amount,
+  BY_SEVERITY,
+  capitalised,
+  EXPLAINED,
+  labelOf,
+  placeOf,
+  titleOf,
+  whoOf,
+  type Explained,
+} from './words.ts';
+
+const UNRESOLVED_SHOWN_MAX = 100;
+const BASES = Object.keys(BASIS_TEXT) as readonly Basis[];
+
+/** The gate was absent or bypassed, or nobody can say that it was not. */
+const UNGUARDED: readonly (Exception | null)[] = ['finding', 'gate-open', 'gap', 'unobserved'];
+
+/** Whether this exception keeps a page from being green although it is settled: the gate did not hold, or it reaches beyond the period. */
+export function isCaveat({ exception, time, until }: Row, period: Pick<Summary, 'since' | 'until'>): boolean {
+  const isBeyond = time < period.since || until === null || (until ?? time) > period.until;
+  return exception !== null && (UNGUARDED.includes(exception) || isBeyond);
+}
+
+export const headlineSection = (summary: Summary): string =>
+  `<section id="headline" class="period">${htmlLines(headline(summary).map(capitalised))}</section>`;
+
+/** Only this section may be green. `caveats`: the kinds of the rows for which `isCaveat` holds. */
+export function unresolvedSection(summary: Summary, groups: Groups, caveats: ReadonlySet<Exception | null>): string {
+  const rank = ({ exception }: Row): number =>
+    exception === null ? BY_SEVERITY.length : BY_SEVERITY.indexOf(exception);
+  const rows = summary.unresolved.toSorted((a, b) => rank(a) - rank(b));
+  const exceptions = groups.of('exception').count;
+  const others =
+    exceptions === 0
+      ? 'No exception was recorded.'
+      : `The period has <a href="#exceptions">${amount(exceptions, 'exception')}</a> to review.`;
+  const kinds = BY_SEVERITY.flatMap((kind) => {
+    const { length } = rows.filter(({ exception }) => exception === kind);
+    return when(length > 0, `<b>${EXPLAINED[kind][0]}: ${numberText(length)}.</b> ${EXPLAINED[kind][1]}`);
+  });
+  const named = BY_SEVERITY.filter((kind) => caveats.has(kind)).map((kind) => EXPLAINED[kind][0].toLowerCase());
+  const [style, title, text] =
+    rows.length > 0
+      ? ['bad', `${amount(rows.length, 'item')} unresolved at the end of the period`, kinds.join('</p><p>')]
+      : summary.unenforced.length > 0
+        ? [
+            'unguarded',
+            'No policy enforced approvals here during some or all of the period',
+            `Nothing is unresolved. ${others}`,
+          ]
+        : caveats.size > 0
+          ? [
+              'unguarded',
+              'The gate is not proven for all of the time, or an exception reaches beyond the period',
+              `See: ${named.join(', ')}. Nothing is unresolved. ${others}`,
+            ]
+          : ['good', 'Nothing unresolved at the end of the period', others];
+  return `<section id="unresolved"><div class="verdict ${style}"><h2>${title}</h2><p>${text}</p></div>
+${rows.length === 0 ? '' : rowTable('unresolved', rows.slice(0, UNRESOLVED_SHOWN_MAX), rows.length)}</section>`;
+}
+
+export function figureSection(summary: Summary, groups: Groups, chart: string): string {
+  const count = (group: Group): number => groups.of(group).count;
+  const figure = (group: Group): string => linkTo(group, numberText(count(group)));
+  const total = linkTo('', numberText(count('change') + count('configuration') + count('event')));
+  const bases = BASES.filter((basis) => count(`by-${basis}`) > 0).map(
+    (basis) => `<li><b>${figure(`by-${basis}`)}</b> ${BASIS_TEXT[basis]}</li>`,
+  );
+  return `<section id="figures"><h2>The period in figures</h2>
+<ul class="figures"><li><b>${figure('change')}</b>changes in the clusters</li><li><b>+ ${figure('configuration')}</b>changes of the rules</li><li><b>+ ${figure('event')}</b>other events</li><li><b>= ${total}</b>rows in the full list</li></ul>
+${bases.length === 0 ? '' : `<h3>Why the changes got in</h3><ul class="bases">${bases.join('')}</ul>`}
+<p class="quiet">Changes that passed the gate but never took effect: ${figure('not-stored')}. Refused attempts, which changed nothing and have no row: ${numberText(summary.refused)}. Routine writes of Kubernetes itself, listed only on request: ${numberText(summary.controlPlaneWrites)}.</p>
+<p>${completenessOf(summary)}</p>
+${bases.length === 0 ? '' : chart}</section>`;
+}
+
+function completenessOf({ provenComplete, problems, openZones, gates }: Summary): string {
+  const verdict = provenComplete
+    ? `<b>The list is proven complete for the log only.</b> Every record of this period was checked against the signatures of the organisations, and none is missing.`
+    : `<b class="open">Not proven complete:</b> ${html(problems.join('; '))}.`;
+  const limits = [
+    ...openZones.map(
+      (cluster) =>
+        `While its gate is down, cluster ${cluster} stops only what policies protect, so the log may lack other writes.`,
+    ),
+    ...Object.entries(gates).map(
+      ([cluster, namespaces]) => `In cluster ${cluster}, the log covers only the namespaces ${namespaces.join(', ')}.`,
+    ),
+  ];
+  return [verdict, ...limits.map(html)].join(' ');
+}
+
+export function exceptionSection({ openZones }: Summary, groups: Groups): string {
+  const unnamed = ['incomplete', ...(openZones.length === 0 ? ['no-quorum', 'gap'] : [])];
+  const absent = BY_SEVERITY.filter((kind) => groups.of(kind).count === 0 && !unnamed.includes(kind));
+  return `<section id="exceptions"><h2>Exceptions <span class="badge">${amount(groups.of('exception').count, 'row')}</span></h2>
+${BY_SEVERITY.map((kind) => article(groups, kind, EXPLAINED[kind])).join('')}
+${absent.length === 0 ? '' : `<p class="quiet">None recorded in this period: ${absent.map((kind) => EXPLAINED[kind][0].toLowerCase()).join(', ')}.</p>`}</section>`;
+}
+
+export function objectionSection({ retractions }: Summary, groups: Groups): string {
+  const articles =
+    article(groups, 'rejection', ['Rejections', 'A member voted against a proposal. One such vote need not stop it.']) +
+    article(groups, 'retracted', [
+      'Retracted records',
+      'A vote declared this record invalid. That does not undo the change.',
+    ]);
+  const votes =
+    retractions === 0
+      ? ''
+      : `<p>The changes of the rules include ${amount(retractions, 'vote')} to retract a record of this or an earlier period.</p>`;
+  return `<section id="objections"><h2>Rejections and retractions</h2>
+${articles + votes || '<p class="quiet">No vote against a proposal, and no retracted record, in this period.</p>'}</section>`;
+}
+
+/** One for each group to which the page links. */
+export function filterOptions(groups: Groups): string {
+  const option = (group: Group, words: string): string => `<option value="${group}">${words}</option>`;
+  const ifAny = (group: Group, words: string): string => (groups.of(group).count === 0 ? '' : option(group, words));
+  return [
+    '<option value="">everything</option>',
+    option('unresolved', 'unresolved'),
+    option('change', 'changes in the clusters'),
+    option('configuration', 'changes of the rules'),
+    option('event', 'other events'),
+    option('rejection', 'rejections'),
+    option('retracted', 'retracted records'),
+    option('not-stored', 'never took effect'),
+    '<optgroup label="Exceptions">',
+    option('exception', 'all exceptions'),
+    ...BY_SEVERITY.map((kind) => ifAny(kind, EXPLAINED[kind][0].toLowerCase())),
+    '</optgroup><optgroup label="Why it got in">',
+    ...BASES.map((basis) => ifAny(`by-${basis}`, BASIS_TEXT[basis])),
+    '</optgroup>',
+  ].join('');
+}
+
+function article(groups: Groups, group: Group, [title, meaning]: Explained): string {
+  const { count, first, incidents } = groups.of(group);
+  if (count === 0) return '';
+  const size = `${group === 'break-glass' ? `${amount(incidents.size, 'incident')} in ` : ''}${amount(count, 'row')}`;
+  return `<article><h3>${title} <span class="badge">${size}</span></h3><p>${meaning}</p>\n${rowTable(group, first, count)}</article>\n`;
+}
+
+function rowTable(group: Group, rows: readonly Row[], count: number): string {
+  const cells = rows.map((row) => {
+    const { time, reason, notes, approvers, policies, unresolved } = row;
+    const badge = unresolved
+      ? `<span class="badge unresolved">${group === 'unresolved' ? labelOf(row) : 'Unresolved'}</span>`
+      : '';
+    const facts = [
+      capitalised(ratificationText(row)),
+      ...notes,
+      ...when(row.source !== undefined, `source: ${sourceText(row.source)}`),
+      ...when(approvers.length > 0, `approved by ${approvers.map(({ member }) => member).join(', ')}`),
+      ...when(row.type !== 'configuration' && policies.length > 0, `policy ${policies.join(', ')}`),
+    ];
+    return [
+      shortTime(time),
+      `${badge}<div>${html(titleOf(row))}</div><small>${html(placeOf(row))}</small>`,
+      html(whoOf(row)),
+      html(reason),
+      htmlLines(facts),
+    ];
+  });
+  const more = `<p class="quiet">These are the first ${rows.length}. The full list has all ${linkTo(group, numberText(count))}.</p>`;
+  return (
+    table('listed', ['Time', 'What', 'Who', 'Reason or incident', 'Details'], cells) + (count > rows.length ? more : '')
+  );
+}

@@ -1,0 +1,123 @@
+import type { FindingKind } from '../../../../../src/modules/findings/types.ts';
+import { numberText } from '../progress.ts';
+import { UNKNOWN_AUTHOR, type Exception, type Row } from '../row.ts';
+
+export type Explained = readonly [title: string, meaning: string];
+
+/** The most serious first. */
+export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
+  incomplete: ['Not complete', 'The log could not prove that nothing is missing.'],
+  'data-loss': [
+    'Lost records',
+    'The log was restored from a backup. Whatever was recorded between the backup and the restore is gone.',
+  ],
+  finding: [
+    'Bypass or failed control',
+    'Observers found a change that bypassed the gate, or a control that did not work. Such a finding stays open until it is repaired or accepted by vote.',
+  ],
+  'break-glass': [
+    'Break-glass',
+    'In an incident, an authorised person may make changes without approval. A vote must accept (ratify) them afterwards.',
+  ],
+  ticket: [
+    'Emergency ticket',
+    'While approvals were unavailable, a person made a change with a ticket that was issued in advance. A vote must accept (ratify) it afterwards.',
+  ],
+  'gate-open': [
+    'Gate not fully installed',
+    'Observers had seen no gate, or it did not protect all that the policies cover, so changes could get in without approval.',
+  ],
+  access: [
+    'Access for an incident',
+    'A vote allowed one person to enter, restart or scale applications for a limited time. The voters approved the access, not each use of it.',
+  ],
+  'self-approved': ['Self-approved', 'Nobody but its author approved the change.'],
+  weakened: ['Weakened rules', 'A vote changed the rules so that they demand less than before.'],
+  warned: [
+    'Only warned',
+    'A policy asked for approval, but was set to warn only, so the change went through without it.',
+  ],
+  exempt: [
+    'Exempt',
+    'A policy lets these programs or users make changes without approval. Each row sums up the changes of one of them.',
+  ],
+  'no-quorum': [
+    'Let in during an outage',
+    'Too few organisations could be reached, so one of them let the change in and recorded it later, without its content.',
+  ],
+  gap: [
+    'Gap in the records',
+    'Too few observers saw the gate answer, so changes that need no approval could be made without a record.',
+  ],
+  unobserved: [
+    'Not observed',
+    'The log shows that the cluster was not watched, so a bypass could have gone unnoticed.',
+  ],
+  brake: ['Brake', 'One organisation stopped approved changes for a time.'],
+  'frozen-key': ['Frozen key', 'The key of a member was blocked, for example because it was lost or stolen.'],
+};
+export const BY_SEVERITY = Object.keys(EXPLAINED) as readonly Exception[];
+
+export const GLOSSARY: readonly Explained[] = [
+  ['Cluster, namespace', 'A Kubernetes installation that runs applications, and a named part of it.'],
+  ['Gate', 'The check that a change must pass before the cluster accepts (admits) it. Its parts are called webhooks.'],
+  [
+    'Log, chain',
+    'The history of changes and votes. Each organisation keeps a copy on its own server (node); more than two thirds of them (a quorum) sign each addition.',
+  ],
+  ['Governed change', 'A change that a policy is about.'],
+  ['Second person', 'Two people signed the change before it got in, or a member approved what another had asked for.'],
+  ['Proposal', 'A numbered request for approval. Voters are named as organisation/person.'],
+  ['Observer', "An organisation's program that compares the cluster with the log."],
+  ['Open zone', 'What no policy covers. It can be changed even while the gate is down.'],
+  ['Rollback', 'A return to an earlier state, which was approved or is older than the policy.'],
+];
+
+const FINDINGS: Readonly<Record<FindingKind, string>> = {
+  webhook: 'The gate was removed or altered',
+  canary: 'The gate failed a test',
+  unattributed: 'Something was changed without a matching record',
+  'failed-open': 'A change got in while the gate did not answer',
+  unasked: 'Changes could get in without passing the gate',
+  impersonation: 'Somebody acted under the name of an exempt program',
+  guard: 'The protection of the gate was removed or altered',
+  'refused-write': 'An organisation tried to store a change that the others refused',
+};
+
+const VERBS: Readonly<Record<string, string>> = {
+  CREATE: 'Create',
+  UPDATE: 'Update',
+  DELETE: 'Delete',
+  CONNECT: 'Connect to',
+  REJECT: 'Vote against',
+  WITHDRAW: 'Withdrawal of',
+  LAPSE: 'End of',
+};
+
+export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+export const amount = (count: number, noun: string): string => `${numberText(count)} ${noun}${count === 1 ? '' : 's'}`;
+
+export function titleOf({ exception, operation, object }: Row): string {
+  const kind = exception === 'finding' ? /^finding\/\d+: (\S+)/.exec(object)?.[1] : undefined;
+  return kind === undefined
+    ? `${VERBS[operation] ?? ''} ${object}`.trim()
+    : `${FINDINGS[kind as FindingKind]} (${object})`;
+}
+
+export const placeOf = ({ cluster, namespace }: Row): string =>
+  [cluster === '*' ? 'all clusters' : cluster, namespace].filter((part) => part !== '').join(' / ');
+
+export const whoOf = ({ author }: Row): string => (author === UNKNOWN_AUTHOR ? 'unknown: the log cannot tell' : author);
+
+export function labelOf({ exception, type, retracted }: Row): string {
+  const label = exception === null ? (type === 'configuration' ? 'Rules' : '') : EXPLAINED[exception][0];
+  if (!retracted) return label;
+  return label === '' ? 'Retracted' : `${label}, retracted`;
+}
+
+/** Observers report only on changes that needed votes, so silence about any other is no cause for doubt. */
+export function effectOf({ stored, proposal }: Row): string {
+  if (stored !== 'unknown') return stored;
+  return proposal === null ? 'not checked' : 'not confirmed';
+}

@@ -1,0 +1,136 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { identityIfAny, type Identity } from '../../core/chain/identity.ts';
+import { followCommittee, withSession, type Session } from '../../core/chain/session.ts';
+import { counted } from '../../core/config/change-review.ts';
+import type { KeyOptions } from '../../core/output/options.ts';
+import { exitCode } from '../../core/terminal/exit-code.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { Report } from './collect.ts';
+import { diffsOf, hasContent } from './diffs.ts';
+import { headline } from './headline.ts';
+import { openZoneLimit } from './gate/open-zones.ts';
+import { diffLine } from './page/markup.ts';
+import { pagePieces, type Piece } from './page/page.ts';
+import { Progress } from './progress.ts';
+import type { Row } from './row.ts';
+import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';
+import { NodeSource } from './source/node-source.ts';
+import { csvLines, jsonLines, tableLines } from './text-formats.ts';
+import { verifyReport } from './verify-report.ts';
+
+export interface ReportOptions extends ScopeOptions, KeyOptions {
+  readonly maxDiffs?: string;
+  readonly verify?: string;
+}
+
+const FORMATS: Readonly<Record<string, (report: Report, withHeaders: boolean) => Iterable<Piece>>> = {
+  table: tableLines,
+  csv: csvLines,
+  html: pagePieces,
+  jsonl: jsonLines,
+};
+/** A node hands out about 150 contents a second. */
+const DIFFS_DEFAULT_MAX = 2_000;
+const PIECES_PER_WRITE = 100;
+
+/** Returns 2 for a report that is not proven complete or a file that could not be checked, and 1 for a file that differs from it. */
+export async function report(terminal: Terminal, options: ReportOptions): Promise<number> {
+  const { output = 'table', maxDiffs = String(DIFFS_DEFAULT_MAX), verify: file } = options;
+  const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+  const format = Object.hasOwn(FORMATS, output) ? FORMATS[output] : undefined;
+  if (format === undefined) throw usage(`unknown output format "${output}": use table, csv, html or jsonl`);
+  if (!/^\d{1,9}$/.test(maxDiffs)) throw usage(`--max-diffs ${maxDiffs}: must be a whole number, or 0 for none`);
+  if (file !== undefined && options.asOf === undefined)
+    throw usage('--verify needs the flags that were printed with the report, among them --as-of');
+  await terminal.limitHeapGrowth?.();
+  return withSession(terminal, options, async (session) => {
+    const scope = await scopeOf(session, options);
+    await followCommittee(session);
+    const identity = output === 'html' && Number(maxDiffs) > 0 ? await identityIfAny(session, options) : undefined;
+    const progress = new Progress(terminal);
+    return Report.with(new NodeSource(session.reader, scope.head, progress), scope, progress, async (made) => {
+      const pieces = format(made, options.headers !== false);
+      const verdict = file === undefined ? exitCode.ok : await verifyReport(session, identity, pieces, file);
+      if (verdict === exitCode.refused) return verdict;
+      if (file === undefined) {
+        await print(session, identity, pieces, identity ? rowsWithDiff(made, Number(maxDiffs)) : new Set(), progress);
+        const flags = `${flagsOf(scope)} -o ${output}${options.headers === false ? ' --no-headers' : ''}`;
+        if (output !== 'table' || options.headers === false)
+          for (const line of headline(made.summary)) terminal.stderr(`note: ${line}\n`);
+        terminal.stderr(summaryNote(made));
+        if (output !== 'table') terminal.stderr(`note: to verify it: kubectl chain report ${flags} --verify FILE\n`);
+        if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
+          terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
+      }
+      for (const cluster of made.summary.openZones) terminal.stderr(`note: ${openZoneLimit(cluster)}\n`);
+      for (const problem of made.summary.problems) terminal.stderr(`warning: NOT PROVEN COMPLETE: ${problem}\n`);
+      return made.summary.provenComplete ? verdict : exitCode.couldNot;
+    });
+  });
+}
+
+/** Records of the first `max` changes with a content: those that needed votes before all others. */
+function rowsWithDiff(made: Report, max: number): ReadonlySet<number | null> {
+  const [first, others]: [Row['record'][], Row['record'][]] = [[], []];
+  for (const row of made.rows()) {
+    const isFirst = row.proposal !== null || (row.exception !== null && row.exception !== 'warned');
+    const list = isFirst ? first : others;
+    if (hasContent(row) && list.length < max) list.push(row.record);
+  }
+  return new Set([...first, ...others].slice(0, max));
+}
+
+async function print(
+  session: Session,
+  identity: Identity | undefined,
+  pieces: Iterable<Piece>,
+  withDiff: ReadonlySet<number | null>,
+  progress: Progress,
+): Promise<void> {
+  const { terminal } = session;
+  const batch: Piece[] = [];
+  let [asked, unavailable] = [0, 0];
+  const write = async (): Promise<void> => {
+    const isWanted = (row: Row): boolean => hasContent(row) && withDiff.has(row.record);
+    const rows = batch.flatMap((piece) => (typeof piece !== 'string' && isWanted(piece.row) ? [piece.row] : []));
+    const diffs = identity === undefined ? [] : await diffsOf(session, identity, rows);
+    const textOf = (piece: Piece): string => {
+      if (typeof piece === 'string') return piece;
+      const diff = diffs[rows.indexOf(piece.row)] ?? null;
+      return diff === null ? piece.text : `${piece.text}${diffLine(diff)}\n`;
+    };
+    terminal.stdout(batch.splice(0).map(textOf).join(''));
+    asked += rows.length;
+    unavailable += diffs.filter((diff) => diff === null).length;
+    if (rows.length > 0) progress.show('diffs', asked, withDiff.size);
+    await terminal.drained?.();
+  };
+  for (const piece of pieces) if (batch.push(piece) === PIECES_PER_WRITE) await write();
+  await write();
+  progress.clear();
+  if (unavailable > 0)
+    terminal.stderr(
+      `note: no node gave the content of ${counted(unavailable, 'change')}: it has expired, or this key may not read it\n`,
+    );
+}
+
+function summaryNote({ summary }: Report): string {
+  const { changes, approved, exceptions, since, until, namespace, provenComplete, controlPlaneWrites } = summary;
+  const total = Object.values(exceptions).reduce((sum, count) => sum + count);
+  const where = `${namespace === null ? 'all namespaces' : `namespace ${namespace}`} of ${summary.clusters.join(', ')}`;
+  const counts = `${counted(changes, 'change')} (${approved} approved by vote) and ${counted(total, 'exception')}`;
+  const gates = Object.entries(summary.gates).map(
+    ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
+  );
+  const verdict =
+    summary.openZones.length + exceptions['gate-open'] === 0
+      ? ': proven complete'
+      : ': proven complete for the log only';
+  return [
+    `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
+    controlPlaneWrites === 0
+      ? ''
+      : `note: the control plane wrote ${counted(controlPlaneWrites, 'time')}; only --all lists that\n`,
+    ...gates,
+  ].join('');
+}

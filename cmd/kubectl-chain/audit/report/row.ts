@@ -1,0 +1,165 @@
+import type { ProposalSource } from '../../../../src/modules/proposals/types.ts';
+import type { UsedGrant } from '../../../../src/types/grant.ts';
+
+/** The kinds of exception, in the order of the report. */
+export const EXCEPTIONS = [
+  'incomplete',
+  'data-loss',
+  'break-glass',
+  'ticket',
+  'access',
+  'no-quorum',
+  'brake',
+  'finding',
+  'warned',
+  'self-approved',
+  'exempt',
+  'weakened',
+  'gate-open',
+  'gap',
+  'unobserved',
+  'frozen-key',
+] as const;
+export type Exception = (typeof EXCEPTIONS)[number];
+
+/** Why a change got into the cluster. */
+export const BASIS_TEXT = {
+  approval: 'first use of an approval',
+  repetition: 'repetition of an approved change',
+  rollback: 'rollback without a new vote',
+  hook: 'reviewed test or rollback hook of an approved release',
+  'helm-storage': 'release Secret of Helm, whose content no voter saw',
+  baseline: 'leaves an adopted object as it was',
+  exemption: 'its user is exempt from the policy',
+  access: 'covered by an approved access for an incident',
+  emergency: 'emergency, without votes',
+  warning: 'the policy only warns',
+  'no-quorum': 'admitted while the chain could not decide',
+  'no-policy': 'no policy covers it',
+  observed: 'only observed: the gate did not decide on it',
+} as const;
+export type Basis = keyof typeof BASIS_TEXT;
+
+/** Stands for a person or user whom the log does not know. */
+export const UNKNOWN_AUTHOR = 'unknown';
+
+export interface Approver {
+  /** ORG/MEMBER. */
+  readonly member: string;
+  readonly time: string;
+  /** Index of the ballot. */
+  readonly record: number;
+  readonly reason: string;
+  /** The ballot no longer counts: its key was frozen, or a vote took the key or the role away. */
+  readonly voided: boolean;
+}
+
+/** The vote on a change that was made without votes. */
+export interface Ratification {
+  /** `not-opened`: break-glass is still open. `overdue`: the vote ended without a decision. */
+  readonly state: 'ratified' | 'pending' | 'rejected' | 'overdue' | 'not-opened';
+  readonly proposal: number | null;
+  readonly time: string | null;
+  readonly approvers: readonly Approver[];
+}
+
+/** A row of the report, and its JSON for scripts; fields may be added, never removed. Strings are empty if there is no value. */
+export interface Row {
+  /** A change of a cluster, a change of the configuration of the chain, or anything else. */
+  readonly type: 'change' | 'configuration' | 'event';
+  readonly exception: Exception | null;
+  /** Empty unless it is a change, or a finding that names objects. */
+  readonly basis: Basis | '';
+  /** It was still open at the end of the period, even if it has been settled since. */
+  readonly unresolved: boolean;
+  /** Block time, RFC 3339. */
+  readonly time: string;
+  /** Only of what lasts from `time` on; null if it has not ended. Gaps go by the observers' clocks. For a brake, a break-glass or an access, it is the latest possible end. */
+  readonly until?: string | null;
+  readonly record: number | null;
+  /** Further records of the same request, which the API server had reviewed again. */
+  readonly retries?: readonly number[];
+  /** The writes that an `exempt` row sums up. */
+  readonly count?: number;
+  /** The record that opened the break-glass, or the first one of a change with a ticket. */
+  readonly incident?: number;
+  /** Position in a record with several entries. */
+  readonly entry: number | null;
+  readonly cluster: string;
+  readonly namespace: string;
+  readonly operation: string;
+  /** RESOURCE/NAME, or what a row of another type is about. */
+  readonly object: string;
+  /** For the first use of an approval, who signed or requested the proposal; otherwise the member to whom `appliedBy` was bound then, or else that user. */
+  readonly author: string;
+  readonly approvers: readonly Approver[];
+  /** Only of a governed change: whether two people had agreed to it before it got in. */
+  readonly secondPerson?: boolean;
+  /** Only on a port-forward to a node's own pod, with which the plugin reads the chain. */
+  readonly readsChain?: true;
+  /** Of the proposal, or the incident. */
+  readonly reason: string;
+  readonly policies: readonly string[];
+  readonly proposal: number | null;
+  /** Where the proposal comes from, if its proposer says so. Nobody has checked it. */
+  readonly source?: ProposalSource;
+  /** Only if a grant admitted the change. */
+  readonly grant?: UsedGrant;
+  /** The Kubernetes user of the request. */
+  readonly appliedBy: string;
+  /** What observers reported; empty unless this is an admitted change of a cluster. */
+  readonly stored: 'yes' | 'no' | 'unknown' | '';
+  readonly ratification: Ratification | null;
+  readonly paths: readonly string[];
+  readonly bodyHash: string;
+  /** The committee voted to erase the content. */
+  readonly erased: boolean;
+  /** The committee voted to retract the record. */
+  readonly retracted: boolean;
+  readonly notes: readonly string[];
+  /** Of a change of the configuration, which anybody may read. */
+  readonly diff: readonly string[];
+}
+
+/** Rows from a search of the log, and why some may be missing. */
+export interface SearchedRows {
+  readonly rows: readonly Row[];
+  readonly problems: readonly string[];
+}
+
+export const timeOf = (ms: number): string => new Date(ms).toISOString();
+
+/** `2026-01-31 09:00:00`, in UTC: a form that spreadsheets read as a date. */
+export const shortTime = (time: string): string => time.slice(0, 19).replace('T', ' ');
+
+export const timeText = (ms: number): string => `${shortTime(timeOf(ms))} UTC`;
+
+export function newRow(type: Row['type'], timeMs: number, fields: Partial<Row>): Row {
+  return {
+    type, exception: null, basis: '', unresolved: false, time: timeOf(timeMs), record: null, entry: null, cluster: '', namespace: '', operation: '', object: '', author: '',
+    approvers: [], reason: '', policies: [], proposal: null, appliedBy: '', stored: '', ratification: null, paths: [], bodyHash: '', erased: false,
+    retracted: false, notes: [], diff: [], ...fields,
+  }; // prettier-ignore
+}
+
+/** What `kubectl chain show` takes for this row; empty if the log has nothing to show. */
+export function referenceOf({ record, entry, proposal }: Row): string {
+  if (record === null) return proposal === null ? '' : `proposal/${proposal}`;
+  return entry === null ? String(record) : `${record}.${entry}`;
+}
+
+export const approverText = ({ member, time, voided }: Approver): string =>
+  `${member} (${shortTime(time)}${voided ? ', no longer counts' : ''})`;
+
+export function ratificationText({ ratification }: Row): string {
+  if (ratification === null) return '';
+  const { state, proposal, time, approvers } = ratification;
+  const when = time === null ? '' : `${shortTime(time)} UTC`;
+  return {
+    ratified: `ratified on ${when} by ${approvers.map(({ member }) => member).join(', ')} (proposal/${proposal})`,
+    pending: `not ratified yet: the vote on proposal/${proposal} is under way`,
+    rejected: `not ratified: proposal/${proposal} was rejected`,
+    overdue: `not ratified: proposal/${proposal} was not accepted in time`,
+    'not-opened': 'not ratified yet: the vote begins when break-glass ends',
+  }[state];
+}

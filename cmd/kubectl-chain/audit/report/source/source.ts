@@ -1,0 +1,38 @@
+import type { TimedSet } from '../../../../../src/client/approvals/period.ts';
+import type { LoggedBlock, LoggedRecord, LogRange } from '../../../../../src/client/log-range.ts';
+import { documentOf, type StateValues } from '../../../../../src/client/state-values.ts';
+import type { LoadedGenesis } from '../../../../../src/ledger/index.ts';
+import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+
+/** Everything that the account of a period reads: from nodes, or from an export. Each answer is proven. */
+export interface Source {
+  /** An export of 0.3 or earlier, which has no proofs about gates, objections and late tickets. */
+  readonly isEarlierExport?: boolean;
+  genesis(): Promise<LoadedGenesis>;
+  validatorSets(): Promise<readonly TimedSet[]>;
+  /** The size of the log at this time. */
+  sizeAt(timeMs: number): Promise<number>;
+  /** Up to the last block at most. A block whose beginning is not in the range lacks these records. */
+  blocks(range: LogRange): AsyncIterable<LoggedBlock>;
+  /** `object`: the audit key of an object whose earlier records will be asked for next. */
+  record(index: number, object?: string): Promise<LoggedRecord>;
+  timeOf(record: LoggedRecord): Promise<number>;
+  /** The records that mark a gap of a spool, oldest first. A source can omit some, so callers must compare them with the state. */
+  gapMarks(): Promise<readonly LoggedRecord[]>;
+  /** The records in which observers said that they saw a gate, oldest first. A source that omits one only makes a gate look absent for longer. */
+  gateSightings(): Promise<readonly LoggedRecord[]>;
+  /** As of the last block or any later one, so callers must ignore what happened after that block. */
+  state(keys: readonly string[]): Promise<StateValues['values']>;
+  /** Like `state`, also for those that have left it; without those that the source lacks. */
+  proposals(ids: readonly number[]): Promise<readonly Proposal[]>;
+}
+
+export async function documentsOf<T>(source: Source, keys: readonly string[]): Promise<readonly (T | undefined)[]> {
+  if (keys.length === 0) return [];
+  const values = await source.state(keys);
+  return keys.map((key) => documentOf<T>(values, key));
+}
+
+export function marksGap({ transaction: { payload } }: LoggedRecord): boolean {
+  return payload.kind === 'spooled-record' && payload.entries.some((one) => 'gap' in one);
+}

@@ -1,0 +1,109 @@
+import { visibleLines } from '../../../../src/codec/visible-text.ts';
+import { jsonText } from '../../core/output/json.ts';
+import { apiVersion } from '../../core/output/print.ts';
+import { sourceText } from '../../core/proposals/source.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Report } from './collect.ts';
+import { headline } from './headline.ts';
+import { approverText, ratificationText, referenceOf, shortTime, type Row } from './row.ts';
+
+type Column = readonly [header: string, cell: (row: Row) => string];
+
+const numberCell = (value: number | null): string => (value === null ? '' : String(value));
+const unresolvedCell = ({ unresolved }: Row): string => (unresolved ? 'UNRESOLVED' : '');
+const approversCell = ({ approvers }: Row): string => approvers.map(approverText).join(', ');
+
+export function* jsonLines(report: Report): Generator<string> {
+  yield `${jsonText({ apiVersion, kind: 'ReportSummary', ...report.summary })}\n`;
+  for (const row of report.rows()) yield `${jsonText({ apiVersion, kind: 'ReportRow', ...row })}\n`;
+}
+
+const TABLE: readonly Column[] = [
+  ['EXCEPTION', ({ exception }) => exception ?? ''],
+  ['TIME', ({ time }) => `${time.slice(0, 19)}Z`],
+  ['RECORD', referenceOf],
+  ['CLUSTER', ({ cluster }) => cluster],
+  ['NAMESPACE', ({ namespace }) => namespace],
+  ['OPERATION', ({ operation }) => operation],
+  ['OBJECT', ({ object }) => object],
+  ['AUTHOR', ({ author }) => author],
+  ['APPROVERS', approversCell],
+  ['POLICY', ({ policies }) => policies.join(',')],
+  ['APPLIED-BY', ({ appliedBy }) => appliedBy],
+  ['STORED', ({ stored }) => stored],
+  ['BASIS', ({ basis }) => basis],
+  [
+    'REASON',
+    (row) =>
+      [unresolvedCell(row), row.reason, sourceText(row.source), ratificationText(row), ...row.notes]
+        .filter((text) => text !== '')
+        .join('; '),
+  ],
+];
+/** A longer cell moves the rest of its line, and does not widen all others. */
+const COLUMN_WIDTH_MAX = 80;
+
+/** Like `table`, without holding the rows. */
+export function* tableLines(report: Report, withHeaders: boolean): Generator<string> {
+  const headers = TABLE.map(([header]) => header);
+  const cellsOf = (row: Row): readonly string[] => TABLE.map(([, cell]) => printable(cell(row)) || '<none>');
+  let widths = headers.map(({ length }) => length);
+  let isEmpty = true;
+  for (const row of report.rows()) {
+    widths = cellsOf(row).map(({ length }, i) => Math.max(widths[i] ?? 0, Math.min(length, COLUMN_WIDTH_MAX)));
+    isEmpty = false;
+  }
+  const line = (cells: readonly string[]): string =>
+    `${cells
+      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+      .join('   ')
+      .trimEnd()}\n`;
+  if (withHeaders) yield `${headline(report.summary).join('\n')}\n`;
+  if (withHeaders && !isEmpty) yield `\n${line(headers)}`;
+  for (const row of report.rows()) yield line(cellsOf(row));
+}
+
+/** Where a spreadsheet would begin a formula. It may also split cells at semicolons and line breaks, depending on its language. */
+const FORMULA = /(^|[;\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
+/** Text that a spreadsheet would turn into a number, a date or a truth value, such as the ticket 0042. */
+const CONVERTED = /^\s*(?:[$(.]?\d[\d\s.,:/eE+%)-]*|true|false)\s*$/i;
+
+/** Text of other people stays text: an apostrophe keeps a spreadsheet from interpreting it. */
+function textCell(text: string): string {
+  const visible = visibleLines(text);
+  return CONVERTED.test(visible) ? `'${visible}` : visible.replace(FORMULA, "$1'");
+}
+
+const CSV: readonly Column[] = [
+  ['Exception', ({ exception }) => exception ?? ''],
+  ['Time (UTC)', ({ time }) => shortTime(time)],
+  ['Type', ({ type }) => type],
+  ['Cluster', ({ cluster }) => textCell(cluster)],
+  ['Namespace', ({ namespace }) => textCell(namespace)],
+  ['Operation', ({ operation }) => operation],
+  ['Object', ({ object }) => textCell(object)],
+  ['Author', ({ author }) => textCell(author)],
+  ['Approvers (UTC)', (row) => textCell(approversCell(row))],
+  ['Reason or ticket', ({ reason }) => textCell(reason)],
+  ['Policy', ({ policies }) => textCell(policies.join(', '))],
+  ['Applied by', ({ appliedBy }) => textCell(appliedBy)],
+  ['Stored', ({ stored }) => stored],
+  ['Ratification', (row) => textCell(ratificationText(row))],
+  ['Notes', ({ notes }) => textCell(notes.join('; '))],
+  ['Proposal', ({ proposal }) => numberCell(proposal)],
+  ['Record', ({ record }) => numberCell(record)],
+  ['Entry', ({ entry }) => numberCell(entry)],
+  ['Basis', ({ basis }) => basis],
+  ['Unresolved', unresolvedCell],
+  ['Second person', ({ secondPerson }) => (secondPerson === undefined ? '' : secondPerson ? 'yes' : 'no')],
+  ['Source (stated by the proposer)', ({ source }) => textCell(source?.url ?? '')],
+  ['Commit (stated by the proposer)', ({ source }) => textCell(source?.commit ?? '')],
+];
+
+/** RFC 4180. Without the byte order mark, Excel does not read it as UTF-8. */
+export function* csvLines(report: Report, withHeaders: boolean): Generator<string> {
+  const quoted = (cell: string): string => (/[",;\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell);
+  const line = (cells: readonly string[]): string => `${cells.map(quoted).join(',')}\r\n`;
+  if (withHeaders) yield `\uFEFF${line(CSV.map(([header]) => header))}`;
+  for (const row of report.rows()) yield line(CSV.map(([, cell]) => cell(row)));
+}

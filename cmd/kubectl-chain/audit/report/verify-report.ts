@@ -1,0 +1,133 @@
+import { createReadStream } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { isDeepStrictEqual } from 'node:util';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { version } from '../../../../src/version.ts';
+import type { Identity } from '../../core/chain/identity.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { counted } from '../../core/config/change-review.ts';
+import { exitCode } from '../../core/terminal/exit-code.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import { diffsOf, hasContent } from './diffs.ts';
+import { diffIn } from './page/markup.ts';
+import type { Piece } from './page/page.ts';
+import type { Row } from './row.ts';
+
+const DIFFS_AT_ONCE = 50;
+const EARLIER_HEADERS = [
+  ['0.2.0', /,Record,Entry$| STORED +REASON$/],
+  ['0.3.0', /,Basis,Unresolved$| BASIS +REASON$/],
+] as const;
+const STATED_VERSION =
+  /(?:^<meta name="generator" content="kubectl-chain |"kind":"ReportSummary".*"version":")(\d[\w.+-]{0,40})"/;
+
+type Comparison =
+  | { readonly differsAt: number; readonly expected: string; readonly found: string }
+  | { readonly differsAt: null; readonly uncheckedDiffs: number };
+
+/** Prints the verdict on a file, and returns its exit code. Throws CLI_FILE. */
+export async function verifyReport(
+  session: Session,
+  identity: Identity | undefined,
+  pieces: Iterable<Piece>,
+  file: string,
+): Promise<number> {
+  const { terminal, chain } = session;
+  const say = (code: number, verdict: string): number => {
+    terminal.stdout(`${verdict}\n`);
+    return code;
+  };
+  const name = printable(file);
+  const result = await compareReport(session, identity, pieces, file);
+  if (result.differsAt === null) {
+    const same = `is the report that the log of chain ${chain.genesisHash} gives`;
+    if (result.uncheckedDiffs === 0) return say(exitCode.ok, `MATCH: ${name} ${same}`);
+    const why = identity === undefined ? 'only members may read contents; use --key' : 'no node gave their contents';
+    return say(
+      exitCode.couldNot,
+      `UNPROVEN: ${counted(result.uncheckedDiffs, 'diff')} in ${name} could not be checked: ${why}\n  all else ${same}`,
+    );
+  }
+  const { differsAt, expected, found } = result;
+  const release = otherRelease(differsAt, expected, found);
+  if (release !== undefined)
+    return say(
+      exitCode.couldNot,
+      `UNPROVEN: nothing was checked: ${name} claims the format of ${release}, and this is ${version}\n  run the same command with that release, or without --verify for today's report of the period`,
+    );
+  const from = Math.max(0, expected.split('').findIndex((unit, i) => unit !== found[i]) - 60);
+  const excerpt = (text: string): string => printable(text.slice(from, from + 200));
+  terminal.stderr('note: the flags and the version of kubectl chain must be those with which the report was made\n');
+  return say(
+    exitCode.refused,
+    `DIFFERENT: line ${differsAt} of ${name}\n  file: ${excerpt(found)}\n  log:  ${excerpt(expected)}`,
+  );
+}
+
+/** An honest report of another release differs first in its version, or in a header without the later columns. */
+function otherRelease(line: number, expected: string, found: string): string | undefined {
+  const earlier = line === 1 ? EARLIER_HEADERS.find(([, header]) => header.test(found)) : undefined;
+  if (earlier !== undefined) return `kubectl chain ${earlier[0]}`;
+  const [own, stated] = [expected, found].map((text) => STATED_VERSION.exec(text)?.[1]);
+  return own === undefined || stated === undefined || own === stated ? undefined : `kubectl chain ${stated}`;
+}
+
+/**
+ * Compares a file, line by line, with the report as the log gives it. Only the diffs of a page depend on who made it and when: each is compared with
+ * its content, if this member may still read that. Throws CLI_FILE.
+ */
+async function compareReport(
+  session: Session,
+  identity: Identity | undefined,
+  pieces: Iterable<Piece>,
+  file: string,
+): Promise<Comparison> {
+  const input = createReadStream(file, 'utf8');
+  const lines = createInterface({ input, crlfDelay: Infinity })[Symbol.asyncIterator]();
+  let number = 0;
+  const next = async (): Promise<string | undefined> => {
+    number += 1;
+    const { value } = (await lines.next().catch((cause: NodeJS.ErrnoException) => {
+      const reason = cause.code === 'ENOENT' ? 'it does not exist' : cause.message;
+      throw new ChainError('CLI_FILE', { file, reason }, { cause });
+    })) as { value: string | undefined };
+    return value;
+  };
+  let uncheckedDiffs = 0;
+  const stated: { readonly row: Row; readonly diff: readonly string[]; readonly number: number }[] = [];
+  const checkDiffs = async (): Promise<Comparison | undefined> => {
+    const batch = stated.splice(0);
+    const real =
+      identity === undefined
+        ? []
+        : await diffsOf(
+            session,
+            identity,
+            batch.map(({ row }) => row),
+          );
+    uncheckedDiffs += batch.length - real.filter((diff) => diff !== null).length;
+    const at = batch.findIndex(({ diff }, i) => (real[i] ?? null) !== null && !isDeepStrictEqual(diff, real[i]));
+    const wrong = batch[at];
+    return wrong && { differsAt: wrong.number, expected: real[at]?.join('\n') ?? '', found: wrong.diff.join('\n') };
+  };
+  try {
+    let line = await next();
+    for (const piece of pieces) {
+      const { text, row } = typeof piece === 'string' ? { text: piece, row: undefined } : piece;
+      for (const expected of text.split(/\r?\n/).slice(0, -1)) {
+        if (line !== expected) return { differsAt: number, expected, found: line ?? '(the end of the file)' };
+        line = await next();
+      }
+      const diff = row !== undefined && hasContent(row) ? diffIn(line ?? '') : undefined;
+      if (row === undefined || diff === undefined) continue;
+      stated.push({ row, diff, number });
+      line = await next();
+      const wrong = stated.length < DIFFS_AT_ONCE ? undefined : await checkDiffs();
+      if (wrong !== undefined) return wrong;
+    }
+    if (line !== undefined) return { differsAt: number, expected: '(the end of the file)', found: line };
+    return (await checkDiffs()) ?? { differsAt: null, uncheckedDiffs };
+  } finally {
+    input.destroy();
+  }
+}

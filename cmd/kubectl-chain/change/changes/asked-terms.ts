@@ -1,0 +1,98 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { parseDuration } from '../../../../src/files/duration.ts';
+import { parseInstant } from '../../../../src/files/instant.ts';
+import { checkWindow } from '../../../../src/modules/admission/grants/window.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { USER_MAX } from '../../../../src/schema/limits.ts';
+import type { Terms } from '../../../../src/types/grant.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { zonedTime } from '../../core/output/zoned-time.ts';
+import { askedSource, type SourceFlags } from '../../core/proposals/source.ts';
+import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { ProposalPlan } from './submit-proposal.ts';
+
+export interface TermFlags extends SourceFlags {
+  readonly notBefore?: string;
+  readonly notAfter?: string;
+  readonly applier?: string;
+  readonly apply?: boolean;
+}
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem: printable(problem) });
+
+/** Throws CLI_USAGE, GOVERNANCE_WINDOW. */
+export function askedTerms({ notBefore, notAfter, applier, apply }: TermFlags, nowMs: number): Terms {
+  if (applier !== undefined && !isUserName(applier))
+    throw usage('--applier must be the name of a Kubernetes user, as `kubectl auth whoami` prints it');
+  const notBeforeMs = notBefore === undefined ? undefined : instantOf('--not-before', notBefore);
+  const terms = {
+    ...(notBeforeMs !== undefined && { notBeforeMs }),
+    ...(notAfter !== undefined && { notAfterMs: endOf(notAfter, notBeforeMs ?? nowMs) }),
+    ...(applier !== undefined && { applier }),
+  };
+  // A second run of --apply continues the first, also inside the window. `checkPlannedTerms` lets it propose nothing new.
+  if (apply !== true) checkFuture('--not-before', terms.notBeforeMs, nowMs);
+  checkFuture('--not-after', terms.notAfterMs, nowMs);
+  checkWindow(terms, nowMs);
+  return terms;
+}
+
+const isUserName = (name: string): boolean => name !== '' && name.length <= USER_MAX && name === printable(name).trim();
+
+function instantOf(flag: string, text: string): number {
+  const parsed = parseInstant(text);
+  if ('problem' in parsed) throw usage(`${flag} ${text}: ${parsed.problem}`);
+  return parsed.ms;
+}
+
+function endOf(text: string, beginMs: number): number {
+  const lastsMs = parseDuration(text);
+  return lastsMs === undefined ? instantOf('--not-after', text) : beginMs + lastsMs;
+}
+
+/** Without terms, any will do. A duration ends later in each run, so it accepts the end that a proposal has. */
+export function hasAskedTerms({ grants }: Proposal, terms: Terms | undefined, { notAfter = '' }: TermFlags): boolean {
+  const hasEnd = parseDuration(notAfter) !== undefined || grants?.notAfterMs === terms?.notAfterMs;
+  return (
+    !isRestricted(terms) || (hasEnd && grants?.notBeforeMs === terms?.notBeforeMs && grants?.applier === terms?.applier)
+  );
+}
+
+function checkFuture(flag: string, ms: number | undefined, nowMs: number): void {
+  if (ms !== undefined && ms <= nowMs)
+    throw usage(`${flag}: ${zonedTime(ms)} is in the past; it is now ${zonedTime(nowMs)}`);
+}
+
+/** Throws CLI_USAGE. */
+export async function checkRulesHaveTerms(
+  { reader }: Session,
+  { terms, ...flags }: SourceFlags & { readonly terms?: Terms },
+): Promise<void> {
+  if (askedSource(flags) !== undefined && (await appVersionInForce(reader)) < SINCE_VERSION.pullRequests)
+    throw usage(
+      `--source needs version ${SINCE_VERSION.pullRequests} of the rules: run \`kubectl chain propose upgrade\` first`,
+    );
+  if (isRestricted(terms) && (await appVersionInForce(reader)) < SINCE_VERSION.grants)
+    throw usage(
+      `--not-before, --not-after and --applier need version ${SINCE_VERSION.grants} of the rules: run \`kubectl chain propose upgrade\` first`,
+    );
+}
+
+/** Only one live proposal may contain a change, and its terms cannot be edited. Throws CLI_OTHER_TERMS, CLI_USAGE. */
+export function checkPlannedTerms(
+  { terms = {}, fresh, elsewhere }: ProposalPlan,
+  flags: TermFlags,
+  nowMs: number,
+): void {
+  if (!isRestricted(terms)) return;
+  const other = elsewhere.find((one) => one && !hasAskedTerms(one, terms, flags));
+  if (other !== undefined)
+    throw new ChainError('CLI_OTHER_TERMS', {
+      proposal: other.id,
+      terms: restrictionText(other.grants) || 'no window and no applier',
+    });
+  if (fresh.length > 0) checkFuture('--not-before', terms.notBeforeMs, nowMs);
+}

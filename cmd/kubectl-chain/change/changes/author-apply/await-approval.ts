@@ -1,0 +1,105 @@
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import type { Terms } from '../../../../../src/types/grant.ts';
+import { mapConcurrently } from '../../../core/chain/concurrency.ts';
+import { tolerantReader } from '../../../core/chain/tolerant-reader.ts';
+import { clusterNameOf, type Session } from '../../../core/chain/session.ts';
+import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { describeProposal, type ProposalJson } from '../../../core/proposals/proposal-json.ts';
+import { loadProposal, loadProposals } from '../../../core/proposals/proposal.ts';
+import { endedError } from '../../../core/proposals/rejections.ts';
+import { checkApplier, openingText, pendingOpeningMs } from '../../../core/proposals/window.ts';
+import { poll } from '../../../core/terminal/poll.ts';
+import { printable } from '../../../core/terminal/printable.ts';
+
+const POLL_MS = 1_000;
+
+/** Nobody should wait for an approval that serves another user. Throws CLI_OTHER_APPLIER. */
+export async function checkAppliers(
+  targets: readonly { readonly session: Session }[],
+  ids: readonly number[],
+): Promise<void> {
+  if (ids.length === 0) return;
+  for (const { session } of targets)
+    for (const { proposal } of await loadProposals(session.reader, ids, false))
+      if (proposal.grants?.applier !== undefined && proposal.cluster === (await clusterNameOf(session)))
+        await checkApplier(new KubeApi(session.terminal, session.options), proposal.grants);
+}
+
+/** Prints each step of the votes until all are approved, and their windows open. Throws CLI_NOT_APPLIED as soon as one cannot be, and CLI_WAIT_TIMEOUT. */
+export async function awaitApproval(
+  session: Session,
+  ids: readonly number[],
+  timeoutMs: number,
+  asked: Terms = {},
+): Promise<readonly Proposal[]> {
+  const { terminal, reader } = session;
+  if (ids.length === 0) return awaitWindow(session, asked, timeoutMs).then(() => []);
+  const tryRead = tolerantReader(session);
+  let before: readonly Proposal[] = [];
+  let shown: readonly string[] = [];
+  return poll(terminal, POLL_MS, async ({ elapsedMs }) => {
+    const isLast = elapsedMs() >= timeoutMs;
+    const read = () =>
+      mapConcurrently(ids, 1, async (id) => {
+        const one = await loadProposal(reader, id, false);
+        return { ...one, opensMs: await pendingOpeningMs(reader, one.proposal) };
+      });
+    const loaded = await (isLast ? read() : tryRead(read));
+    if (loaded === undefined) return undefined;
+    const described = loaded.map(describeProposal);
+    const early = loaded.flatMap(({ proposal: { id }, opensMs }) =>
+      opensMs === undefined ? [] : [{ id, progress: openingText(opensMs) }],
+    );
+    const lines = [...described.flatMap(linesOf), ...early.map(({ id, progress }) => `proposal/${id}: ${progress}`)];
+    for (const line of lines) if (!shown.includes(line)) terminal.stderr(`${printable(line)}\n`);
+    const proposals = loaded.map(({ proposal }) => proposal);
+    for (const [i, proposal] of proposals.entries()) checkAlive(proposal, before[i] ?? proposal);
+    const awaited = described.find(({ state }) => state === 'OPEN') ?? early[0];
+    if (awaited === undefined) return proposals;
+    if (shown.length === 0) terminal.stderr('note: you can stop waiting at any time; the same command continues\n');
+    if (isLast)
+      throw new ChainError('CLI_WAIT_TIMEOUT', {
+        what: `proposal/${awaited.id}`,
+        state: awaited.progress,
+        seconds: Math.round(timeoutMs / 1_000),
+      });
+    [before, shown] = [proposals, lines];
+    return undefined;
+  });
+}
+
+/** For changes that need no vote: only this machine's clock holds them to the window. */
+async function awaitWindow(
+  { terminal }: Session,
+  { notBeforeMs = 0, notAfterMs = Infinity }: Terms,
+  timeoutMs: number,
+): Promise<void> {
+  await poll(terminal, POLL_MS, async ({ attempt, elapsedMs }) => {
+    if (terminal.nowMs() >= notBeforeMs) return true;
+    const state = openingText(notBeforeMs);
+    if (elapsedMs() >= timeoutMs)
+      throw new ChainError('CLI_WAIT_TIMEOUT', { what: 'the change', state, seconds: Math.round(timeoutMs / 1_000) });
+    if (attempt === 1) terminal.stderr(`note: the change waits until ${state}\n`);
+    return undefined;
+  });
+  if (terminal.nowMs() > notAfterMs) throw new ChainError('CLI_NOT_APPLIED', { reason: 'the window has ended' });
+}
+
+function checkAlive(proposal: Proposal, before: Proposal): void {
+  if (proposal.state !== 'OPEN' && proposal.state !== 'APPROVED') throw endedError(proposal);
+  // The vote goes on for its other changes, but the files could be applied only in part.
+  if (proposal.state === 'OPEN' && proposal.overtaken?.length !== before.overtaken?.length)
+    throw endedError({ ...proposal, endCode: 'GOVERNANCE_OBJECT_CHANGED' });
+}
+
+function linesOf({ id, state, progress, missing, comments }: ProposalJson): readonly string[] {
+  const count = `proposal/${id}: ${progress}`;
+  if (state !== 'OPEN') return [count];
+  return [
+    count,
+    `voters: kubectl chain approve ${id}`,
+    ...(missing.claim ? [`the author: kubectl chain claim ${id}`] : []),
+    ...comments.map(({ org, member }, i) => `comment ${i + 1}, by ${org}/${member}: kubectl chain show proposal/${id}`),
+  ];
+}

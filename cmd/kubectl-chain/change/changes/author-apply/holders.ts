@@ -1,0 +1,37 @@
+import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import { describeRejection, endedError, rejectionLines } from '../../../core/proposals/rejections.ts';
+import { printable } from '../../../core/terminal/printable.ts';
+import type { Terminal } from '../../../core/terminal/terminal.ts';
+import type { ExistingProposal, PredictedAdmission } from '../existing-proposal.ts';
+import type { ShownChange } from '../submit-proposal.ts';
+
+/** A proposal that contains this many of the requested changes. */
+export interface Holder {
+  readonly id: number;
+  readonly changes: number;
+  readonly isNew: boolean;
+}
+
+interface Part {
+  readonly found: readonly ShownChange[];
+  readonly existing: readonly (ExistingProposal | undefined)[];
+}
+
+/** An object that the files list twice counts once. */
+export function existingHolder(parts: readonly Part[], id: number): Holder {
+  const held = parts.flatMap(({ found, existing }) => found.filter((_, i) => existing[i]?.proposal.id === id));
+  return { id, changes: new Set(held.map(({ change }) => changeTitle(change.attributes))).size, isNew: false };
+}
+
+/** The author neither waits for an approval that would not count, nor repeats a rejected proposal by accident. Throws CLI_NOT_APPLIED. */
+export function checkEarlierProposals(terminal: Terminal, answers: readonly PredictedAdmission[]): void {
+  const stale = answers.find(({ existing }) => existing?.hasOtherBase === true)?.existing;
+  if (stale !== undefined)
+    throw new ChainError('CLI_NOT_APPLIED', { reason: `first withdraw or reject proposal/${stale.proposal.id}` });
+  const rejected = answers.filter(({ admitted }) => admitted === undefined).map(({ rejectedIn }) => rejectedIn);
+  const [first] = rejected;
+  if (first?.changeCount === rejected.length && rejected.every((one) => one?.id === first.id)) throw endedError(first);
+  for (const line of new Set(rejected.flatMap((one) => (one ? rejectionLines(describeRejection(one)) : []))))
+    terminal.stderr(`note: rejected before: ${printable(line)}\n`);
+}

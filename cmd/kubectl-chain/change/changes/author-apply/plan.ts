@@ -1,0 +1,103 @@
+import { isGated } from '../../../../../src/change/index.ts';
+import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { nativeBackend } from '../../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import { matchedPolicies } from '../../../../../src/governance/match.ts';
+import { approvalStatus, type ApprovalStatus } from '../../../../../src/modules/admission/approval-status.ts';
+import { goesBack } from '../../../../../src/modules/admission/grants/rules.ts';
+import { brakeOn } from '../../../../../src/modules/emergency/brake.ts';
+import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import type { ChangeAttributes } from '../../../../../src/types/change.ts';
+import type { UsedGrant } from '../../../../../src/types/grant.ts';
+import type { Identity } from '../../../core/chain/identity.ts';
+import { attestRulesInForce } from '../../../core/chain/policies-in-force.ts';
+import { clusterOf } from '../../../core/chain/session.ts';
+import { evaluateOnState } from '../../../core/chain/state-documents.ts';
+import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
+import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
+import { endedError } from '../../../core/proposals/rejections.ts';
+import { isAboutToLapse } from '../apply.ts';
+import { canonicalForms } from '../governed-changes.ts';
+
+/** A request that changes something, and that the gate would admit. */
+export interface Step {
+  readonly request: PredictedRequest;
+  readonly attributes: ChangeAttributes;
+  /** An earlier request holds its approval, until observers have seen that nothing was stored. */
+  readonly isHeld: boolean;
+  /** Only the time for a rollback admits it. */
+  readonly isRollback: boolean;
+}
+
+/**
+ * Judges all requests by the chain's own rules before the first is sent: a refusal would open another proposal, and leave the files applied in part.
+ * `proposed` has the requests as the author saw them. Throws CLI_NOT_APPLIED, GOVERNANCE_BRAKE.
+ */
+export async function planSteps(
+  proposed: ClusterRequests,
+  identity: Identity,
+  requests: readonly PredictedRequest[],
+  approved: readonly Proposal[],
+): Promise<readonly Step[]> {
+  const { session } = proposed;
+  const { name: cluster, namespaces } = await clusterOf(session);
+  const rules = await attestRulesInForce(session);
+  const changed = (await canonicalForms(session, identity, cluster, requests, rules)).flatMap(({ change, body }, i) =>
+    change.attributes.operation === 'UPDATE' && body.changes.length === 0
+      ? []
+      : [{ change, request: requests[i] as PredictedRequest }],
+  );
+  // The chain has opened these windows, even if this machine's clock is behind.
+  const nowMs = Math.max(session.terminal.nowMs(), ...approved.map(({ grants }) => grants?.notBeforeMs ?? 0));
+  const judged = await evaluateOnState(session.reader, (docs) =>
+    changed.map(({ change, request }) => {
+      const { attributes } = change;
+      const matched = isGated(namespaces, attributes) ? matchedPolicies(rules.policies, attributes) : [];
+      const at = (timeMs: number): ApprovalStatus =>
+        approvalStatus(docs, nativeBackend.sha256, matched, change, timeMs);
+      const status = at(nowMs);
+      const isRollback = status.kind === 'valid-result' && !goesForward(status) && at(Infinity).kind !== 'valid-result';
+      const brake = matched.length === 0 ? undefined : brakeOn(docs, attributes, nowMs);
+      return { request, attributes, status, isRollback, brake };
+    }),
+  );
+  const seen = await canonicalForms(session, undefined, cluster, proposed.requests, rules);
+  return judged.map(({ request, attributes, status, isRollback, brake }) => {
+    const isHeld = status.kind === 'pending' && status.use?.state === 'RESERVED';
+    const isAdmitted = isHeld || ['unmatched', 'usable', 'valid-result'].includes(status.kind);
+    const isDeletion = request.operation === 'DELETE';
+    // The gate would also let the files undo what a colleague did during the vote, by a free change or a rollback.
+    const isVoted = status.kind === 'usable' || isHeld;
+    const isSeen = isVoted || seen.some(({ change }) => covers(change.attributes, attributes));
+    const isUnseen = !isSeen || (isRollback && approved.length > 0);
+    if (!isAdmitted || isUnseen) throw notCovered(attributes, approved, nowMs);
+    if (brake !== undefined)
+      throw new ChainError('GOVERNANCE_BRAKE', { org: brake.org, until: new Date(brake.untilMs).toISOString() });
+    if (
+      isDeletion &&
+      request.recreates !== undefined &&
+      status.kind === 'usable' &&
+      isAboutToLapse(status.proposal, nowMs)
+    )
+      throw new ChainError('CLI_NOT_APPLIED', {
+        reason: `after ${changeTitle(attributes)}, the approval may expire before the object is created again`,
+      });
+    return { request, attributes, isHeld, isRollback };
+  });
+}
+
+const goesForward = ({ grant }: { readonly grant?: UsedGrant }): boolean =>
+  grant !== undefined && grant.name !== 'revert' && !goesBack(grant.name);
+
+function covers(seen: ChangeAttributes, now: ChangeAttributes): boolean {
+  if (seen.name !== now.name || changeTitle(seen) !== changeTitle(now)) return false;
+  return now.operation === 'CREATE' || (seen.uid === now.uid && now.paths.every((path) => seen.paths.includes(path)));
+}
+
+function notCovered(attributes: ChangeAttributes, approved: readonly Proposal[], nowMs: number): ChainError {
+  const ended = approved.find((one) => one.unused !== 'READY' || (one.deadlineExecutionMs ?? 0) < nowMs);
+  if (ended !== undefined) return endedError(ended);
+  return new ChainError('CLI_NOT_APPLIED', {
+    reason: `${changeTitle(attributes)} is not what was approved: the object or its policy has changed meanwhile`,
+  });
+}

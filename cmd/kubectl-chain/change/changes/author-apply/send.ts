@@ -1,0 +1,139 @@
+import { changeTitle } from '../../../../../src/codec/change-title.ts';
+import { canonicalText } from '../../../../../src/codec/index.ts';
+import { pathOf } from '../../../../../src/codec/object-path.ts';
+import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
+import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import type { JsonObject } from '../../../../../src/types/json.ts';
+import type { Identity } from '../../../core/chain/identity.ts';
+import type { Session } from '../../../core/chain/session.ts';
+import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
+import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
+import { isTerminating, optionsApproved } from '../../../core/prediction/deletion.ts';
+import { confirm } from '../../../core/terminal/confirm.ts';
+import { poll, pollUntil } from '../../../core/terminal/poll.ts';
+import { printable } from '../../../core/terminal/printable.ts';
+import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { DELETION_WAIT_MS } from '../apply.ts';
+import { planSteps, type Step } from './plan.ts';
+
+const POLL_MS = 1_000;
+const ATTEMPTS_MAX = 5;
+const ESTABLISHED_WAIT_MS = 30_000;
+/** Observers free an approval about 65 s after a request that stored nothing. */
+const HELD_POLL_MS = 10_000;
+const HELD_WAIT_MS = 180_000;
+/** Somebody else applies the same change, or the node of a webhook has an earlier release and is a block behind. */
+const TRANSIENT =
+  /\((AlreadyExists|Conflict|NotFound|GOVERNANCE_(APPROVAL_IN_USE|AUTHOR_UNKNOWN|VOTES_MISSING|BODIES_MISSING))\)/;
+
+/** The requests that were proposed in one cluster. */
+export interface Target extends ClusterRequests {
+  /** The requests for the same objects now. */
+  readonly predict: () => Promise<readonly PredictedRequest[]>;
+  /** For another tool than kubectl. */
+  readonly apply?: typeof applyApproved;
+}
+
+/**
+ * Sends the author's own manifests, not the bodies as `apply` does: only they have the values of Secrets, the objects that need no vote, and the field
+ * ownership on which the next `kubectl apply` relies. Returns the number of changes made.
+ */
+export async function applyApproved(
+  target: Target,
+  identity: Identity,
+  approved: readonly Proposal[],
+  options: { readonly yes?: boolean },
+): Promise<number> {
+  const { terminal } = target.session;
+  const kube = new KubeApi(terminal, target.session.options);
+  const sent = new Set<string>();
+  const keyOf = ({ operation, resource, namespace, name }: PredictedRequest): string =>
+    `${operation === 'DELETE' ? 'delete' : 'write'} ${pathOf(resource, namespace, name)}`;
+  const plan = async (): Promise<readonly Step[]> => {
+    const left = (await target.predict()).filter((request) => !sent.has(keyOf(request)));
+    return planSteps(target, identity, left, approved);
+  };
+  return poll(terminal, POLL_MS, async ({ attempt }) => {
+    const steps = await whenFree(terminal, plan);
+    if (attempt === 1 && approved.length === 0 && steps.length > 0) await confirmSteps(target.session, steps, options);
+    try {
+      for (const step of steps.toSorted((a, b) => rankOf(a.request) - rankOf(b.request))) {
+        await send(terminal, kube, step);
+        sent.add(keyOf(step.request));
+        terminal.stdout(`${titleOf(step)} applied\n`);
+      }
+      return sent.size;
+    } catch (error) {
+      if (attempt === ATTEMPTS_MAX || !isChainError(error, 'CLI_KUBECTL') || !TRANSIENT.test(error.payload.reason)) {
+        terminal.stderr('note: the same command continues with what is not applied yet\n');
+        throw error;
+      }
+      return undefined;
+    }
+  });
+}
+
+/** Without a proposal, the author has not been asked yet. */
+export async function confirmSteps(
+  { terminal, context }: Session,
+  steps: readonly Step[],
+  options: { readonly yes?: boolean },
+): Promise<void> {
+  if (options.yes !== true) terminal.stderr(steps.map((step) => `${titleOf(step)}\n`).join(''));
+  for (const step of steps.filter(({ isRollback }) => isRollback))
+    terminal.stderr(`warning: ${titleOf(step)} rolls back a later approved change\n`);
+  await confirm(terminal, options, `apply this in kube context ${context.name || '(none)'}`);
+}
+
+const titleOf = ({ attributes }: Step): string => printable(changeTitle(attributes));
+
+/** Plans again until no earlier request holds an approval. Throws CLI_NOT_APPLIED. */
+export async function whenFree(terminal: Terminal, plan: () => Promise<readonly Step[]>): Promise<readonly Step[]> {
+  return poll(terminal, HELD_POLL_MS, async ({ attempt }) => {
+    const steps = await plan();
+    const held = steps.find(({ isHeld }) => isHeld);
+    if (held === undefined) return steps;
+    const reason = `an earlier request holds the approval of ${titleOf(held)}`;
+    if ((attempt - 1) * HELD_POLL_MS >= HELD_WAIT_MS) throw new ChainError('CLI_NOT_APPLIED', { reason });
+    if (attempt === 1) terminal.stderr(`note: ${reason}; waiting about 65 s for it\n`);
+    return undefined;
+  });
+}
+
+const isDefinition = ({ resource: { group, resource } }: PredictedRequest): boolean =>
+  group === 'apiextensions.k8s.io' && resource === 'customresourcedefinitions';
+
+/** Namespaces and definitions before their objects, Pods after what admission reads for them, deletions last. A recreation stays together. */
+function rankOf(request: PredictedRequest): number {
+  const { operation, resource, recreates } = request;
+  const isContainer = isDefinition(request) || (resource.group === '' && resource.resource === 'namespaces');
+  if (operation === 'DELETE' && recreates === undefined) return isContainer ? 4 : 3;
+  if (isContainer) return 0;
+  return resource.group === '' && resource.resource === 'pods' ? 2 : 1;
+}
+
+/** Throws CLI_KUBECTL, CLI_NOT_APPLIED. */
+async function send(terminal: Terminal, kube: KubeApi, step: Step): Promise<void> {
+  const { request, attributes } = step;
+  const { operation, resource, namespace, name, manifest, old } = request;
+  const path = pathOf(resource, namespace, name);
+  if (operation === 'DELETE') {
+    await kube.run(['delete', `--raw=${path}`, '--filename=-'], JSON.stringify(optionsApproved(attributes, old)));
+    return;
+  }
+  if (manifest === undefined) throw new Error(`${titleOf(step)} was predicted for another tool than kubectl`);
+  const isGone = async (): Promise<boolean> => !isTerminating(await kube.get(path));
+  if (request.recreates !== undefined && !(await pollUntil(terminal, DELETION_WAIT_MS, isGone, POLL_MS)))
+    throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is still terminating` });
+  const warnings = await kube.warnings([...manifest.command, '--filename=-'], canonicalText(manifest.object));
+  terminal.stderr(warnings.map((line) => `${printable(line)}\n`).join(''));
+  if (isDefinition(request) && !(await pollUntil(terminal, ESTABLISHED_WAIT_MS, () => isEstablished(kube, path))))
+    throw new ChainError('CLI_NOT_APPLIED', { reason: `${resource.resource}/${name} is not established` });
+}
+
+/** Not by `kubectl wait`, which fails while the conditions of a new CustomResourceDefinition are null. */
+async function isEstablished(kube: KubeApi, path: string): Promise<boolean> {
+  const status = (await kube.get(path))?.['status'] as { readonly conditions?: JsonObject[] | null } | undefined;
+  return status?.conditions?.some((one) => one['type'] === 'Established' && one['status'] === 'True') === true;
+}

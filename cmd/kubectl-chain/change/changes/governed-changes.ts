@@ -1,0 +1,153 @@
+import { isGated, recreationHint, renderDiff } from '../../../../src/change/index.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
+import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { BindingMode, ChangeAttributes } from '../../../../src/types/change.ts';
+import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import type { Identity } from '../../core/chain/identity.ts';
+import { attestRulesInForce, type AttestRules } from '../../core/chain/policies-in-force.ts';
+import type { Session } from '../../core/chain/session.ts';
+import {
+  canonicalise,
+  canonicaliseWithoutKey,
+  reviewRequest,
+  type PredictedRequest,
+} from '../../core/prediction/canonical.ts';
+import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import { contentWarnings } from '../../core/proposals/content-warnings.ts';
+import { highlightsOf, type Highlight } from '../../core/proposals/summary/summary.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+/** The own node gets this many objects at the same time. */
+const canonicalisedAtOnceMax = 8;
+const linesMax = 20;
+
+/** A change that needs votes, with the diff from exactly the bytes that are approved. */
+export interface GovernedChange {
+  readonly request: PredictedRequest;
+  readonly change: ProposedChange & { readonly binding: BindingMode };
+  readonly diff: readonly string[];
+  readonly highlights: readonly Highlight[];
+  /** Digests of the policies that match it. */
+  readonly policies: readonly Hash[];
+  readonly isRecreated: boolean;
+  /** No rollback deletes the object. */
+  readonly isKept: boolean;
+  /** Lines for the proposer, after the diffs. */
+  readonly remarks: readonly string[];
+}
+
+export function canonicalForms(
+  session: Session,
+  identity: Identity | undefined,
+  cluster: ClusterId,
+  requests: readonly PredictedRequest[],
+  rules: AttestRules,
+): Promise<readonly Awaited<ReturnType<typeof canonicalise>>[]> {
+  return mapConcurrently(requests, canonicalisedAtOnceMax, async (one) =>
+    identity === undefined
+      ? canonicaliseWithoutKey(cluster, reviewRequest(one), rules)
+      : canonicalise(session, identity, cluster, reviewRequest(one), `${one.resource.resource}/${one.name}`, rules),
+  );
+}
+
+/** The canonical forms of the changes that have an effect and need a vote. Without an identity, their digests are not those of the chain. */
+export async function changesToVoteOn(
+  session: Session,
+  identity: Identity | undefined,
+  { name: cluster, namespaces }: ClusterRecord,
+  requests: readonly PredictedRequest[],
+  { apply = false }: { readonly apply?: boolean } = {},
+): Promise<readonly GovernedChange[]> {
+  const rules = await attestRulesInForce(session);
+  const { policies } = rules;
+  const formed = await canonicalForms(session, identity, cluster, requests, rules);
+  const random: string[] = [];
+  const [unchanged, free, found]: [string[], string[], GovernedChange[]] = [[], [], []];
+  const passing = new Map<string, string[]>();
+  const needsVotes = (attributes: ChangeAttributes): boolean =>
+    matchedPolicies(policies, attributes).length > 0 && isGated(namespaces, attributes);
+  const steps = formed.map(({ change }) => change.attributes).filter(needsVotes);
+  const isUnchanged = formed.map(
+    ({ change, body }) => change.attributes.operation === 'UPDATE' && body.changes.length === 0,
+  );
+  const isIdle = requests.every(({ isOnlyInSync }, i) => isOnlyInSync ?? isUnchanged[i]);
+  for (const [i, { change, body }] of formed.entries()) {
+    const { attributes } = change;
+    const request = requests[i] as PredictedRequest;
+    const { recreates, warning, randomPaths = [] } = request;
+    const matched = matchedPolicies(policies, attributes);
+    if (isIdle && request.isOnlyInSync) continue;
+    if (isUnchanged[i] === true) unchanged.push(shortTitle(change));
+    else if (!needsVotes(attributes)) free.push(apply ? printable(changeTitle(attributes)) : shortTitle(change));
+    else {
+      found.push({
+        request,
+        change: { ...change, binding: bindingOf(matched, attributes, change.digest.result !== undefined) },
+        diff: renderDiff(body),
+        highlights: highlightsOf(attributes, body),
+        policies: matched.map(({ digest }) => digest),
+        isRecreated: recreates !== undefined,
+        isKept: request.isKept === true,
+        remarks: [
+          ...contentWarnings(body),
+          ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply)),
+          ...(warning === undefined ? [] : [`warning: ${shortTitle(change)}: ${warning}`]),
+        ],
+      });
+      const bound = randomPaths.filter((path) => change.commitment.ignored?.includes(path) !== true);
+      if (bound.length > 0) random.push(`${shortTitle(change)} (${bound.join(', ')})`);
+      const { old: oldObject, new: object } = body.whole;
+      const why = recreationHint({ ...attributes, object, oldObject });
+      // An approved result lets a hook run again.
+      const isRepeatable = change.commitment.passing === true && found.at(-1)?.change.binding === 'result';
+      if (why !== undefined && !isRepeatable) passing.set(why, [...(passing.get(why) ?? []), shortTitle(change)]);
+    }
+  }
+  if (random.length > 0) throw new ChainError('CLI_RANDOM_VALUE', { values: random.join(', ') });
+  for (const [why, titles] of passing) session.terminal.stderr(`note: ${titles.join(', ')}: ${why}\n`);
+  printTitles(session.terminal, unchanged, 'unchanged');
+  if (isIdle && isUnchanged.includes(false))
+    session.terminal.stderr(
+      'note: Argo CD starts no sync; to propose the hooks for a manual one, leave out --previous\n',
+    );
+  // With --apply the author confirms these too, deletions among them.
+  printTitles(session.terminal, free, 'needs no vote', apply ? Infinity : linesMax);
+  return found;
+}
+
+/** `steps`: the changes that need votes. `kubectl replace --force` first deletes all objects of its files, and creates none if one deletion is refused. */
+function recreationNotes(
+  steps: readonly ChangeAttributes[],
+  change: ProposedChange,
+  why: string,
+  isApplied: boolean,
+): readonly string[] {
+  const { attributes } = change;
+  const isWhole = otherRecreationStep(steps, attributes) >= 0;
+  if (isWhole && attributes.operation === 'CREATE') return [];
+  const cascade = attributes.options.includes('"Orphan"') ? ' --cascade=orphan' : '';
+  // Only the author has the values of a Secret.
+  const byChain = isWhole && attributes.resource !== 'secrets' ? ', or kubectl chain apply ID' : '';
+  return [
+    `note: ${shortTitle(change)} is deleted and created again, and is missing in between (${why})`,
+    ...(isApplied
+      ? []
+      : [
+          `note: only after the approval, recreate it: kubectl replace --force${cascade} with a file of only this object${byChain}`,
+        ]),
+  ];
+}
+
+export function printTitles(terminal: Terminal, titles: readonly string[], what: string, max = linesMax): void {
+  const named = titles.slice(0, max).map((title) => `${title} ${what}\n`);
+  const more = titles.length - named.length;
+  terminal.stderr(`${named.join('')}${more > 0 ? `${more} more: ${what}\n` : ''}`);
+}
+
+export const shortTitle = ({ attributes: { resource, name } }: ProposedChange): string =>
+  printable(`${resource}/${name}`);

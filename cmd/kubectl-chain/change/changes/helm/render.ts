@@ -1,0 +1,147 @@
+import { textAt } from '../../../../../src/change/json.ts';
+import { utf8Decode } from '../../../../../src/codec/index.ts';
+import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
+import type { Json } from '../../../../../src/types/json.ts';
+import type { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { customKinds } from '../../../core/prediction/custom-kinds.ts';
+import {
+  crdDocuments,
+  hookManifests,
+  objectsIn,
+  yamlStream,
+  type PreviousManifest,
+} from '../../../core/prediction/helm-release.ts';
+import { flagWords, isOn, withoutFlags, type HelmCommand } from './command-line.ts';
+import { helmOutput, type Helm } from './helm.ts';
+
+interface Rendering {
+  /** Objects, hooks and tests, as YAML. */
+  readonly text: string;
+  readonly isServerSide: boolean;
+}
+
+interface Renderer {
+  readonly helm: Helm;
+  readonly kube: KubeApi;
+  readonly former: PreviousManifest;
+  /** False if Helm cannot find the release's Secrets: the user may not read them, or Flux keeps them elsewhere. */
+  readonly hasHistory: boolean;
+}
+
+const OUTPUT_FLAGS = ['output', 'debug'];
+/** `helm template` lacks these, or would omit the tests. */
+const NOT_FOR_TEMPLATE = [
+  'atomic',
+  'cleanup-on-fail',
+  'hide-notes',
+  'history-max',
+  'install',
+  'no-hooks',
+  'reset-then-reuse-values',
+  'reset-values',
+  'reuse-values',
+  'server-side',
+];
+
+/** Renders twice, which shows random values. Helm's dry run is exact; `helm template` stands in where that cannot work. Throws CLI_HELM. */
+export async function renderRelease(
+  renderer: Renderer,
+  given: HelmCommand,
+): Promise<Rendering & { readonly again: string }> {
+  const command = withoutFlags(given, OUTPUT_FLAGS);
+  const { helm, former, hasHistory } = renderer;
+  const { crds, render } =
+    former && hasHistory ? { crds: '', render: () => dryRun(helm, command) } : await withoutRevision(renderer, command);
+  const [first, second] = [await render(), await render()];
+  return { ...first, text: first.text + crds, again: second.text + crds };
+}
+
+async function dryRun(helm: Helm, { verb, release, chart, flags, stdin }: HelmCommand): Promise<Rendering> {
+  const output = await helmOutput(
+    helm,
+    [verb, release, chart, ...flagWords(flags), '--dry-run=server', '--output=json'],
+    stdin,
+  );
+  let revision: Json;
+  try {
+    // Helm reports downloads before it.
+    revision = JSON.parse(output.trimEnd().split('\n').at(-1) ?? '') as Json;
+  } catch {
+    throw new ChainError('CLI_HELM', { command: verb, reason: 'its dry run printed no release' });
+  }
+  return {
+    text: yamlStream([textAt(revision, 'manifest'), ...hookManifests(revision)]),
+    isServerSide: textAt(revision, 'apply_method') === 'ssa',
+  };
+}
+
+/** A first installation creates the definitions in `crds/` before it renders. Its dry run neither shows them nor knows their kinds. */
+async function withoutRevision(
+  { helm, kube, former, hasHistory }: Renderer,
+  command: HelmCommand,
+): Promise<{ readonly crds: string; readonly render: () => Promise<Rendering> }> {
+  const isHelm3 = (await helmOutput(helm, ['version', '--short'])).startsWith('v3.');
+  const cluster = [...(await capabilitiesOf(kube)), ...(former ? ['--is-upgrade'] : [])];
+  const template = (of: HelmCommand, more: readonly string[]): Promise<string> => {
+    const { release, chart, flags, stdin } = withoutFlags(of, NOT_FOR_TEMPLATE);
+    return helmOutput(helm, ['template', release, chart, ...flagWords(flags), ...cluster, ...more], stdin);
+  };
+  const withLookup = ['--dry-run=server', ...(isHelm3 ? [] : ['--take-ownership'])];
+  const readCrds = async (): Promise<string> => {
+    const plain = withoutFlags(command, ['post-renderer', 'post-renderer-args']);
+    const all = await template(plain, ['--include-crds', ...withLookup]).catch((error: unknown) => {
+      if (isHelm3 || !isChainError(error, 'CLI_HELM')) throw error;
+      return template(plain, ['--include-crds']);
+    });
+    return yamlStream(crdDocuments(all));
+  };
+  const crds = former || isOn(command, 'skip-crds') ? '' : await readCrds();
+  const added = await newApiVersions(kube, crds);
+  if (hasHistory && added.length === 0) return { crds, render: () => dryRun(helm, command) };
+
+  // Once Helm 4 asks the cluster, it knows only the cluster's kinds.
+  const canLookUp = isHelm3 || added.length === 0;
+  const { stderr } = helm.terminal;
+  if (!canLookUp) stderr('note: the cluster lacks kinds of this chart, so Helm renders it without `lookup`\n');
+  if (former !== null)
+    stderr("note: Helm cannot read the release's history, so it renders revision 1, and reuses no values\n");
+  const more = [...added.map((one) => `--api-versions=${one}`), ...(canLookUp ? withLookup : [])];
+  const isServerSide = !isHelm3 && isOn(command, 'server-side', true);
+  const render = async (): Promise<Rendering> => ({
+    text: withoutDownloads(await template(command, more)),
+    isServerSide,
+  });
+  return { crds, render };
+}
+
+/** Helm reports them before the first object. */
+const withoutDownloads = (output: string): string => output.replace(/^(?:Pulled|Digest): .*\n/gm, '');
+
+/** As flags of `helm template`. */
+async function capabilitiesOf(kube: KubeApi): Promise<readonly string[]> {
+  // Discovery fails in part while an aggregated API is down.
+  const linesOf = async (...args: readonly string[]): Promise<readonly string[]> =>
+    utf8Decode((await kube.attempt(args)).stdout)
+      .split('\n')
+      .filter(Boolean);
+  const [version, groups, resources] = await Promise.all([
+    kube.get('/version'),
+    linesOf('api-versions'),
+    linesOf('api-resources', '--no-headers'),
+  ]);
+  const kinds = resources.map((line) => line.trim().split(/\s+/)).map((cells) => `${cells.at(-3)}/${cells.at(-1)}`);
+  return [
+    `--kube-version=${textAt(version, 'gitVersion')}`,
+    ...[...groups, ...kinds].map((one) => `--api-versions=${one}`),
+  ];
+}
+
+async function newApiVersions(kube: KubeApi, crds: string): Promise<readonly string[]> {
+  const added: string[] = [];
+  for (const { resource } of customKinds(await objectsIn(kube, crds)).values()) {
+    const apiVersion = `${resource.group}/${resource.version}`;
+    if ((await kube.resourceOf(apiVersion, resource.kind)) === undefined)
+      added.push(apiVersion, `${apiVersion}/${resource.kind}`);
+  }
+  return added;
+}

@@ -1,0 +1,233 @@
+import { statSync } from 'node:fs';
+import { isToolHook } from '../../../../src/change/index.ts';
+import { jsonEqual, textAt } from '../../../../src/change/json.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { changeCounter } from './change-counter.ts';
+import type { ApplyOptions, Prediction } from './author-apply/propose-and-apply.ts';
+import { checkObjects } from './source-limits.ts';
+import { withRandomPaths, type SourceOptions } from './source.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { asAppliedBy, helmReleaseOf, lastApplierOf, type HelmRelease } from '../../core/prediction/applied-by.ts';
+import type { PredictedRequest } from '../../core/prediction/canonical.ts';
+import { deletionRequest, type RecreationOptions } from '../../core/prediction/deletion.ts';
+import { liveGenerations } from '../../core/prediction/generations.ts';
+import { aftermathOf, helmTermsOf, type Aftermath } from '../../core/prediction/helm-aftermath.ts';
+import { objectsIn, predictHelmUpgrade, type Chart } from '../../core/prediction/helm-release.ts';
+import { isArgoHook, predictArgoHooks, predictRemovals } from '../../core/prediction/hooks-and-removals.ts';
+import { withWebhookWarnings } from '../../core/prediction/mutating-webhooks.ts';
+import { underNewSchemas } from '../../core/prediction/new-schema.ts';
+import {
+  locateObjects,
+  missingNamespaces,
+  predictRequests,
+  retryOnConflict,
+  withLive,
+  withoutManagedFields,
+  type ApplyContext,
+  type LocatedObject,
+  type ObjectWithLive,
+} from '../../core/prediction/predict-request.ts';
+import { withRecreations } from '../../core/prediction/recreation.ts';
+import { readText } from '../../core/terminal/files.ts';
+
+export interface ProposeChangeOptions extends ApplyOptions, SourceOptions, RecreationOptions {
+  readonly namespace?: string;
+  /** As in `kubectl apply`, for a tool that applies with its own field manager. */
+  readonly serverSide?: boolean;
+  readonly forceConflicts?: boolean;
+  readonly fieldManager?: string;
+  /** The tool that will apply the objects, if it adds labels or annotations. */
+  readonly appliedBy?: string;
+  /** File with the objects that the tool applied last. */
+  readonly previous?: string;
+  /** File with a second rendering of the source. */
+  readonly renderedAgain?: string;
+  /** The label by which Argo CD tracks objects, if it does not use its annotation. */
+  readonly trackingLabel?: string;
+  /** As in `kubectl apply`: delete objects that were applied before, match the selector, and are missing in the source. */
+  readonly prune?: boolean;
+  readonly selector?: string;
+  readonly all?: boolean;
+  readonly pruneAllowlist?: readonly string[];
+  /** Records whose changes are undone; instead of a source. */
+  readonly undo?: readonly string[];
+  /** For several clusters, one release is proposed. */
+  readonly clusterNames?: readonly string[];
+  /** It is one Job, whose results in all clusters are compared. */
+  readonly isTask?: true;
+}
+
+interface ReadObjects {
+  readonly source: readonly JsonObject[];
+  /** A second rendering, or else `source` itself. */
+  readonly again: readonly JsonObject[];
+  readonly previous: readonly JsonObject[] | undefined;
+  /** Called if Helm applies them. */
+  readonly chart: (release: HelmRelease) => Promise<Chart>;
+}
+
+/** The requests with which the tool of the options applies these objects. */
+export async function predictionOf(
+  session: Session,
+  kube: KubeApi,
+  options: ProposeChangeOptions,
+  { source, again, previous, chart }: ReadObjects,
+): Promise<Prediction> {
+  const namespace = options.namespace ?? session.context.namespace;
+  kube.readOnce();
+  await checkObjects(session, kube, namespace, source);
+  const applied = options.apply === true ? options : await asAppliedLast(session, kube, namespace, source, options);
+  const { appliedBy, trackingLabel } = applied;
+  const release = helmReleaseOf(appliedBy, namespace);
+  const helm = release && { ...release, ...(await chart(release)) };
+  const how: Omit<ApplyContext, 'missing'> = {
+    kube,
+    user: await kube.whoAmI(),
+    namespace,
+    flags: flagsOf(applied),
+    creates: helm === undefined || applied.serverSide === true ? 'apply' : 'create',
+    recreation: options,
+  };
+  // Helm's own labels and annotations depend on the directory of an object.
+  const isLabelled = appliedBy !== undefined && (helm === undefined || !appliedBy.startsWith('helm/'));
+  const labelled = isLabelled ? asAppliedBy(appliedBy, source, namespace, trackingLabel) : source;
+  const predictOnce = async (): Promise<readonly PredictedRequest[]> => {
+    const counted = { ...how, counter: changeCounter(session, options) };
+    if (helm === undefined)
+      return predictApply(
+        counted,
+        labelled,
+        { former: previous ?? [], isSame: jsonEqual(source, previous ?? []) },
+        options,
+      );
+    const all = await predictHelmUpgrade(counted, helm.release, labelled, helm);
+    // The files may contain only some objects of a release that the user did not name, so the others are not deleted.
+    const isKept = ({ operation, old, recreates }: PredictedRequest): boolean =>
+      operation === 'DELETE' && old !== null && !isToolHook(old) && recreates === undefined;
+    return options.appliedBy === undefined ? all.filter((one) => !isKept(one)) : all;
+  };
+  const withRandom = (requests: readonly PredictedRequest[]) =>
+    again === source ? requests : withRandomPaths(requests, source, again);
+  const predict = async () => {
+    const warned = await withWebhookWarnings(kube, withRandom(await retryOnConflict(kube, predictOnce)));
+    // The next prediction reads the cluster again.
+    kube.readOnce();
+    return warned;
+  };
+  // Grants for Helm are never guessed.
+  if (helm === undefined || options.appliedBy === undefined) return { predict };
+  const aftermath = async (forward: readonly PredictedRequest[]): Promise<Aftermath> => {
+    const found = await aftermathOf(how, helm, labelled, helm, forward);
+    return { ...found, predict: async (steps, warn) => withRandom(await found.predict(steps, warn)) };
+  };
+  const user = options.appliedBy.startsWith('helm/') ? how.user : undefined;
+  return { predict, helm: { terms: helmTermsOf(helm, helm.timeoutMs), user, aftermath } };
+}
+
+/** It may be empty, or a pipe of the shell, which kubectl does not inherit. */
+export async function objectsOfFile(kube: KubeApi, file: string): Promise<readonly JsonObject[]> {
+  const found = statSync(file, { throwIfNoEntry: false });
+  if (found?.isFIFO() === true || found?.size === 0) return objectsIn(kube, readText(file));
+  return kube.read([`--filename=${file}`]);
+}
+
+/** The requests of `kubectl apply`, Argo CD and Flux. `former`: the objects that the tool applied last; `isSame`: the source equals them. */
+async function predictApply(
+  how: Omit<ApplyContext, 'missing'>,
+  source: readonly JsonObject[],
+  { former, isSame }: { readonly former: readonly JsonObject[]; readonly isSame: boolean },
+  options: ProposeChangeOptions,
+): Promise<readonly PredictedRequest[]> {
+  const { kube, namespace } = how;
+  const context = { ...how, missing: await missingNamespaces(kube, source) };
+  const all = await locateObjects(kube, namespace, source);
+  const isOfHooks = (one: LocatedObject): boolean =>
+    options.appliedBy?.startsWith('argocd/') === true && isArgoHook(one);
+  const live = await withLive(
+    kube,
+    all.filter((one) => !isOfHooks(one)),
+  );
+  const objects = await underNewSchemas(kube, live);
+  const requests = await withRecreations(context, objects, (those) => predictRequests(context, those));
+  const before = (await locateObjects(kube, namespace, former)).filter((one) => !isOfHooks(one));
+  // A version that the tool never prunes must not make an unchanged source need votes.
+  const released = live.filter(({ old }) => !isSame || old === null);
+  const generations = former.length === 0 ? [] : await liveGenerations(kube, released);
+  const hooks = await predictArgoHooks(context, all.filter(isOfHooks));
+  return [
+    ...requests,
+    ...hooks.map((one) => ({ ...one, ...(isSame && { isOnlyInSync: isSame }) })),
+    ...(await predictRemovals(context, all, [...before, ...generations], isNeverPruned)),
+    ...(await pruned(context, live, requests, options)),
+  ];
+}
+
+/** By the annotations of Argo CD and Flux. */
+function isNeverPruned(object: JsonObject): boolean {
+  const note = (name: string): string =>
+    textAt(object, 'metadata', 'annotations', name) || textAt(object, 'metadata', 'labels', name);
+  return (
+    note('argocd.argoproj.io/sync-options').includes('Prune=false') ||
+    note('kustomize.toolkit.fluxcd.io/prune') === 'disabled'
+  );
+}
+
+/** With a policy that approves results, nobody has to name the tool: it is the one that applied the objects last. */
+async function asAppliedLast(
+  session: Session,
+  kube: KubeApi,
+  namespace: string,
+  source: readonly JsonObject[],
+  options: ProposeChangeOptions,
+): Promise<ProposeChangeOptions> {
+  const isServed = options.serverSide !== undefined || options.fieldManager !== undefined;
+  if (!isServed && options.appliedBy?.startsWith('flux/') === true)
+    return { ...options, serverSide: true, forceConflicts: true, fieldManager: 'kustomize-controller' };
+  if (!isServed && options.appliedBy === 'opentofu')
+    return { ...options, serverSide: true, forceConflicts: true, fieldManager: 'Terraform' };
+  if (isServed || (await policiesInForce(session)).every(({ spec }) => spec.binding !== 'result')) return options;
+  const { release, fieldManager } = lastApplierOf(await withLive(kube, await locateObjects(kube, namespace, source)));
+  const appliedBy = options.appliedBy ?? (release === undefined ? undefined : `helm/${release}`);
+  return {
+    ...options,
+    ...(appliedBy !== undefined && { appliedBy }),
+    ...(fieldManager !== undefined && { serverSide: true, forceConflicts: true, fieldManager }),
+  };
+}
+
+/** Deletions that the same `kubectl apply --prune` requests. */
+async function pruned(
+  { kube, user, namespace, missing, flags }: ApplyContext,
+  objects: readonly ObjectWithLive[],
+  requests: readonly PredictedRequest[],
+  { prune, selector, all, pruneAllowlist = [] }: ProposeChangeOptions,
+): Promise<readonly PredictedRequest[]> {
+  if (prune !== true) return [];
+  const which = [
+    ...(selector === undefined ? [] : [`--selector=${selector}`]),
+    ...(all === true ? ['--all'] : []),
+    ...pruneAllowlist.map((kind) => `--prune-allowlist=${kind}`),
+  ];
+  const uidOf = (old: JsonObject | null): string => textAt(old ?? undefined, 'metadata', 'uid');
+  // A dry run refuses the new form of these, so it gets the old one.
+  const untried = new Set(
+    requests.flatMap((one) => (one.recreates !== undefined || one.isComputed ? [uidOf(one.old)] : [])),
+  );
+  const known = objects.filter((one) => one.kind === undefined && !missing.has(one.namespace));
+  const left = await kube.pruned(
+    known.map(({ object, old }) => (old !== null && untried.has(uidOf(old)) ? withoutManagedFields(old) : object)),
+    [...flags, ...which],
+  );
+  const gone = await withLive(kube, await locateObjects(kube, namespace, left));
+  return gone.flatMap((one) => (one.old === null ? [] : [deletionRequest(user, one, one.old)]));
+}
+
+function flagsOf({ serverSide, forceConflicts, fieldManager }: ProposeChangeOptions): readonly string[] {
+  return [
+    ...(serverSide === true ? ['--server-side'] : []),
+    ...(forceConflicts === true ? ['--force-conflicts'] : []),
+    ...(fieldManager === undefined ? [] : [`--field-manager=${fieldManager}`]),
+  ];
+}

@@ -1,0 +1,146 @@
+import { renderDiff } from '../../../../src/change/index.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
+import { isLive } from '../../../../src/governance/transitions.ts';
+import { historyOf, isOutdated, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
+import { changesOf, reviewedRequests } from '../../../../src/modules/proposals/details.ts';
+import type { Proposal, ProposalDetails, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import { identityOf, type Identity } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { withSession, type Session } from '../../core/chain/session.ts';
+import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { contentWarnings } from '../../core/proposals/content-warnings.ts';
+import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
+import { highlightsOf } from '../../core/proposals/summary/summary.ts';
+import { describeRejection, rejectionLines } from '../../core/proposals/rejections.ts';
+import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
+import { allBodies } from '../../core/records/bodies.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { checkRulesHaveTerms } from './asked-terms.ts';
+import { printTitles, shortTitle } from './governed-changes.ts';
+import { proposeChanges, type ProposeOptions } from './propose-requests.ts';
+import type { ShownChange, ShownFollowUp } from './submit-proposal.ts';
+
+const { sha256 } = nativeBackend;
+
+const refused = ({ id }: Proposal, reason: string): ChainError =>
+  new ChainError('CLI_PROPOSE_AGAIN', { proposal: id, reason });
+
+/** Proposes the unused changes of an ended proposal, from its bodies. So it also works for what no file describes: a shell, a token, a scale. */
+export async function proposeAgain(
+  terminal: Terminal,
+  [word = '', ...objects]: readonly string[],
+  options: ProposeOptions,
+): Promise<void> {
+  const id = Number(proposalNumber(word));
+  await withSession(terminal, options, async (session) => {
+    await checkRulesHaveTerms(session, options);
+    const identity = await identityOf(session, options);
+    const { proposal, details, uses } = await loadProposal(session.reader, id);
+    if (proposal.kind !== 'change') throw refused(proposal, 'it changes the configuration of the chain');
+    if (proposal.release !== undefined) throw refused(proposal, 'it is a part of a release for several clusters');
+    if (isLive(proposal)) throw refused(proposal, `it is still ${proposal.state}`);
+    if (details === undefined) throw refused(proposal, 'no node has its body any more');
+    if (proposal.caller !== undefined && (options.terms?.applier ?? proposal.caller) !== proposal.caller)
+      throw refused(proposal, `it can serve only user ${printable(proposal.caller)}, so leave out --applier`);
+    checkedTerms(session.chain.genesisHash, proposal, details);
+    const unused = changesOf(details, sha256).filter((_, index) => uses[index] === undefined);
+    if (unused.length === 0) throw refused(proposal, 'all its approvals were used');
+    const changes = await withoutOutdated(session, proposal, selected(proposal, unused, objects));
+    const found = await governed(session, identity, id, details, changes);
+    for (const line of rejectionLines(describeRejection(proposal)))
+      terminal.stderr(`note: rejected before: ${printable(line)}\n`);
+    if (proposal.caller !== undefined)
+      terminal.stderr(`note: the approval will serve only user ${printable(proposal.caller)}\n`);
+    if (isRestricted(proposal.grants))
+      terminal.stderr(
+        `note: the terms of proposal/${id} (${restrictionText(proposal.grants)}) are not copied; --not-before, --not-after and --applier set new ones\n`,
+      );
+    // Helm applies a release only as a whole.
+    const { helm, release } = objects.length === 0 ? (details.terms ?? {}) : {};
+    const terms = { ...options.terms, ...(helm && { helm, ...(release && { release }) }) };
+    const followUps = helm === undefined ? [] : await followUpsOf(session, identity, id, details);
+    await proposeChanges(session, identity, details.cluster, found, { ...options, terms }, followUps);
+  });
+}
+
+async function followUpsOf(
+  session: Session,
+  identity: Identity,
+  id: number,
+  details: ProposalDetails,
+): Promise<readonly ShownFollowUp[]> {
+  const requests = reviewedRequests({ ...details, changes: [] }, sha256);
+  const found: ShownFollowUp[] = [];
+  for (const grant of new Set(details.followUps?.map((one) => one.grant))) {
+    const granted = requests.filter((_, i) => details.followUps?.[i]?.grant === grant);
+    for (const one of await governed(session, identity, id, details, granted)) found.push({ ...one, grant });
+  }
+  return found;
+}
+
+/** All changes if no object is named. Throws CLI_USAGE. */
+function selected(
+  { id }: Proposal,
+  changes: readonly ProposedChange[],
+  objects: readonly string[],
+): readonly ProposedChange[] {
+  const known = [...new Set(changes.map(shortTitle))];
+  const unknown = objects.find((object) => !known.includes(object));
+  if (unknown !== undefined)
+    throw new ChainError('CLI_USAGE', {
+      problem: `proposal/${id} has no unused change of ${unknown}; it has ${known.join(', ')}`,
+    });
+  return changes.filter((change) => objects.length === 0 || objects.includes(shortTitle(change)));
+}
+
+/** An approval would not count for a change whose old object a later vote has replaced. Throws CLI_PROPOSE_AGAIN. */
+async function withoutOutdated(
+  { reader, terminal }: Session,
+  proposal: Proposal,
+  changes: readonly ProposedChange[],
+): Promise<readonly ProposedChange[]> {
+  const held = { leaf: proposal.openedLeaf, isUsed: false };
+  const outdated = await evaluateOnState(reader, (docs) =>
+    changes.filter(
+      ({ attributes, digest }) =>
+        digest.result !== undefined && isOutdated(validResultsOf(historyOf(docs, sha256, attributes)), proposal, held),
+    ),
+  );
+  if (outdated.length === changes.length) throw refused(proposal, 'the object has changed since');
+  printTitles(terminal, outdated.map(shortTitle), 'has changed since, and is left out');
+  return changes.filter((change) => !outdated.includes(change));
+}
+
+/** The changes that need votes under the policies in force. Throws CLI_BODY. */
+async function governed(
+  session: Session,
+  identity: Identity,
+  id: number,
+  details: ProposalDetails,
+  changes: readonly ProposedChange[],
+): Promise<readonly ShownChange[]> {
+  const policies = await policiesInForce(session);
+  const titled = changes.map((change) => ({ ...change, title: changeTitle(change.attributes) }));
+  const bodies = await allBodies(session, identity, id, titled);
+  const steps = changes.map(({ attributes }) => attributes);
+  return changes.flatMap((change, i) => {
+    const { attributes, digest } = change;
+    const matched = matchedPolicies(policies, attributes);
+    const body = bodies[i];
+    if (body === undefined || matched.length === 0) return [];
+    return {
+      change: { ...change, binding: bindingOf(matched, attributes, digest.result !== undefined) },
+      diff: renderDiff(body),
+      highlights: highlightsOf(attributes, body),
+      policies: matched.map((policy) => policy.digest),
+      isRecreated: otherRecreationStep(steps, attributes) >= 0,
+      isKept: details.changes.some(({ kept, bodyHash }) => kept && bodyHash === change.bodyHash),
+      remarks: contentWarnings(body),
+    };
+  });
+}

@@ -1,0 +1,113 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { identityOf } from '../../core/chain/identity.ts';
+import { sessionInCluster, withClusterContext, withSession, type Session } from '../../core/chain/session.ts';
+import { proposerOf } from './change-counter.ts';
+import { checkApplyFlags, proposeSource, type Source } from './author-apply/propose-and-apply.ts';
+import { objectsOfFile, predictionOf, type ProposeChangeOptions } from './predict-source.ts';
+import { filesOf, isSource, stdinFor } from './source.ts';
+import { undoRequest } from './undo.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { helmReleaseOf, type HelmRelease } from '../../core/prediction/applied-by.ts';
+import type { PredictedRequest } from '../../core/prediction/canonical.ts';
+import { definitionsIn, previousManifest, type Chart } from '../../core/prediction/helm-release.ts';
+import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
+import { localTexts } from '../../core/terminal/files.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+/** Creates one proposal for all objects, with the result of `kubectl apply` or of the named tool. */
+export async function proposeChange(terminal: Terminal, options: ProposeChangeOptions): Promise<void> {
+  checkApplyFlags(options);
+  if (options.previous !== undefined && options.appliedBy === undefined)
+    throw new ChainError('CLI_USAGE', { problem: '--previous needs --applied-by' });
+  if (options.trackingLabel !== undefined && options.appliedBy?.startsWith('argocd/') !== true)
+    throw new ChainError('CLI_USAGE', { problem: '--tracking-label needs --applied-by argocd/APPLICATION' });
+  if (isSource(options) === (options.undo !== undefined))
+    throw new ChainError('CLI_USAGE', { problem: 'use either -f, -k or --undo; for a chart, use --helm' });
+  const clusters = [...new Set(options.clusterNames)];
+  if (options.undo !== undefined && clusters.length > 1)
+    throw new ChainError('CLI_USAGE', { problem: '--undo needs exactly one --cluster-name' });
+  if (options.undo !== undefined) return proposeUndo(terminal, options.undo.map(recordIndex), options);
+  const stdin = await stdinFor(terminal, options);
+  const source: Source = async (there) => {
+    const read = await readSource(there, { ...options, ...there.options }, stdin);
+    const predict = async () => {
+      const requests = await read.predict();
+      if (options.isTask === true) checkJob(terminal, there.options.clusterName ?? '', requests);
+      return requests;
+    };
+    return { ...read, predict };
+  };
+  await withSession(terminal, options, (session) => {
+    const sessions =
+      clusters.length < 2 ? [withClusterContext(session)] : clusters.map((name) => sessionInCluster(session, name));
+    return proposeSource(sessions, source, options);
+  });
+}
+
+/** Throws CLI_USAGE. */
+/** Observers read the result from the finished Pod. */
+const TASK_TTL_MIN_SECONDS = 60;
+
+function checkJob(terminal: Terminal, cluster: string, [job, ...others]: readonly PredictedRequest[]): void {
+  const isJob = job?.resource.group === 'batch' && job.resource.resource === 'jobs';
+  const { completions, ttlSecondsAfterFinished: ttl } = (job?.object?.['spec'] ?? {}) as JsonObject;
+  if (typeof ttl === 'number' && ttl < TASK_TTL_MIN_SECONDS)
+    terminal.stderr(
+      `warning: cluster ${cluster} may delete the Job before its result is read: leave out ttlSecondsAfterFinished\n`,
+    );
+  if (isJob && job.operation === 'CREATE' && (completions ?? 1) === 1 && others.length === 0) return;
+  throw new ChainError('CLI_USAGE', {
+    problem: `a task must be one new Job with one completion, which is not so in cluster ${cluster}. To run a Job again, give it another name`,
+  });
+}
+
+/** Reads the files, and returns the prediction of the requests to the API server when they are applied there. */
+async function readSource(
+  session: Session,
+  options: ProposeChangeOptions,
+  stdin: string | undefined,
+): ReturnType<Source> {
+  const { terminal } = session;
+  const kube = new KubeApi(terminal, options);
+  const namespace = options.namespace ?? session.context.namespace;
+  // Helm always applies a whole release, and deletes what is missing.
+  const selector = helmReleaseOf(options.appliedBy, namespace) === undefined ? options.selector : undefined;
+  const source = await kube.read(filesOf(options), stdin, selector);
+  const again = options.renderedAgain === undefined ? source : await objectsOfFile(kube, options.renderedAgain);
+  const previous = options.previous === undefined ? undefined : await objectsOfFile(kube, options.previous);
+  const chart = async (release: HelmRelease): Promise<Chart> => {
+    const texts = [stdin ?? '', ...localTexts(options.filename ?? [], options.recursive === true)];
+    return {
+      former: previous ?? (await previousManifest(terminal, kube, release)),
+      definitions: new Set(texts.flatMap((text) => [...definitionsIn(text)])),
+    };
+  };
+  return predictionOf(session, kube, options, { source, again, previous, chart });
+}
+
+/** The newest change is undone first. */
+async function proposeUndo(
+  terminal: Terminal,
+  records: readonly number[],
+  options: ProposeChangeOptions,
+): Promise<void> {
+  const source: Source = async (session) => {
+    const identity = (await proposerOf(session, options)) ?? (await identityOf(session, options));
+    const kube = new KubeApi(terminal, session.options);
+    const by = { kube, user: await kube.whoAmI() };
+    const predict = async () => {
+      const requests: PredictedRequest[] = [];
+      for (const index of records.toSorted((a, b) => b - a)) {
+        const { transaction } = await recordByIndex(session, index);
+        const found = await undoRequest(session, identity, by, transaction.payload);
+        if (found !== undefined) requests.push(found);
+      }
+      if (requests.length === 0 && options.apply !== true)
+        throw new ChainError('CLI_NOTHING', { what: 'the objects do not exist' });
+      return requests;
+    };
+    return { predict };
+  };
+  await withSession(terminal, options, (session) => proposeSource([withClusterContext(session)], source, options));
+}

@@ -1,0 +1,348 @@
+import { mayEnd, repeatsHelmRelease, type Successor } from '../../../../src/modules/proposals/succession.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { digestsOf } from '../../../../src/modules/proposals/details.ts';
+import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import { CHANGES_MAX, OUTDATED_MAX } from '../../../../src/schema/limits.ts';
+import type { ClusterId, Hash } from '../../../../src/types/brand.ts';
+import type { Terms } from '../../../../src/types/grant.ts';
+import type { Identity } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { clusterOf, type Session } from '../../core/chain/session.ts';
+import { checkPlannedTerms, type TermFlags } from './asked-terms.ts';
+import { checkEarlierProposals, existingHolder, type Holder } from './author-apply/holders.ts';
+import { proposerOf, tooManyChanges } from './change-counter.ts';
+import { earlierReleases } from './earlier-releases.ts';
+import { predictAdmissions } from './existing-proposal.ts';
+import { changesToVoteOn, printTitles, shortTitle } from './governed-changes.ts';
+import { withHelmGrants } from './helm/follow-ups.ts';
+import { storageObstacle } from './helm/storage.ts';
+import { plannedGrants } from './planned-grants.ts';
+import type { RenderedPart } from './pull-request/comparison.ts';
+import { checkApproval, withoutEarlierCommits } from './pull-request/pull-request.ts';
+import { showPlans } from './show-plans.ts';
+import {
+  detailsOfAll,
+  submitProposals,
+  type ProposalPlan,
+  type ShownChange,
+  type ShownFollowUp,
+} from './submit-proposal.ts';
+import { humanDuration } from '../../core/output/age.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { printOutcome } from '../../core/output/outcome.ts';
+import type { PagerOptions } from '../../core/output/pager.ts';
+import type { ClusterRequests } from '../../core/prediction/cluster-requests.ts';
+import { addAuthorVote, confirmWithVote } from '../../core/proposals/author-vote.ts';
+import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
+import { askedSource } from '../../core/proposals/source.ts';
+import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+const { sha256 } = nativeBackend;
+/** Number of objects that a note lists before it only counts the others. */
+const namedMax = 5;
+
+/** The changes of one cluster that need votes. */
+interface ClusterChanges extends RenderedPart {
+  /** Those that a baseline admits. */
+  readonly adopted?: readonly ShownChange[];
+  readonly helm?: Terms['helm'];
+  /** Adds the grants for Helm to a new proposal. */
+  readonly complete?: (plan: ProposalPlan) => Promise<ProposalPlan>;
+}
+
+export interface ProposeOptions extends SigningOptions, PagerOptions, TermFlags {
+  readonly full?: boolean;
+  readonly isTask?: true;
+  readonly terms?: Terms;
+  /** The command goes on until the changes are applied. */
+  readonly apply?: boolean;
+  /** It only says whether the changes are approved. */
+  readonly check?: boolean;
+}
+
+/**
+ * One proposal for all changes that need a vote and that no active proposal contains. For several clusters it is a release: one proposal for each,
+ * which are decided together.
+ */
+export async function proposeTogether(
+  wanted: readonly ClusterRequests[],
+  options: ProposeOptions,
+): Promise<readonly Holder[]> {
+  const { session } = wanted[0] as ClusterRequests;
+  const identity = await proposerOf(session, options);
+  if (identity === undefined) {
+    await preview(wanted, options);
+    return [];
+  }
+  const matched: ClusterChanges[] = [];
+  for (const one of wanted) {
+    const record = await clusterOf(one.session);
+    const found = await changesToVoteOn(one.session, identity, record, one.requests, options);
+    const part = await partOf(one.session, identity, record.name, found, options);
+    matched.push({ ...part, helm: one.helm?.terms, complete: (plan) => withHelmGrants(one, identity, found, plan) });
+  }
+  if (options.check === true) return checkApproval(session, identity, matched, options).then(() => []);
+  const parts = await withoutEarlierCommits(session, identity, matched, options);
+  const holders = await proposeParts(session, identity, parts, await earlierReleases(wanted), options);
+  const needsNoVote = matched.every(({ admitted }) => !admitted.includes(undefined));
+  if (needsNoVote && options.apply !== true && options.terms?.applier === undefined)
+    for (const obstacle of await Promise.all(wanted.map(storageObstacle)))
+      if (obstacle !== undefined)
+        session.terminal.stderr(`warning: ${printable(obstacle.message)}. ${obstacle.remedy}\n`);
+  return holders;
+}
+
+/** The same for changes of one cluster that have their canonical form already. */
+export async function proposeChanges(
+  session: Session,
+  identity: Identity,
+  cluster: ClusterId,
+  found: readonly ShownChange[],
+  options: ProposeOptions,
+  followUps: readonly ShownFollowUp[],
+): Promise<void> {
+  const complete = async (plan: ProposalPlan) => ({ ...plan, followUps });
+  const part = { ...(await partOf(session, identity, cluster, found, options)), complete };
+  const parts = await withoutEarlierCommits(session, identity, [part], options);
+  await proposeParts(session, identity, parts, { here: [], elsewhere: [] }, options);
+}
+
+async function proposeParts(
+  session: Session,
+  identity: Identity,
+  matched: readonly ClusterChanges[],
+  { here, elsewhere }: Awaited<ReturnType<typeof earlierReleases>>,
+  options: ProposeOptions,
+): Promise<readonly Holder[]> {
+  const { terminal } = session;
+  // A task runs its Job once more.
+  const parts = options.isTask === true ? matched : withoutAdmitted(terminal, matched);
+  const count = parts.reduce((sum, { found }) => sum + found.length, 0);
+  // Otherwise the result of fewer clusters would count.
+  if (options.isTask === true) parts.forEach(checkTask);
+  const earlier = matched.length > 1 ? here : [];
+  for (const { proposal } of elsewhere)
+    terminal.stderr(
+      `note: an earlier release can still be applied in cluster ${proposal.cluster}; to stop it there: kubectl chain vote ${proposal.id} --reject\n`,
+    );
+  if (count === 0) {
+    for (const { proposal } of earlier)
+      terminal.stderr(
+        `an earlier release can still be applied; to stop it: kubectl chain vote ${proposal.id} --reject\n`,
+      );
+    if (isRestricted(options.terms))
+      terminal.stderr('warning: without a proposal, the gate enforces no window and no applier\n');
+    // A pipeline proposes all of its objects each time, so "no vote needed" is a success.
+    terminal.stderr(`no change needs a vote${options.apply === true ? '' : '; you can apply them now'}\n`);
+    await printOutcome(terminal, options, [], 'unchanged', { proposals: [], changes: 0 });
+    return [];
+  }
+  const policies = parts.flatMap(({ found }) => found.flatMap((one) => one.policies));
+  const successor = { policies, inForce: await policiesInForce(session) };
+  const replaces = [
+    ...replacedBy(
+      parts,
+      earlier.map(({ proposal }) => proposal),
+      successor,
+    ),
+    ...parts.flatMap((part, i) => repeatedHelmReleases(terminal, part, { ...successor, helm: matched[i]?.helm })),
+  ];
+  const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
+  for (const plan of plans) checkPlannedTerms(plan, options, terminal.nowMs());
+  parts.forEach(({ found }, i) => checkRecreations(found, plans[i]?.elsewhere ?? []));
+  const others = parts.flatMap(({ found }, i) => printExisting(terminal, found, plans[i]?.elsewhere ?? []));
+  const holders = others.map((id) => existingHolder(parts, id));
+  const changes = plans.reduce((sum, part) => sum + part.fresh.length, 0);
+  const { org } = identity;
+  const member = identity.member.name;
+  if (changes === 0) {
+    const names = others.map((id) => `proposal/${id}`);
+    const outcome = { proposal: others[0], proposals: others, changes: count, org, member };
+    await printOutcome(terminal, options, names, 'unchanged', outcome);
+    return holders;
+  }
+  if (changes > CHANGES_MAX) throw tooManyChanges(String(changes));
+  const fresh: ProposalPlan[] = [];
+  for (const [i, plan] of plans.entries())
+    if (plan.fresh.length > 0) fresh.push((await matched[i]?.complete?.(plan)) ?? plan);
+  await showPlans(session, fresh, options);
+  for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan, options.full === true));
+  for (const warning of fresh.flatMap(({ warnings = [] }) => warnings))
+    terminal.stderr(`warning: ${printable(warning)}\n`);
+  for (const { proposal, others } of earlier)
+    if (replaces.includes(proposal.id) && others.length > 0)
+      terminal.stderr(
+        `note: this also ends what cluster ${proposal.cluster} has not applied of proposal/${proposal.id}: ${firstOf(others)}; to keep it, add these objects to the release\n`,
+      );
+  const what = `${changes} change${changes === 1 ? '' : 's'} of ${fresh.map(({ cluster }) => cluster).join(', ')}`;
+  if (options.dryRun === true) {
+    await printOutcome(terminal, options, 'proposal', `for ${what} would be created as ${org}/${member} (dry run)`, {
+      changes,
+    });
+    return holders;
+  }
+  const question = `propose ${what} as ${org}/${member}`;
+  if (options.apply === true)
+    await confirm(terminal, options, `${question}, add your vote where it counts, and apply once approved`);
+  const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));
+  const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
+  const { record, ids } = await submitProposals(
+    session,
+    identity,
+    fresh,
+    options.reason ?? '',
+    release,
+    askedSource(options),
+  );
+  const names = ids.map((id) => `proposal/${id}`);
+  const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
+  await printOutcome(terminal, options, names, 'proposed', outcome);
+  if (votesNow) await addAuthorVote(session, identity, ids);
+  return [...holders, ...ids.map((id, i) => ({ id, changes: fresh[i]?.fresh.length ?? 0, isNew: true }))];
+}
+
+/** A dry run without a key, as for a pull request. Only a member's node can compute digests, so existing approvals are not known. */
+async function preview(wanted: readonly ClusterRequests[], options: SigningOptions & PagerOptions): Promise<void> {
+  const { terminal } = (wanted[0] as ClusterRequests).session;
+  const parts: Pick<ProposalPlan, 'cluster' | 'fresh'>[] = [];
+  for (const { session, requests } of wanted) {
+    const record = await clusterOf(session);
+    parts.push({ cluster: record.name, fresh: await changesToVoteOn(session, undefined, record, requests) });
+  }
+  await showPlans((wanted[0] as ClusterRequests).session, parts, options);
+  const changes = parts.flatMap(({ fresh }) => fresh).length;
+  if (changes > 0) terminal.stderr('note: without a key, changes that are already proposed or approved count too\n');
+  const outcome = `for ${changes} change${changes === 1 ? '' : 's'} would be needed (dry run)`;
+  await printOutcome(terminal, options, 'proposal', changes === 0 ? 'not needed (dry run)' : outcome, { changes });
+}
+
+/** Throws CLI_USAGE. */
+function checkTask({ cluster, found, existing: [existing] }: ClusterChanges): void {
+  if (found.length === 0)
+    throw new ChainError('CLI_USAGE', {
+      problem: `no policy matches this Job in cluster ${cluster}; add one for jobs.batch: kubectl chain propose policy`,
+    });
+  if (existing !== undefined)
+    throw new ChainError('CLI_USAGE', {
+      problem: `proposal/${existing.proposal.id} already contains this Job; give the Job another name`,
+    });
+}
+
+/** A voted deletion outdates every other proposal for the object, so both steps must be in one. Throws CLI_RECREATION_SPLIT. */
+function checkRecreations(found: readonly ShownChange[], elsewhere: ProposalPlan['elsewhere']): void {
+  const steps = found.map(({ change }) => change.attributes);
+  for (const [i, { change, isRecreated }] of found.entries()) {
+    const [holder, other] = [elsewhere[i], isRecreated ? otherRecreationStep(steps, change.attributes) : -1];
+    if (holder !== undefined && other >= 0 && elsewhere[other]?.id !== holder.id)
+      throw new ChainError('CLI_RECREATION_SPLIT', { object: shortTitle(change), proposal: holder.id });
+  }
+}
+
+/** The earlier proposals that this release may replace: those whose policies are all among its own. None if nothing is new. */
+function replacedBy(
+  parts: readonly ClusterChanges[],
+  earlier: readonly Proposal[],
+  successor: Successor,
+): readonly number[] {
+  if (parts.every((part) => planProposal(part, []).fresh.length === 0)) return [];
+  return earlier.filter((one) => mayEnd(successor, one)).map(({ id }) => id);
+}
+
+/** The live proposals for the same Helm release whose changes a new one repeats. None if nothing is new. */
+function repeatedHelmReleases(terminal: Terminal, part: ClusterChanges, successor: Successor): readonly number[] {
+  const ids = new Set(
+    part.existing.flatMap((one) => (one && repeatsHelmRelease(successor, one.proposal) ? [one.proposal.id] : [])),
+  );
+  if (ids.size === 0 || planProposal(part, []).fresh.length === 0) return [];
+  for (const id of ids) terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);
+  return [...ids];
+}
+
+async function partOf(
+  session: Session,
+  identity: Identity,
+  cluster: ClusterId,
+  found: readonly ShownChange[],
+  { apply, terms }: ProposeOptions,
+): Promise<ClusterChanges> {
+  const changes = found.map(({ change }) => change);
+  const context = { policies: await policiesInForce(session), identity, nowMs: session.terminal.nowMs(), terms };
+  const answers = await predictAdmissions(session.reader, changes, context);
+  for (const [i, { existing }] of answers.entries())
+    if (existing?.hasOtherBase === true)
+      session.terminal.stderr(
+        `warning: proposal/${existing.proposal.id} states another old object for ${shortTitle(changes[i] as ProposedChange)}, so its approval may not count; withdraw or reject it, and propose the change again\n`,
+      );
+  const [existing, admitted] = [answers.map((one) => one.existing), answers.map((one) => one.admitted)];
+  if (apply === true) checkEarlierProposals(session.terminal, answers);
+  return { cluster, found, existing, admitted, adopted: found.filter((_, i) => answers[i]?.isAdopted) };
+}
+
+/**
+ * Without the changes that the gate admits already. If others need votes, these stay too: changes that it admits only for a while, and other steps for the
+ * same object. A release stays whole unless all of it lasts: nodes apply only what it lists, and only a vote on going back ends the release before.
+ */
+function withoutAdmitted(terminal: Terminal, parts: readonly ClusterChanges[]): readonly ClusterChanges[] {
+  const isAll = parts.every(({ admitted }) => !admitted.includes(undefined));
+  if (parts.length > 1 && parts.some(({ admitted }) => admitted.some((one) => one !== 'lasting'))) return parts;
+  return parts.map(({ cluster, found, existing, admitted, adopted = [] }) => {
+    const objectAt = (i: number): string => auditKey.object((found[i] as ShownChange).change.attributes);
+    const voted = new Set(admitted.flatMap((one, i) => (isAll || one === 'lasting' ? [] : [objectAt(i)])));
+    const stays = (_: unknown, i: number): boolean => voted.has(objectAt(i));
+    const titles = (isAdopted: boolean): readonly string[] =>
+      found
+        .filter((one, i) => !stays(one, i) && adopted.includes(one) === isAdopted)
+        .map(({ change }) => shortTitle(change));
+    printTitles(terminal, titles(false), 'is already approved');
+    printTitles(terminal, titles(true), 'leads to the adopted baseline, and needs no vote');
+    return { cluster, found: found.filter(stays), existing: existing.filter(stays), admitted: admitted.filter(stays) };
+  });
+}
+
+/** `replaces`: proposals whose changes the new one repeats. */
+function planProposal({ cluster, found, existing }: ClusterChanges, replaces: readonly number[]): ProposalPlan {
+  const digests = found.flatMap((one) => digestsOf(detailsOfAll([one]), sha256));
+  const replaced = new Set(existing.filter((one) => one?.isOutdated === true).slice(0, OUTDATED_MAX));
+  const elsewhere = existing.map((one) =>
+    one === undefined || replaced.has(one) || replaces.includes(one.proposal.id) ? undefined : one.proposal,
+  );
+  const isFresh = (_: unknown, i: number): boolean =>
+    elsewhere[i] === undefined && digests.indexOf(digests[i] as Hash) === i;
+  return {
+    cluster,
+    fresh: found.filter(isFresh),
+    outdated: found.filter((one, i) => isFresh(one, i) && replaced.has(existing[i])),
+    elsewhere,
+  };
+}
+
+const firstOf = (titles: readonly string[]): string =>
+  printable(titles.slice(0, namedMax).join(', ')) +
+  (titles.length > namedMax ? ` and ${titles.length - namedMax} more` : '');
+
+/** Prints the changes that other proposals already contain, with the next step for each. Returns the ids of these proposals, ascending. */
+function printExisting(
+  terminal: Terminal,
+  found: readonly ShownChange[],
+  existing: readonly (Proposal | undefined)[],
+): readonly number[] {
+  const proposals = new Map(existing.flatMap((proposal) => (proposal === undefined ? [] : [[proposal.id, proposal]])));
+  const ids = [...proposals.keys()].toSorted((a, b) => a - b);
+  for (const id of ids) {
+    const titles = found.flatMap(({ change }, i) => (existing[i]?.id === id ? [shortTitle(change)] : []));
+    const { state, unused, deadlineExecutionMs, grants } = proposals.get(id) as Proposal;
+    const left =
+      deadlineExecutionMs === null || unused !== 'READY' || terminal.nowMs() < (grants?.notBeforeMs ?? 0)
+        ? ''
+        : `, valid for another ${humanDuration(deadlineExecutionMs - terminal.nowMs())}`;
+    const what = state === 'OPEN' ? `waits for votes: kubectl chain vote ${id} --approve` : `is approved${left}`;
+    terminal.stderr(`proposal/${id} already contains ${firstOf([...new Set(titles)])}, and ${what}\n`);
+    if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
+  }
+  return ids;
+}

@@ -1,0 +1,85 @@
+import type { ReadDocuments } from '../../../../../src/execution/documents.ts';
+import { boundDigest } from '../../../../../src/codec/change-digest.ts';
+import { matchedPolicies } from '../../../../../src/governance/match.ts';
+import type { Policy } from '../../../../../src/governance/policy.ts';
+import { coversPolicies } from '../../../../../src/governance/requirement.ts';
+import {
+  digestsOfProposal,
+  readProposal,
+  type DigestDocument,
+} from '../../../../../src/modules/proposals/proposals.ts';
+import { digestKey } from '../../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import type { ClusterId } from '../../../../../src/types/brand.ts';
+import { isWithdrawable } from '../../../core/proposals/of-source.ts';
+import type { ExistingProposal, PredictedAdmission } from '../existing-proposal.ts';
+import type { ShownChange } from '../submit-proposal.ts';
+
+/** The changes of one cluster that policies match, and what the gate would answer to each. */
+export interface RenderedPart {
+  readonly cluster: ClusterId;
+  readonly found: readonly ShownChange[];
+  /** For each, the live proposal that contains it. */
+  readonly existing: readonly (ExistingProposal | undefined)[];
+  readonly admitted: readonly PredictedAdmission['admitted'][];
+}
+
+/** What the chain has for one rendered change. */
+export interface ComparedChange {
+  /** An earlier approval admits it. */
+  readonly isAdmitted: boolean;
+  /** The live proposal that has it. */
+  readonly holder: Proposal | undefined;
+  /** The approval of the holder would not count, because the object or its policies have changed. */
+  readonly isOvertaken: boolean;
+  /** Without a holder: the last proposal that had it. */
+  readonly former: Proposal | undefined;
+}
+
+/** A rendering beside the proposals of the chain. */
+export interface Comparison {
+  readonly changes: readonly ComparedChange[];
+  /** Those of its source in its clusters, newest first. */
+  readonly ofSource: readonly Proposal[];
+}
+
+export function compare(
+  docs: ReadDocuments,
+  policies: readonly Policy[],
+  parts: readonly RenderedPart[],
+  ofSource: readonly Proposal[],
+): Comparison {
+  const changes = parts.flatMap(({ cluster, found, existing, admitted }) => {
+    const own = ofSource.filter((one) => one.cluster === cluster && isWithdrawable(one));
+    const digests = found.map(({ change }) => boundDigest(change.digest, change.binding));
+    return found.flatMap(({ change }, i): ComparedChange[] => {
+      const digest = boundDigest(change.digest, change.binding);
+      if (digests.indexOf(digest) !== i) return [];
+      const held = existing[i];
+      // A proposal for a Helm release lists changes that an earlier one holds until the approval.
+      const holder = own.find(({ id }) => digestsOfProposal(docs, id).includes(digest)) ?? held?.proposal;
+      const isOutdated = held?.proposal.id === holder?.id && (held?.isOutdated === true || held?.hasOtherBase === true);
+      const isCovered = !holder || coversPolicies(holder.requirements, matchedPolicies(policies, change.attributes));
+      const latest = holder ? undefined : docs.get<DigestDocument>(digestKey(cluster, digest));
+      const former = latest && readProposal(docs, latest.proposal);
+      return [{ isAdmitted: admitted[i] !== undefined, holder, isOvertaken: isOutdated || !isCovered, former }];
+    });
+  });
+  return { changes, ofSource: ofSource.filter((one) => parts.some(({ cluster }) => cluster === one.cluster)) };
+}
+
+export const isUnproposed = ({ isAdmitted, holder }: ComparedChange): boolean => !isAdmitted && holder === undefined;
+
+/** Whether the rendering has all changes of a proposal, and needs no further one. */
+export function hasSameResult({ changes }: Comparison, { id, changeCount, release }: Proposal): boolean {
+  const shared = changes.filter(({ holder, former }) => (holder ?? former)?.id === id);
+  const ids = release?.proposals ?? [id];
+  return (
+    shared.length >= changeCount && changes.filter(isUnproposed).every(({ former }) => ids.includes(former?.id ?? 0))
+  );
+}
+
+export const isOvertaken = ({ changes }: Comparison, { id, overtaken, endCode }: Proposal): boolean =>
+  overtaken !== undefined ||
+  ['GOVERNANCE_OBJECT_CHANGED', 'GOVERNANCE_RELEASE_REPLACED'].includes(endCode) ||
+  changes.some((change) => change.holder?.id === id && change.isOvertaken);

@@ -1,0 +1,77 @@
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
+import type { Terms } from '../../../../../src/types/grant.ts';
+import type { Identity } from '../../../core/chain/identity.ts';
+import { policiesInForce } from '../../../core/chain/policies-in-force.ts';
+import type { Session } from '../../../core/chain/session.ts';
+import { evaluateOnState } from '../../../core/chain/state-documents.ts';
+import type { SigningOptions } from '../../../core/output/options.ts';
+import { printOutcome } from '../../../core/output/outcome.ts';
+import { isOwn, isWithdrawable, proposalsOfSource } from '../../../core/proposals/of-source.ts';
+import { printable } from '../../../core/terminal/printable.ts';
+import { withdrawAll } from '../../votes/withdraw-source.ts';
+import { hasAskedTerms, type TermFlags } from '../asked-terms.ts';
+import { compare, type Comparison, type RenderedPart } from './comparison.ts';
+import { holdersOf, staleness, verdictOn } from './verdict.ts';
+
+interface Options extends SigningOptions, TermFlags {
+  readonly terms?: Terms;
+}
+
+/** Prints whether the rendering may be applied. Throws CLI_NOT_APPROVED unless it may. */
+export async function checkApproval(
+  session: Session,
+  identity: Identity,
+  parts: readonly RenderedPart[],
+  options: Options,
+): Promise<void> {
+  const { terminal } = session;
+  const comparison = await comparisonOf(session, identity, parts, options.source);
+  const { reason, message, proposal } = verdictOn(comparison, {
+    hasTerms: termsTest(options),
+    hasProposer: (one) => options.source === undefined || isOwn(one, identity),
+    nowMs: terminal.nowMs(),
+  });
+  const proposals = holdersOf(comparison).map(({ id }) => id);
+  const fields = { reason, message: printable(message), proposal: proposal?.id, proposals };
+  const names = proposal === undefined ? [] : [`proposal/${proposal.id}`];
+  await printOutcome(terminal, options, names, reason, fields);
+  if (reason !== 'approved') throw new ChainError('CLI_NOT_APPROVED', { reason, message: fields.message });
+  if (proposal === undefined) terminal.stderr(`${message}\n`);
+}
+
+/** A new commit withdraws the proposals of its source, unless they have the same result. Returns the parts as they are then. */
+export async function withoutEarlierCommits<Part extends RenderedPart>(
+  session: Session,
+  identity: Identity,
+  parts: readonly Part[],
+  options: Options,
+): Promise<readonly Part[]> {
+  if (options.commit === undefined) return parts;
+  const comparison = await comparisonOf(session, identity, parts, options.source);
+  const why = staleness(comparison, { hasTerms: termsTest(options) });
+  if (why === undefined) return parts;
+  const stale = comparison.ofSource.filter(isWithdrawable);
+  session.terminal.stderr(`note: ${printable(why.message)}, so this commit replaces it\n`);
+  await withdrawAll(session, identity, stale, options);
+  return parts.map((part) => ({
+    ...part,
+    existing: part.existing.map((one) => (stale.some(({ id }) => id === one?.proposal.id) ? undefined : one)),
+  }));
+}
+
+const termsTest =
+  (options: Options) =>
+  (proposal: Proposal): boolean =>
+    hasAskedTerms(proposal, options.terms, options);
+
+async function comparisonOf(
+  session: Session,
+  identity: Identity,
+  parts: readonly RenderedPart[],
+  url: string | undefined,
+): Promise<Comparison> {
+  const ofSource = url === undefined ? [] : await proposalsOfSource(session.reader, identity, url);
+  const policies = await policiesInForce(session);
+  return evaluateOnState(session.reader, (docs) => compare(docs, policies, parts, ofSource));
+}

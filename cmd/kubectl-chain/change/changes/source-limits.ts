@@ -1,0 +1,121 @@
+import { statSync } from 'node:fs';
+import { isGated, isToolHook } from '../../../../src/change/index.ts';
+import { textAt } from '../../../../src/change/json.ts';
+import { canonicalJson } from '../../../../src/codec/index.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { INPUT_BYTES_MAX, OBJECT_BYTES_MAX, sizeText } from '../../../../src/files/limits.ts';
+import { checkExpansion } from '../../../../src/files/yaml-limits.ts';
+import { matchedPolicies } from '../../../../src/governance/match.ts';
+import { historyOf, validResultsOf } from '../../../../src/modules/admission/results/history.ts';
+import { liveProposalIds } from '../../../../src/modules/proposals/proposals.ts';
+import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { CHANGES_MAX } from '../../../../src/schema/limits.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { clusterOf, type Session } from '../../core/chain/session.ts';
+import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { canonicaliseLocally, reviewRequest } from '../../core/prediction/canonical.ts';
+import { locateObjects, withLive, writeRequest, type ObjectWithLive } from '../../core/prediction/predict-request.ts';
+import { localFiles, readText } from '../../core/terminal/files.ts';
+
+const OBJECT_LIMIT = `the limit of the API server is ${sizeText(OBJECT_BYTES_MAX)}`;
+/** Even with indentation and comments, a longer document is a larger object. */
+const MANIFEST_CHARS_MAX = 4 * OBJECT_BYTES_MAX;
+
+/** Runs before kubectl reads the files, because kubectl has no limits. Throws CLI_FILE. */
+export function checkFiles(filename: readonly string[], recursive: boolean, stdin: string | undefined): void {
+  const files = localFiles(filename, recursive);
+  const bytes = files.reduce((sum, file) => sum + statSync(file).size, Buffer.byteLength(stdin ?? ''));
+  if (bytes > INPUT_BYTES_MAX)
+    throw new ChainError('CLI_FILE', {
+      file: filename.join(', '),
+      reason: `the manifests have ${sizeText(bytes)}, the limit is ${sizeText(INPUT_BYTES_MAX)}; propose them in parts`,
+    });
+  checkText('standard input', stdin ?? '');
+  for (const file of files) checkText(file, readText(file));
+}
+
+function checkText(file: string, text: string): void {
+  let start = 0;
+  const refusal = (offset: number, reason: string): ChainError =>
+    new ChainError('CLI_FILE', { file: `${file}:${text.slice(0, start + offset).split('\n').length}`, reason });
+  // As in kubectl, a text that starts with a brace is a stream of JSON objects.
+  for (const document of text.split(/^\s*\{/.test(text) ? /^(?=\{)/m : /^(?=---\s)/m)) {
+    if (document.length > MANIFEST_CHARS_MAX && !/\bitems"?:/.test(document))
+      throw refusal(0, `this object has ${sizeText(document.length)}, and ${OBJECT_LIMIT}`);
+    checkExpansion(document, refusal);
+    start += document.length;
+  }
+}
+
+/** Refuses what is certain to exceed a limit, before the dry runs, which take minutes for a large source. Throws CLI_OBJECT, CLI_USAGE. */
+export async function checkObjects(
+  session: Session,
+  kube: KubeApi,
+  namespace: string,
+  source: readonly JsonObject[],
+): Promise<void> {
+  for (const object of source) {
+    const bytes = canonicalJson(object).length;
+    if (bytes > OBJECT_BYTES_MAX)
+      throw new ChainError('CLI_OBJECT', {
+        object: `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`,
+        reason: `it has ${sizeText(bytes)}, and ${OBJECT_LIMIT}`,
+      });
+  }
+  if (source.length <= CHANGES_MAX) return;
+  if (await hasTooManyNew(session, kube, await withLive(kube, await locateObjects(kube, namespace, source))))
+    throw new ChainError('CLI_USAGE', {
+      problem: `too many changes for one proposal: of ${source.length} objects, more than the limit of ${CHANGES_MAX} are new and need votes; split them`,
+    });
+  session.terminal.stderr(
+    `note: comparing ${source.length} objects with the cluster takes a while; at most ${CHANGES_MAX} of them may need votes\n`,
+  );
+}
+
+/** Counts a lower bound. Only a dry run shows whether an existing object changes, or whether a condition holds. */
+async function hasTooManyNew(session: Session, kube: KubeApi, objects: readonly ObjectWithLive[]): Promise<boolean> {
+  const created = new Map(
+    objects.filter(isCreated).map((one) => [pathOf(one.resource, one.namespace, nameOf(one)), one]),
+  );
+  if (created.size <= CHANGES_MAX) return false;
+  const [{ name: cluster, namespaces }, all, user, live] = await Promise.all([
+    clusterOf(session),
+    policiesInForce(session),
+    kube.whoAmI(),
+    evaluateOnState(session.reader, (docs) => liveProposalIds(docs).map((id) => docs.get<Proposal>(proposalKey(id)))),
+  ]);
+  const policies = all.filter(({ spec }) => spec.when === undefined);
+  // Changes that an active proposal contains are not proposed again.
+  let room = live.reduce((sum, one) => sum + (one?.cluster === cluster ? one.changeCount : 0), CHANGES_MAX);
+  let governed: ChangeAttributes[] = [];
+  for (const one of created.values()) {
+    const { attributes } = canonicaliseLocally(cluster, reviewRequest(writeRequest(user, one, one.object)));
+    if (isGated(namespaces, attributes) && matchedPolicies(policies, attributes).length > 0) governed.push(attributes);
+    if (governed.length <= room) continue;
+    room -= await neverApproved(session, governed);
+    if (room < 0) return true;
+    governed = [];
+  }
+  return false;
+}
+
+const nameOf = ({ object }: ObjectWithLive): string => textAt(object, 'metadata', 'name');
+
+/** A tool may skip hooks and definitions. */
+const isCreated = (one: ObjectWithLive): boolean =>
+  one.old === null && nameOf(one) !== '' && !isToolHook(one.object) && one.resource.kind !== 'CustomResourceDefinition';
+
+/** An object with an approved result may come back without votes. */
+function neverApproved({ reader }: Session, objects: readonly ChangeAttributes[]): Promise<number> {
+  return evaluateOnState(
+    reader,
+    (docs) =>
+      objects.filter((one) => validResultsOf(historyOf(docs, nativeBackend.sha256, one)).approved.length === 0).length,
+  );
+}

@@ -1,0 +1,61 @@
+import { difference, pathsOfChanges } from '../../../../src/change/index.ts';
+import { textAt } from '../../../../src/change/json.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { checkFiles } from './source-limits.ts';
+import type { PredictedRequest } from '../../core/prediction/canonical.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+/** The source of the objects, with the options of kubectl. */
+export interface SourceOptions {
+  readonly filename?: readonly string[];
+  readonly kustomize?: string;
+  readonly recursive?: boolean;
+}
+
+/** Throws CLI_USAGE if both are given. */
+export function isSource({ filename = [], kustomize }: SourceOptions): boolean {
+  if (filename.length > 0 && kustomize !== undefined)
+    throw new ChainError('CLI_USAGE', { problem: 'use either -f or -k' });
+  return filename.length > 0 || kustomize !== undefined;
+}
+
+/** Also checks the limits of all files. */
+export async function stdinFor(
+  terminal: Terminal,
+  { filename = [], recursive }: SourceOptions,
+): Promise<string | undefined> {
+  const stdin = filename.includes('-') ? await terminal.readStdin() : undefined;
+  checkFiles(filename, recursive === true, stdin);
+  return stdin;
+}
+
+export function filesOf({ filename = [], kustomize, recursive }: SourceOptions): readonly string[] {
+  return [
+    ...filename.map((file) => `--filename=${file}`),
+    ...(kustomize === undefined ? [] : [`--kustomize=${kustomize}`]),
+    ...(recursive === true ? ['--recursive'] : []),
+  ];
+}
+
+const keyOf = (object: JsonObject): string => `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`;
+
+/** Adds to each request the paths in which two renderings of its object differ. The tool will render a third value, which nobody has approved. */
+export function withRandomPaths(
+  requests: readonly PredictedRequest[],
+  source: readonly JsonObject[],
+  again: readonly JsonObject[],
+): readonly PredictedRequest[] {
+  // Objects of one name in several namespaces are in the same order.
+  const [first, second] = [Map.groupBy(source, keyOf), Map.groupBy(again, keyOf)];
+  return requests.map((one) => {
+    if (one.object === null) return one;
+    const key = keyOf(one.object);
+    const randomPaths = (first.get(key) ?? []).flatMap((object, i) => {
+      if (!['', one.namespace].includes(textAt(object, 'metadata', 'namespace')) && one.namespace !== '') return [];
+      const other = second.get(key)?.[i];
+      return other === undefined ? ['/metadata/name'] : pathsOfChanges(difference(object, other)).paths;
+    });
+    return randomPaths.length === 0 ? one : { ...one, randomPaths };
+  });
+}

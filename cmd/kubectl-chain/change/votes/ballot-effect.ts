@@ -1,0 +1,111 @@
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { tally } from '../../../../src/governance/tally.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { authorOf, describeProposal, executionOf } from '../../core/proposals/proposal-json.ts';
+import { loadProposal, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
+import { poll } from '../../core/terminal/poll.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import { grantOf } from '../../../../src/modules/access/coverage.ts';
+
+const EPOCH_POLL_INTERVAL_MS = 200;
+const EPOCH_POLLS_MAX = 50;
+
+const OVERRULED =
+  'warning: your rejection does not stop it, because it still has its approvals. An approver can reject it, its proposer can withdraw it, and kubectl chain brake stops it for a time';
+
+interface BallotEffect {
+  /** For scripts. */
+  readonly fields?: { readonly state: Proposal['state']; readonly progress: string; readonly deciding: boolean };
+  readonly text: string;
+}
+
+/** Where the vote stands after the ballot of this record, and what happens next. The ballot counts already, so a failed read is no error. */
+export async function ballotEffect(session: Session, before: Proposal, record: number): Promise<BallotEffect> {
+  const { id } = before;
+  const loaded = await loadAfterBallot(session, id, record).catch((error: unknown) => {
+    if (!isChainError(error)) throw error;
+    return undefined;
+  });
+  if (loaded?.proposal.votes.some(({ leaf }) => leaf === record) !== true)
+    return { text: `note: to see the state of the vote: kubectl chain proposals ${id}\n` };
+  const { proposal } = loaded;
+  const { progress } = describeProposal(loaded);
+  const deciding = before.state === 'OPEN' && isDeciding(loaded, record);
+  const next = nextStep(proposal, deciding);
+  const lines = [
+    `proposal/${id}: ${progress}`,
+    ...(isOverruled(proposal, record) ? [OVERRULED] : []),
+    ...(next === undefined ? [] : [`${deciding ? 'Your vote decides: ' : ''}proposal/${id} ${next}`]),
+  ];
+  return {
+    fields: { state: proposal.state, progress, deciding },
+    text: lines.map((line) => `${printable(line)}\n`).join(''),
+  };
+}
+
+const isOverruled = ({ state, kind, unused, votes }: Proposal, record: number): boolean =>
+  state === 'APPROVED' &&
+  (kind === 'configuration' || unused === 'READY') &&
+  votes.some(({ leaf, choice }) => leaf === record && choice === 'reject');
+
+/** With receipts, a configuration takes effect some blocks after the deciding ballot. The voter's next command may rely on it, so this waits. */
+function loadAfterBallot({ reader, terminal }: Session, id: number, record: number): Promise<LoadedProposal> {
+  return poll(terminal, EPOCH_POLL_INTERVAL_MS, async ({ attempt }) => {
+    const loaded = await loadProposal(reader, id, false);
+    const { kind, state } = loaded.proposal;
+    const isPostponed = kind === 'configuration' && state === 'OPEN' && isDeciding(loaded, record);
+    return isPostponed && attempt < EPOCH_POLLS_MAX ? undefined : loaded;
+  });
+}
+
+/** By the order of the log, because others vote at the same time. */
+function isDeciding({ proposal, orgs }: LoadedProposal, record: number): boolean {
+  const isPendingAfter = (last: number): boolean => {
+    const votes = proposal.votes.filter(({ leaf }) => leaf <= last);
+    return tally({ ...proposal, votes }, (org) => orgs.get(org)?.votesRequired ?? 1).kind === 'pending';
+  };
+  // A rejected proposal takes no more ballots, and its rejection does not wait for a claim as the tally does.
+  if (proposal.state === 'REJECTED') {
+    const last = proposal.votes.at(-1);
+    return last?.leaf === record && last.choice !== 'approve';
+  }
+  return isPendingAfter(record - 1) && !isPendingAfter(record);
+}
+
+function nextStep(proposal: Proposal, hasItsVotes: boolean): string | undefined {
+  const { state, kind, release, endCode } = proposal;
+  switch (state) {
+    case 'OPEN':
+      if (!hasItsVotes) return undefined;
+      if (kind === 'configuration') return 'has its votes, and takes effect when all receipts are recorded';
+      return `has its votes, and is approved when ${release === undefined ? 'enough nodes have its content' : 'the rest of its release has them too'}`;
+    case 'APPROVED':
+      return afterApproval(proposal);
+    case 'EXECUTED':
+      if (grantOf(proposal) !== undefined)
+        return `is approved: ${authorOf(proposal)} has access now. To close it: kubectl chain withdraw ${proposal.id}`;
+      return 'is approved, and in force now';
+    case 'REJECTED':
+      return `is rejected. Next, ${authorOf(proposal)} can correct the change and propose it again`;
+    default:
+      return `is ${state} (${endCode}), and changes nothing`;
+  }
+}
+
+function afterApproval(proposal: Proposal): string {
+  const { id, kind, unused, origin, release, caller, executed, reserved } = proposal;
+  const deadline = new Date(proposal.deadlineExecutionMs ?? 0).toISOString();
+  if (kind === 'configuration') return `is approved, and takes effect by itself, not before ${deadline}`;
+  if (unused !== 'READY') return `has lost its approval: it is ${executionOf(proposal)}`;
+  if (isRestricted(proposal.grants) && executed + reserved.length === 0)
+    return `is approved, and may be applied ${restrictionText({ notAfterMs: proposal.deadlineExecutionMs ?? 0, ...proposal.grants })}`;
+  if (release !== undefined) return 'is approved. To follow its rollout: kubectl chain releases';
+  if (executed + reserved.length > 0) return 'is approved, and is being applied';
+  const how =
+    origin === 'refusal' || caller !== undefined
+      ? 'runs the refused command again'
+      : `applies it (a waiting --apply does so now; else the deployment tool, or kubectl chain apply ${id})`;
+  return `is approved until ${deadline}. Next, ${caller ?? authorOf(proposal)} ${how}`;
+}

@@ -1,0 +1,113 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { isUnusedApproval } from '../../../../src/governance/transitions.ts';
+import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { withSession, type Session } from '../../core/chain/session.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { printOutcome } from '../../core/output/outcome.ts';
+import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
+import { describeProposal, executionOf } from '../../core/proposals/proposal-json.ts';
+import { proposalReview } from '../../core/proposals/proposal-review.ts';
+import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { review } from './vote.ts';
+import { grantOf } from '../../../../src/modules/access/coverage.ts';
+import { closeAccess } from '../../emergency/close-access.ts';
+
+export interface ClaimOptions extends SigningOptions, PagerOptions {
+  /** Shows every diff, however many there are. */
+  readonly full?: boolean;
+  /** Withdraws an earlier claim. */
+  readonly withdraw?: boolean;
+}
+
+/**
+ * "I am the author": the claimant's organisation is then responsible for the changes, and its votes are no approvals any more. Shows each proposal before it
+ * is claimed.
+ */
+export async function claim(terminal: Terminal, words: readonly string[], options: ClaimOptions): Promise<void> {
+  const ids = words.map((word) => Number(proposalNumber(word)));
+  await withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
+    for (const id of ids) await claimOne(session, identity, id, options);
+  });
+}
+
+async function claimOne(session: Session, identity: Identity, id: number, options: ClaimOptions): Promise<void> {
+  const { terminal } = session;
+  const loaded = await loadProposal(session.reader, id);
+  const { proposal } = loaded;
+  if (loaded.details !== undefined) checkedTerms(session.chain.genesisHash, proposal, loaded.details);
+  const { org, member } = identity;
+  const isClaim = options.withdraw !== true;
+  const what = `${isClaim ? 'claim' : 'withdraw the claim on'} proposal/${id} as ${org}/${member.name}`;
+  // Then the claim is consent, so the member must see what a voter sees.
+  const isConsent =
+    isClaim &&
+    member.roles.includes('member') &&
+    proposal.requirements.some(({ requiredOrgs }) => requiredOrgs.includes(org));
+  const reviewed = isConsent ? await review(session, identity, id, 'approve', options.full === true) : undefined;
+  if (reviewed !== undefined) {
+    await printPaged(terminal, options, 'stderr', reviewed.text);
+    terminal.stderr(`${reviewed.note}note: a policy requires ${org}, so this claim counts as your consent\n`);
+  } else if (isClaim) terminal.stderr(`${proposalReview(terminal, describeProposal(loaded), [])}\n`);
+  if (options.dryRun === true)
+    return printOutcome(
+      terminal,
+      options,
+      `proposal/${id}`,
+      `would be ${isClaim ? 'claimed' : 'unclaimed'} as ${org}/${member.name} (dry run)`,
+    );
+  await confirm(terminal, options, what);
+  const own = [...proposal.claims, ...proposal.withdrawnClaims].filter(
+    (mark) => mark.org === org && mark.member === member.name,
+  );
+  // Marks of a frozen key are gone, but their numbers cannot be used again for a day.
+  const sequence = Math.max(terminal.nowMs(), ...own.map((mark) => mark.sequence + 1));
+  const terms = reviewed === undefined || proposal.thresholds === undefined ? {} : { termsHash: reviewed.termsHash };
+  const { index } = await signAndSubmit(session, identity, {
+    kind: 'claim',
+    proposal: id,
+    sequence,
+    claim: isClaim,
+    ...terms,
+  });
+  await printOutcome(terminal, options, `proposal/${id}`, isClaim ? 'claimed' : 'unclaimed', {
+    proposal: id,
+    org,
+    member: member.name,
+    record: index,
+  });
+}
+
+export async function withdraw(terminal: Terminal, word: string, options: SigningOptions): Promise<void> {
+  const id = Number(proposalNumber(word));
+  await withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
+    const { proposal } = await loadProposal(session.reader, id);
+    if (proposal.state === 'EXECUTED' && grantOf(proposal) !== undefined)
+      return closeAccess(session, identity, id, options);
+    // The chain would refuse a second withdrawal only as a repeated transaction, which does not explain the problem.
+    // The owner of a key that is not lost can still end the vote that replaces it.
+    const mayEnd =
+      proposal.state === 'OPEN' ||
+      isUnusedApproval(proposal) ||
+      (proposal.state === 'APPROVED' && proposal.kind === 'configuration');
+    if (!mayEnd)
+      throw new ChainError('GOVERNANCE_WITHDRAWAL_NOT_POSSIBLE', {
+        proposal: id,
+        reason: proposal.state === 'APPROVED' ? `its changes are ${executionOf(proposal)}` : `it is ${proposal.state}`,
+      });
+    const { org, member } = identity;
+    if (options.dryRun === true)
+      return printOutcome(terminal, options, `proposal/${id}`, `would be withdrawn as ${org}/${member.name} (dry run)`);
+    await confirm(terminal, options, `withdraw proposal/${id} as ${org}/${member.name}`);
+    const { index } = await signAndSubmit(session, identity, { kind: 'withdrawal', proposal: id });
+    await printOutcome(terminal, options, `proposal/${id}`, 'withdrawn', {
+      proposal: id,
+      org,
+      member: member.name,
+      record: index,
+    });
+  });
+}

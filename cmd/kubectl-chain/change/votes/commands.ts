@@ -1,0 +1,73 @@
+import type { SigningOptions } from '../../core/output/options.ts';
+import type { SourceFlags } from '../../core/proposals/source.ts';
+import type { CommandDefinition, Example } from '../../core/terminal/command-definition.ts';
+import { reviewFlags, signingFlags } from '../../core/terminal/flags.ts';
+
+const reasonFlag = ['-m, --reason <text>', 'reason for your vote, stored in the log'] as const;
+
+const ballotCommand = (choice: 'approve' | 'reject', example: Example): CommandDefinition => ({
+  usage: `${choice} <proposal...>`,
+  description: `review proposals and ${choice} them; the same as vote --${choice}`,
+  examples: [example],
+  flags: (command) => reviewFlags(signingFlags(command).option(...reasonFlag)),
+  run: async (terminal, words, options: object) =>
+    (await import('./vote.ts')).vote(terminal, words, { ...options, [choice]: true }),
+});
+
+export const voteCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'vote [proposal...]',
+    description:
+      'review and vote: on all that waits for you, or on these proposals with --approve, --reject or --abstain',
+    examples: [
+      ['Go through the proposals that wait for your vote', 'vote'],
+      ['Review proposal 7 and approve it', 'vote 7 --approve'],
+      ['Reject two proposals, and say why', 'vote 7 8 --reject --reason "the image is not pinned"'],
+    ],
+    flags: (command) =>
+      reviewFlags(
+        signingFlags(command)
+          .option('--approve', 'vote for the proposal')
+          .option('--reject', 'vote against the proposal')
+          .option('--abstain', 'vote neither for nor against')
+          .option(...reasonFlag),
+      ),
+    run: async (terminal, words, options) =>
+      words.length === 0
+        ? (await import('./vote-in-turn.ts')).voteInTurn(terminal, options)
+        : (await import('./vote.ts')).vote(terminal, words, options),
+  },
+  ballotCommand('approve', ['Review proposal 7 and approve it', 'approve 7']),
+  ballotCommand('reject', ['Reject proposal 7, and tell its author why', 'reject 7 -m "the image is not pinned"']),
+  {
+    usage: 'comment <proposal>',
+    description: 'ask or answer a question about a proposal; signed, and stored in the log permanently',
+    examples: [['Ask the author of proposal 7', 'comment 7 -m "Why two replicas?"']],
+    flags: (command) =>
+      signingFlags(command).requiredOption('-m, --message <text>', 'the comment, up to 2,000 characters'),
+    run: async (terminal, [word = ''], options) => (await import('./comment.ts')).comment(terminal, word, options),
+  },
+  {
+    usage: 'claim <proposal...>',
+    description: 'claim authorship of changes that CI or an unmapped user requested',
+    examples: [
+      ['Become the author of a change that CI requested', 'claim 7'],
+      ['Withdraw the claim', 'claim 7 --withdraw'],
+    ],
+    flags: (command) => reviewFlags(signingFlags(command).option('--withdraw', 'withdraw your claim')),
+    run: async (terminal, words, options) => (await import('./claim.ts')).claim(terminal, words, options),
+  },
+  {
+    usage: 'withdraw [proposal]',
+    description: 'withdraw your proposal or its unused approval, or close the access that a proposal granted',
+    examples: [
+      ['Withdraw your own proposal 7', 'withdraw 7'],
+      ['Withdraw what you proposed for a pull request', 'withdraw --source https://git.example.org/shop/pull/12'],
+    ],
+    flags: (command) => signingFlags(command).option('--source <url>', 'all your proposals with this source'),
+    run: async (terminal, words, options: SigningOptions & SourceFlags) =>
+      words[0] === undefined || options.source !== undefined
+        ? (await import('./withdraw-source.ts')).withdrawSource(terminal, words, options)
+        : (await import('./claim.ts')).withdraw(terminal, words[0], options),
+  },
+];

@@ -1,0 +1,59 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { COMMENT_MAX } from '../../../../src/schema/limits.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { freshNonce, identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { withSession, type Session } from '../../core/chain/session.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { printOutcome } from '../../core/output/outcome.ts';
+import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+export async function comment(
+  terminal: Terminal,
+  word: string,
+  options: SigningOptions & { readonly message: string },
+): Promise<void> {
+  const id = Number(proposalNumber(word));
+  await withSession(terminal, options, async (session) => {
+    const text = await checkedComment(session, options.message);
+    const identity = await identityOf(session, options);
+    const { proposal, lastInState } = await loadProposal(session.reader, id, false);
+    if (lastInState !== null)
+      throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: `${proposal.state} and archived` });
+    const who = `${identity.org}/${identity.member.name}`;
+    if (options.dryRun === true)
+      return printOutcome(terminal, options, `proposal/${id}`, `would be commented on as ${who} (dry run)`);
+    await confirm(terminal, options, `comment on proposal/${id} as ${who}, in the log permanently`);
+    await sendComment(session, identity, id, text, options);
+  });
+}
+
+/** The text as it is signed. Throws CLI_USAGE. */
+export async function checkedComment({ reader }: Session, given: string): Promise<string> {
+  const text = given.replaceAll('\r\n', '\n').trim();
+  if (text === '' || text.length > COMMENT_MAX)
+    throw new ChainError('CLI_USAGE', { problem: `a comment has 1 to ${COMMENT_MAX} characters, not ${text.length}` });
+  if ((await appVersionInForce(reader)) < SINCE_VERSION.comments)
+    throw new ChainError('CLI_USAGE', {
+      problem: 'this chain has no comments: run `kubectl chain propose upgrade` first',
+    });
+  return text;
+}
+
+export async function sendComment(
+  session: Session,
+  identity: Identity,
+  proposal: number,
+  text: string,
+  options: SigningOptions,
+): Promise<void> {
+  const { index } = await signAndSubmit(session, identity, { kind: 'comment', nonce: freshNonce(), proposal, text });
+  await printOutcome(session.terminal, options, `proposal/${proposal}`, 'commented', {
+    proposal,
+    org: identity.org,
+    member: identity.member.name,
+    record: index,
+  });
+}

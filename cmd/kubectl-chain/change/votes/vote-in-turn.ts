@@ -1,0 +1,116 @@
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { BallotChoice } from '../../../../src/modules/proposals/types.ts';
+import { identityOf, type Identity } from '../../core/chain/identity.ts';
+import { withSession, type Session } from '../../core/chain/session.ts';
+import { awaitsVoteOf, loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
+import { exitCode } from '../../core/terminal/exit-code.ts';
+import { exitCodeOf, reportFailure } from '../../core/terminal/failure.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { checkedComment, sendComment } from './comment.ts';
+import { castBallots, review, showReviews, type Reviewed, type VoteOptions } from './vote.ts';
+
+type Action = BallotChoice | 'comment' | 'skip' | 'quit';
+
+/** With the key that chooses each. */
+const ACTIONS: Readonly<Record<Action, string>> = {
+  approve: 'a', reject: 'r', abstain: 'b', comment: 'c', skip: 's', quit: 'q',
+}; // prettier-ignore
+
+/** `vote` without a number: shows each proposal that waits for this member, oldest first, and asks what to do. Returns the exit code. */
+export async function voteInTurn(terminal: Terminal, options: VoteOptions): Promise<number> {
+  // Nobody may approve by one flag whatever happens to be open.
+  if ([options.approve, options.reject, options.abstain, options.yes].includes(true))
+    throw new ChainError('CLI_USAGE', {
+      problem:
+        'name the proposals, as in `kubectl chain vote 7 --approve`, or run `kubectl chain vote` alone to be asked about each',
+    });
+  return withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
+    const { org, member } = identity;
+    if (!member.roles.includes('member'))
+      throw new ChainError('GOVERNANCE_ROLE', { org, member: member.name, role: 'member' });
+    const who = printable(`${org}/${member.name}`);
+    let left = await stillWaiting(session, identity, (await proposalIds(session.reader)).live);
+    if (left.length === 0) terminal.stderr(`No proposal waits for the vote of ${who}\n`);
+    else if (!terminal.isInteractive && options.dryRun !== true)
+      throw new ChainError('CLI_USAGE', {
+        problem: `without a terminal, name the proposals and your vote. These wait for ${who}: ${left.flat().join(' ')}`,
+      });
+    let code: number = exitCode.ok;
+    for (let [ids] = left; ids !== undefined; [ids] = left) {
+      terminal.stderr(`\n== ${left.length} left for ${who}\n`);
+      try {
+        if ((await decide(session, identity, ids, options)) === 'quit') break;
+      } catch (error) {
+        // One proposal that has ended meanwhile, or cannot be read, must not block those behind it.
+        if (!isChainError(error) || exitCodeOf(error) !== exitCode.refused) throw error;
+        code = reportFailure(terminal, error, []);
+      }
+      // Others vote while this member reads.
+      left = await stillWaiting(session, identity, left.slice(1).flat());
+    }
+    return code;
+  });
+}
+
+/** The proposals of one release are one entry, because they are decided together. */
+async function stillWaiting(
+  { reader }: Session,
+  { org, member }: Identity,
+  ids: readonly number[],
+): Promise<readonly (readonly number[])[]> {
+  const waiting = (await loadProposals(reader, ids, false))
+    .map(({ proposal }) => proposal)
+    .filter((proposal) => awaitsVoteOf(proposal, { org, member: member.name }));
+  const releases = Map.groupBy(waiting, ({ id, release }) => release?.proposals[0] ?? id);
+  return [...releases.values()].map((parts) => parts.map(({ id }) => id));
+}
+
+async function decide(
+  session: Session,
+  identity: Identity,
+  ids: readonly number[],
+  options: VoteOptions,
+): Promise<Action> {
+  const { terminal } = session;
+  const reviewAll = async (choice: BallotChoice): Promise<readonly Reviewed[]> => {
+    const all: Reviewed[] = [];
+    for (const id of ids) all.push(await review(session, identity, id, choice, options.full === true));
+    return all;
+  };
+  let obstacle = '';
+  const reviewed = await reviewAll('approve').catch((error: unknown) => {
+    if (!isChainError(error)) throw error;
+    obstacle = `warning: this cannot be approved: ${printable(error.message)}\n`;
+    return reviewAll('reject');
+  });
+  await showReviews(terminal, reviewed, options);
+  terminal.stderr(obstacle);
+  if (options.dryRun === true) return 'skip';
+  const offered = (Object.keys(ACTIONS) as Action[]).filter((one) => one !== 'approve' || obstacle === '');
+  const names = ids.map((id) => `proposal/${id}`).join(', ');
+  for (;;) {
+    const action = await askAction(terminal, names, offered);
+    if (action === 'skip' || action === 'quit') return action;
+    if (action === 'comment') {
+      const text = await terminal.ask('Comment (empty for none): ', false);
+      if (text.trim() !== '')
+        await sendComment(session, identity, ids[0] ?? 0, await checkedComment(session, text), options);
+      continue;
+    }
+    const reason = options.reason ?? (action === 'reject' ? await terminal.ask('Reason, for the author: ', false) : '');
+    await castBallots(session, identity, reviewed, action, { ...options, reason: reason.trim() });
+    return action;
+  }
+}
+
+/** An empty answer skips, so the end of the input signs nothing. */
+async function askAction(terminal: Terminal, names: string, offered: readonly Action[]): Promise<Action> {
+  const question = `${names}: ${offered.map((one) => one.replace(ACTIONS[one], '[$&]')).join(', ')}? `;
+  for (;;) {
+    const reply = (await terminal.ask(question, false)).trim().toLowerCase() || 'skip';
+    const action = offered.find((one) => one === reply || ACTIONS[one] === reply);
+    if (action !== undefined) return action;
+  }
+}

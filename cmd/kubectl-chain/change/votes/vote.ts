@@ -1,0 +1,267 @@
+import { renderDiff, type VerifiedBody } from '../../../../src/change/index.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { checkDetails, digestsOf, reviewedRequests } from '../../../../src/modules/proposals/details.ts';
+import type { BallotChoice, Proposal } from '../../../../src/modules/proposals/types.ts';
+import { REASON_MAX } from '../../../../src/schema/limits.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import { identityOf, signAndSubmit, type Identity } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { withSession, type Session } from '../../core/chain/session.ts';
+import { reviewConfig } from '../../core/config/change-views.ts';
+import { configText } from '../../core/config/review-text.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { printOutcome } from '../../core/output/outcome.ts';
+import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
+import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
+import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
+import { contentWarningText } from '../../core/proposals/content-warnings.ts';
+import { proposalDependents } from '../../core/proposals/dependents.ts';
+import { foldDiffs } from '../../core/proposals/fold.ts';
+import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
+import { describeProposal } from '../../core/proposals/proposal-json.ts';
+import { proposalReview } from '../../core/proposals/proposal-review.ts';
+import { checkedTerms, loadProposal, proposalNumber, type LoadedProposal } from '../../core/proposals/proposal.ts';
+import { baseWarnings, checkedBases, type CheckedBase } from '../../core/proposals/stated-base.ts';
+import { proposalHighlights, proposalSummary } from '../../core/proposals/summary/summary.ts';
+import { allBodies } from '../../core/records/bodies.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { ballotEffect } from './ballot-effect.ts';
+
+export interface VoteOptions extends SigningOptions, PagerOptions {
+  readonly approve?: boolean;
+  readonly reject?: boolean;
+  readonly abstain?: boolean;
+  /** Shows every diff, however many there are. */
+  readonly full?: boolean;
+}
+
+/** A proposal whose content was read and verified. */
+export interface Reviewed {
+  readonly proposal: Proposal;
+  readonly termsHash: Hash;
+  readonly text: string;
+  readonly note: string;
+}
+
+/**
+ * Shows the proposals from the bytes that the vote covers, asks once for all, and signs a ballot for each. The other proposals of a release are voted
+ * on too. If one cannot be reviewed, the ones before it are still voted on.
+ */
+export async function vote(terminal: Terminal, words: readonly string[], options: VoteOptions): Promise<void> {
+  const choice = choiceOf(options);
+  if ((options.reason?.length ?? 0) > REASON_MAX)
+    throw new ChainError('CLI_USAGE', { problem: `--reason: at most ${REASON_MAX} characters` });
+  const ids = new Set(words.map((word) => Number(proposalNumber(word))));
+  await withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
+    const reviewed: Reviewed[] = [];
+    let failure: Error | undefined;
+    for (const id of ids) {
+      try {
+        const one = await review(session, identity, id, choice, options.full === true);
+        reviewed.push(one);
+        // A release is decided in all its clusters together. Later, each cluster is by itself.
+        if (one.proposal.state === 'OPEN') for (const other of one.proposal.release?.proposals ?? []) ids.add(other);
+      } catch (error) {
+        failure = error as Error;
+        break;
+      }
+    }
+    if (reviewed.length > 0) await voteOn(session, identity, reviewed, choice, options);
+    if (failure === undefined) return;
+    const skipped = [...ids].slice(reviewed.length + 1).map((id) => `proposal/${id}`);
+    if (skipped.length > 0) terminal.stderr(`note: not reviewed: ${skipped.join(', ')}\n`);
+    throw failure;
+  });
+}
+
+export async function review(
+  session: Session,
+  identity: Identity,
+  id: number,
+  choice: BallotChoice,
+  isFull: boolean,
+): Promise<Reviewed> {
+  const { reader, chain } = session;
+  const loaded = await loadProposal(reader, id);
+  const { proposal } = loaded;
+  if (
+    proposal.state === 'SUPERSEDED' &&
+    proposal.overtaken !== undefined &&
+    proposal.endCode === 'GOVERNANCE_OBJECT_CHANGED'
+  )
+    throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
+  if (loaded.lastInState !== null)
+    throw new ChainError('GOVERNANCE_PROPOSAL_CLOSED', { proposal: id, state: proposal.state });
+  if (proposal.kind === 'change' && loaded.details === undefined)
+    throw new ChainError('CLI_BODY', {
+      proposal: id,
+      object: proposal.title,
+      reason: 'no node has the body of the proposal',
+    });
+  const termsHash = checkedTerms(chain.genesisHash, proposal, loaded.details);
+  if (proposal.kind === 'configuration')
+    return { proposal, termsHash, ...(await configReview(session, identity, loaded, isFull)) };
+  const { text, note: ofContent, bases } = await reviewFor(session, identity, loaded, choice, isFull);
+  const outdated = await outdatedChanges(reader, loaded, bases);
+  // The other clusters of a release need the approval of an overtaken part too.
+  const isNeeded = proposal.release !== undefined && proposal.overtaken !== undefined;
+  if (outdated.isAll && !isNeeded && choice === 'approve')
+    throw new ChainError('GOVERNANCE_OBJECT_CHANGED', { proposal: id });
+  const note = ofContent + (await proposalDependents(session, loaded, isFull)) + outdatedNote(outdated);
+  return { proposal, termsHash, text, note };
+}
+
+async function configReview(
+  session: Session,
+  identity: Identity,
+  loaded: LoadedProposal,
+  isFull: boolean,
+): Promise<Pick<Reviewed, 'text' | 'note'>> {
+  const { terminal } = session;
+  const { proposal } = loaded;
+  const reviews = await reviewConfig(session, () => Promise.resolve(identity), proposal.config, proposal);
+  const { text, note } = configText(terminal, reviews, isFull, proposal);
+  return {
+    text: `${proposalReview(terminal, describeProposal(loaded), [], '', isFull)}${text}`,
+    note: note + (await upgradeNote(session, proposal.config)),
+  };
+}
+
+async function voteOn(
+  session: Session,
+  identity: Identity,
+  reviewed: readonly Reviewed[],
+  choice: BallotChoice,
+  options: VoteOptions,
+): Promise<void> {
+  const { terminal } = session;
+  const { org, member } = identity;
+  await showReviews(terminal, reviewed, options);
+  const names = reviewed.map(({ proposal }) => `proposal/${proposal.id}`);
+  if (options.dryRun === true) {
+    const outcome = `would be voted ${choice} as ${org}/${member.name} (dry run)`;
+    for (const name of names) await printOutcome(terminal, options, name, outcome);
+    return;
+  }
+  await confirm(terminal, options, `${choice} ${names.join(', ')} as ${org}/${member.name}`);
+  await castBallots(session, identity, reviewed, choice, options);
+}
+
+export async function showReviews(
+  terminal: Terminal,
+  reviewed: readonly Reviewed[],
+  options: PagerOptions,
+): Promise<void> {
+  await printPaged(terminal, options, 'stderr', reviewed.map(({ text }) => text).join('\n'));
+  // After the pager, so that they are on the screen with the question.
+  terminal.stderr(reviewed.map(({ note }) => note).join(''));
+}
+
+export async function castBallots(
+  session: Session,
+  identity: Identity,
+  reviewed: readonly Reviewed[],
+  choice: BallotChoice,
+  options: VoteOptions,
+): Promise<void> {
+  const { terminal } = session;
+  const { org, member } = identity;
+  for (const [i, { proposal, termsHash }] of reviewed.entries()) {
+    const { id } = proposal;
+    const ballot = ballotOf(session, identity, { proposal, termsHash }, choice, options.reason ?? '');
+    // The first ballot of a release may decide all its proposals.
+    const before = reviewed.slice(0, i);
+    const isDecided = (error: unknown): boolean =>
+      isTooLate(error) && before.some((one) => one.proposal.release?.proposals.includes(id) === true);
+    const recorded = await signAndSubmit(session, identity, ballot).catch((error: unknown) => {
+      if (isDecided(error)) return undefined;
+      throw error;
+    });
+    if (recorded === undefined) {
+      terminal.stderr(`note: proposal/${id} was already decided by your votes on the other proposals of its release\n`);
+      continue;
+    }
+    const { index } = recorded;
+    const effect = await ballotEffect(session, proposal, index);
+    await printOutcome(terminal, options, `proposal/${id}`, 'voted', {
+      proposal: id,
+      choice,
+      org,
+      member: member.name,
+      sequence: ballot.sequence,
+      record: index,
+      ...effect.fields,
+    });
+    terminal.stderr(effect.text);
+  }
+}
+
+/** A member may reject or abstain without the content, but can approve only content that was shown and that matches the chain. */
+async function reviewFor(
+  session: Session,
+  identity: Identity,
+  loaded: LoadedProposal,
+  choice: BallotChoice,
+  isFull: boolean,
+): Promise<Pick<Reviewed, 'text' | 'note'> & { readonly bases?: readonly CheckedBase[] }> {
+  const { terminal } = session;
+  const described = describeProposal(loaded);
+  try {
+    const bodies = await verifiedBodies(session, identity, loaded);
+    const bases = await checkedBases(session, identity, loaded, bodies);
+    const { diffs, note } = foldDiffs(
+      bodies.map((body, i) => [...renderDiff(body), ...(bases[i]?.lines ?? [])]),
+      isFull,
+      [...described.changes, ...(described.followUps ?? [])],
+    );
+    const summary = proposalSummary(described, proposalHighlights(described, bodies, bases), bases, isFull);
+    return {
+      text: proposalReview(terminal, described, diffs, summary, isFull),
+      note: note + baseWarnings(loaded, bases) + contentWarningText(bodies),
+      bases,
+    };
+  } catch (error) {
+    const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');
+    if (choice === 'approve' || !isContent) throw error;
+    return {
+      text: `${proposalReview(terminal, described, [], '', isFull)}\nwarning: ${printable(error.message)}\n`,
+      note: '',
+    };
+  }
+}
+
+/**
+ * Recomputes everything that the proposer stated: digests, approval scope, title and policies from the body of the proposal, and each change from its own
+ * body.
+ */
+async function verifiedBodies(
+  session: Session,
+  identity: Identity,
+  { proposal, details }: LoadedProposal,
+): Promise<readonly VerifiedBody[]> {
+  if (details === undefined) return [];
+  const { sha256 } = nativeBackend;
+  checkDetails(proposal, digestsOf(details, sha256), details, await policiesInForce(session), sha256);
+  const changes = reviewedRequests(details, sha256).map((change) => ({
+    ...change,
+    title: changeTitle(change.attributes),
+  }));
+  return allBodies(session, identity, proposal.id, changes);
+}
+
+function choiceOf({ approve, reject, abstain }: VoteOptions): BallotChoice {
+  const chosen = [
+    ...(approve ? (['approve'] as const) : []),
+    ...(reject ? (['reject'] as const) : []),
+    ...(abstain ? (['abstain'] as const) : []),
+  ];
+  const [choice] = chosen;
+  if (choice === undefined || chosen.length > 1)
+    throw new ChainError('CLI_USAGE', { problem: 'use exactly one of --approve, --reject and --abstain' });
+  return choice;
+}

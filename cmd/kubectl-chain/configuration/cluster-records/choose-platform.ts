@@ -1,0 +1,92 @@
+import { textAt } from '../../../../src/change/json.ts';
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { ClusterRecord, OperatorWrites } from '../../../../src/types/chain.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { describeWrites } from './operator-exemptions.ts';
+import { PLATFORMS, type Platform, type PlatformMarkers } from './platforms.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+export interface ChosenPlatform {
+  /** Undefined: upstream Kubernetes. */
+  readonly platform: Platform | undefined;
+  readonly reason: string;
+}
+
+const OTHER = 'none';
+/** A sample, because some nodes may have another type, such as virtual ones. */
+const nodesMax = 20;
+
+/** The platform from `--platform`, otherwise the one that the cluster shows. Does not throw if the cluster does not answer. Throws CLI_USAGE. */
+export async function choosePlatform(
+  terminal: Terminal,
+  options: GlobalOptions & { readonly platform?: string },
+): Promise<ChosenPlatform> {
+  const { platform: given } = options;
+  if (given !== undefined) {
+    const platform = PLATFORMS.find(({ name }) => name === given);
+    if (platform !== undefined || given === OTHER) return { platform, reason: 'named by --platform' };
+    const known = [...PLATFORMS.map(({ name }) => name), OTHER].join(', ');
+    throw new ChainError('CLI_USAGE', { problem: `--platform ${given}: must be one of ${known}` });
+  }
+  const markers = await markersOf(new KubeApi(terminal, { requestTimeout: '10s', ...options }));
+  for (const platform of PLATFORMS) {
+    const reason = platform.detect(markers);
+    if (reason !== undefined) return { platform, reason };
+  }
+  return {
+    platform: undefined,
+    reason:
+      markers.version === ''
+        ? 'the API server did not report its version'
+        : `neither its version ${markers.version}, its API groups nor its nodes show one`,
+  };
+}
+
+/** Writes of a platform's own control plane that the committee has not exempted. */
+export function missingExemptions({ operators = [] }: Platform, record: ClusterRecord): readonly OperatorWrites[] {
+  const voted = new Set(record.operators?.map((writes) => canonicalText(writes)));
+  return operators.filter((writes) => !voted.has(canonicalText(writes)));
+}
+
+/** A description for the person who installs the webhooks. */
+export function describePlatform({ platform, reason }: ChosenPlatform, record: ClusterRecord): string {
+  const { name = OTHER, labels = {}, gated } = platform ?? {};
+  const missing = platform === undefined ? [] : missingExemptions(platform, record);
+  const labelled = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  const lines = [
+    `note: platform ${name}: ${reason}; --platform NAME chooses another one`,
+    ...(labelled.length === 0 ? [] : [`  the webhook configuration has its label ${labelled.join(', ')}`]),
+    ...(gated === undefined ? [] : [`  the gate is asked about ${gated}`]),
+    ...(missing.length === 0
+      ? []
+      : [
+          '  its control plane also makes these writes, which wait for the chain:',
+          ...missing.map((writes) => `    ${writes.user}: ${describeWrites(writes)} (${writes.reason})`),
+          `  to leave them to it: kubectl chain propose cluster --platform ${name}, then votes, then kubectl chain install again`,
+        ]),
+  ];
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+async function markersOf(kube: KubeApi): Promise<PlatformMarkers> {
+  const asked = ['/version', '/apis', `/api/v1/nodes?limit=${nodesMax}`].map((path) =>
+    kube.get(path).catch(() => undefined),
+  );
+  const [version, apis, nodes] = await Promise.all(asked);
+  const itemsOf = (object: JsonObject | undefined, key: string): readonly JsonObject[] =>
+    (object?.[key] ?? []) as JsonObject[];
+  const keysOf = (node: JsonObject, key: string): readonly string[] =>
+    Object.keys(((node['metadata'] as JsonObject | undefined)?.[key] ?? {}) as object);
+  return {
+    version: textAt(version, 'gitVersion'),
+    apiGroups: itemsOf(apis, 'groups').map((group) => textAt(group, 'name')),
+    nodes: itemsOf(nodes, 'items').map((node) => ({
+      name: textAt(node, 'metadata', 'name'),
+      labels: keysOf(node, 'labels'),
+      annotations: keysOf(node, 'annotations'),
+    })),
+  };
+}

@@ -1,0 +1,30 @@
+import { builtInOperator, isInstallable } from '../../../../src/change/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { operatorProblem } from '../../../../src/governance/operators.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import type { OperatorWrites } from '../../../../src/types/chain.ts';
+
+/** Reports exemptions that the chain would refuse, with the reason, and those that it does not know. Throws GOVERNANCE_CONFIG_INVALID. */
+export function checkOperators(operators: readonly OperatorWrites[]): void {
+  const builtIn = builtInOperator(operators);
+  const reason =
+    operators.map((writes) => operatorProblem(writes, APP_VERSION_NEWEST)).find((problem) => problem !== undefined) ??
+    (builtIn === undefined ? undefined : `${builtIn} belongs to the control plane, whose exemptions are built in`) ??
+    (isInstallable(operators)
+      ? undefined
+      : 'no API server accepts a webhook configuration for so many operators: name several resources in one entry, or leave fewer writes to them');
+  if (reason !== undefined) throw new ChainError('GOVERNANCE_CONFIG_INVALID', { type: 'cluster-put', reason });
+}
+
+export function describeWrites({
+  operations,
+  group,
+  resources,
+  names,
+  namespaces,
+  ownerKinds,
+}: OperatorWrites): string {
+  const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(',');
+  const where = namespaces === undefined ? '' : ` in ${namespaces.join(',')}`;
+  return `${operations.join(',')} ${what}${names === undefined ? '' : ` ${names.join(',')}`}${ownerKinds === undefined ? '' : ` owned by ${ownerKinds.join(',')}`}${where}`;
+}

@@ -1,0 +1,188 @@
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { decodeWith } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { hasZoneFields } from '../../../../src/ledger/genesis-rules.ts';
+import { clusterKey, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import { namespacesProblem } from '../../../../src/modules/committee/clusters.ts';
+import { gateScopeShape, operatorSchema } from '../../../../src/schema/chain.ts';
+import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
+import {
+  FAIL_CLOSED_MODES,
+  type ClusterRecord,
+  type OperatorWrites,
+  type UserBinding,
+} from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { clusterOf, type Session } from '../../core/chain/session.ts';
+import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { choosePlatform, missingExemptions } from './choose-platform.ts';
+import { checkOperators } from './operator-exemptions.ts';
+import { chosenRecoveryUsers, type RepairOptions } from './recovery-users.ts';
+import {
+  documentHeader,
+  metadata,
+  proposeConfig,
+  putIfChanged,
+  requiredFiles,
+  stateOf,
+  type FileOptions,
+} from '../../core/config/propose-config.ts';
+import { documentsOf } from '../../core/terminal/files.ts';
+import { contentError } from '../../core/terminal/home.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+/** Fields that the document omits stay unchanged. */
+function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
+  const spec = z
+    .strictObject({
+      uid: z.string(),
+      hooks: z.array(z.strictObject({ name: z.string(), orgs: z.array(z.string()) })),
+      observers: z.array(z.string()),
+      operators: z.array(operatorSchema),
+      ...gateScopeShape,
+    })
+    .partial();
+  const schema = z.strictObject({ ...documentHeader, kind: z.literal('Cluster'), metadata, spec });
+  return proposeConfig(terminal, options, async (session) => {
+    const puts = (await documentsOf(terminal, requiredFiles(options), 'cluster record')).map((document) => ({
+      document,
+      put: document.check(() => decodeWith(schema, document.value, 'Cluster')),
+    }));
+    const { values } = await stateOf(
+      session,
+      puts.map(({ put }) => clusterKey(put.metadata.name)),
+    );
+    const appVersion = await appVersionInForce(session.reader);
+    return puts.flatMap(({ document, put }): ConfigChange[] => {
+      const { name } = put.metadata;
+      const before = documentOf<ClusterRecord>(values, clusterKey(name));
+      if (before === undefined && (put.spec.hooks === undefined || put.spec.observers === undefined))
+        throw new ChainError('CLI_USAGE', {
+          problem: `cluster ${name} is not registered, and a new cluster needs webhooks and observers`,
+        });
+      put.spec.operators?.forEach((writes, i) =>
+        document.check(() => checkOperators([writes]), ['spec', 'operators', i]),
+      );
+      // Each may be valid, and all together too many for the API server.
+      document.check(() => checkOperators(put.spec.operators ?? []), ['spec', 'operators']);
+      const after = { name, uid: '', ...before, ...put.spec } as ClusterRecord;
+      const problem = namespacesProblem(before, after);
+      if (problem !== undefined)
+        throw contentError(
+          document.placeOf(['spec', 'namespaces']),
+          `cannot change the namespaces of the gate: ${problem}`,
+        );
+      return clusterPut(before, after, appVersion);
+    });
+  });
+}
+
+interface ClusterFlags extends FileOptions, RepairOptions {
+  readonly platform?: string;
+  readonly failClosed?: string;
+  readonly addNamespace?: readonly string[];
+  readonly driverNamespace?: readonly string[];
+}
+
+/** From files, or from flags that change the record of the current cluster. */
+export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promise<void> {
+  const { platform, failClosed, addNamespace, driverNamespace } = options;
+  const repairers = options.mayRepair ?? options.revokeRepair;
+  if ((platform ?? failClosed ?? addNamespace ?? driverNamespace ?? repairers) === undefined)
+    return proposeFiles(terminal, options);
+  return proposeConfig(terminal, options, async (session) => {
+    if (options.filename !== undefined)
+      throw usage(`use either ${platform === undefined ? 'flags' : '--platform'} or -f`);
+    const before = await clusterOf(session);
+    const isMoving = failClosed === 'governed' && before.failClosed !== 'governed';
+    const chainNamespace = before.chainNamespace ?? (isMoving ? await namespaceOfPods(session) : undefined);
+    const after = {
+      ...before,
+      ...scopeOfFlags(before, options),
+      ...(chainNamespace !== undefined && { chainNamespace }),
+      ...(platform !== undefined && { operators: await withPlatform(terminal, before, options) }),
+    };
+    const users = repairers && { recoveryUsers: chosenRecoveryUsers(after, await peopleOf(session, after), options) };
+    return clusterPut(before, { ...after, ...users }, await appVersionInForce(session.reader));
+  });
+}
+
+async function peopleOf(session: Session, { name }: ClusterRecord) {
+  const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, name, user);
+  const bindings = await listedDocuments<UserBinding>(session.reader, userBindingsKey(name), keyOf);
+  return { orgs: await organisations(session), bindings };
+}
+
+/** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */
+export async function namespaceOfPods({ reader }: Session): Promise<string | undefined> {
+  const validators = (await reader.validatorSets()).at(-1)?.validators ?? [];
+  return validators.flatMap(({ peerAddress }) => /\.([a-z0-9-]+)\.svc[.:]/.exec(peerAddress)?.[1] ?? [])[0];
+}
+
+function scopeOfFlags(
+  before: ClusterRecord,
+  { failClosed, addNamespace, driverNamespace }: ClusterFlags,
+): Partial<ClusterRecord> {
+  const mode = FAIL_CLOSED_MODES.find((known) => known === failClosed);
+  if (mode !== failClosed) throw usage(`--fail-closed ${failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+  if (addNamespace !== undefined && before.namespaces === undefined)
+    throw usage('--add-namespace: the gate already covers the whole cluster');
+  const appended = (list: readonly string[] | undefined, added: readonly string[]): readonly string[] => {
+    const invalid = added.find((name) => !LABEL_PATTERN.test(name));
+    if (invalid !== undefined) throw usage(`namespace ${invalid}: must be an RFC 1123 label`);
+    return [...new Set([...(list ?? []), ...added])];
+  };
+  return {
+    ...(mode !== undefined && mode !== (before.failClosed ?? 'all') && { failClosed: mode }),
+    ...(addNamespace && { namespaces: appended(before.namespaces, addNamespace) }),
+    ...(driverNamespace && { driverNamespaces: appended(before.driverNamespaces, driverNamespace) }),
+  };
+}
+
+/** The existing exemptions, and those for the platform's own control plane. */
+async function withPlatform(
+  terminal: Terminal,
+  record: ClusterRecord,
+  options: ClusterFlags,
+): Promise<readonly OperatorWrites[]> {
+  const { platform } = await choosePlatform(terminal, options);
+  const added = platform === undefined ? [] : missingExemptions(platform, record);
+  if (added.length === 0)
+    throw new ChainError('CLI_NOTHING', {
+      what: `the cluster record already exempts all writes of platform ${options.platform}`,
+    });
+  const operators = [...(record.operators ?? []), ...added];
+  checkOperators(operators);
+  return operators;
+}
+
+export function clusterPut(
+  before: ClusterRecord | undefined,
+  { operators = [], ...record }: ClusterRecord,
+  appVersion: number,
+): ConfigChange[] {
+  const after = operators.length === 0 ? record : { ...record, operators };
+  // Earlier rules keep the namespaces, and refuse a vote that names them.
+  const { namespaces, ...earlierForm } = after;
+  const hasZones = appVersion >= SINCE_VERSION.zones;
+  if (!hasZones && (hasZoneFields(after) || !isDeepStrictEqual(namespaces, before?.namespaces)))
+    throw usage(
+      `a vote on what the gate covers needs version ${SINCE_VERSION.zones} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
+    );
+  if (after.recoveryUsers !== undefined && appVersion < SINCE_VERSION.recoveryUsers)
+    throw usage(
+      `repairs while the chain is down need version ${SINCE_VERSION.recoveryUsers} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
+    );
+  return putIfChanged(before, after, (replaces) => ({
+    type: 'cluster-put',
+    cluster: hasZones ? after : earlierForm,
+    replaces,
+  }));
+}
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });

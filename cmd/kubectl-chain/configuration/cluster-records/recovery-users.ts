@@ -1,0 +1,57 @@
+/** Who may repair governed objects while the chain is down: flags name members, and the cluster record has their Kubernetes users. */
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { gateScopeShape } from '../../../../src/schema/chain.ts';
+import type { ClusterRecord, Member, UserBinding } from '../../../../src/types/chain.ts';
+
+interface People {
+  readonly orgs: readonly { readonly name: string; readonly members: readonly Pick<Member, 'name' | 'roles'>[] }[];
+  readonly bindings: readonly UserBinding[];
+}
+
+export interface RepairOptions {
+  readonly mayRepair?: readonly string[];
+  readonly revokeRepair?: readonly string[];
+}
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+const usersOf = ({ bindings }: People, name: string): readonly string[] =>
+  bindings.filter(({ org, member }) => member === name || `${org}/${member}` === name).map(({ user }) => user);
+
+/** The list after the flags. Throws CLI_USAGE. */
+export function chosenRecoveryUsers(
+  { failClosed, recoveryUsers = [] }: Pick<ClusterRecord, 'failClosed' | 'recoveryUsers'>,
+  people: People,
+  { mayRepair = [], revokeRepair = [] }: RepairOptions,
+): readonly string[] {
+  if (mayRepair.length > 0 && failClosed !== 'governed')
+    throw usage('--may-repair needs --fail-closed governed: with all, nothing passes while the chain is down');
+  const revoked = revokeRepair.flatMap((name) => {
+    // The member of a listed user may have left.
+    const users = [name, ...usersOf(people, name)].filter((user) => recoveryUsers.includes(user));
+    if (users.length > 0) return users;
+    throw usage(`--revoke-repair ${name}: the users who may repair are ${recoveryUsers.join(', ') || 'none'}`);
+  });
+  const added = mayRepair.flatMap((name) => onCallUsers(people, name));
+  return [...new Set([...recoveryUsers, ...added])].filter((user) => !revoked.includes(user)).sort();
+}
+
+function onCallUsers(people: People, name: string): readonly string[] {
+  const refuse = (reason: string): ChainError => usage(`--may-repair ${name}: ${reason}`);
+  const all = people.orgs.flatMap((org) => org.members.map((one) => ({ ...one, title: `${org.name}/${one.name}` })));
+  const [member, ...others] = all.filter((one) => one.name === name || one.title === name);
+  if (member === undefined || others.length > 0)
+    throw refuse(`must name one of ${all.map(({ title }) => title).join(', ')}`);
+  if (!member.roles.includes('emergency'))
+    throw refuse('this member is not on call: give the role emergency first (init --on-call, or propose member)');
+  const users = usersOf(people, member.title);
+  if (users.length === 0)
+    throw refuse('this member has no Kubernetes user: map one first (init --kube-user, or propose binding)');
+  if (!gateScopeShape.recoveryUsers.safeParse(users).success)
+    throw refuse(`${users.join(', ')} is no person's user: others can act under a name that begins with system:`);
+  return users;
+}
+
+/** The price, for those who agree to it. */
+export const recoveryUserWeakening = (user: string): string =>
+  `while the chain is down, ${user} can change governed objects without votes, as far as RBAC and break-glass reach. This credential can also skip the votes by provoking a timeout, and only changes that last are surely found`;

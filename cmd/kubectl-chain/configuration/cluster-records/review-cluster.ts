@@ -1,0 +1,195 @@
+import { isDeepStrictEqual } from 'node:util';
+import { canaryNamespace } from '../../../../src/change/index.ts';
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { recoveryNamespaces, requiredScope } from '../../../../src/governance/zone.ts';
+import { clusterKey, KEY, userBindingKey } from '../../../../src/execution/state-keys.ts';
+import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
+import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../../src/types/chain.ts';
+import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { compare, versionOf } from '../../core/config/comparison.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { operatorEntries } from '../../core/coverage/requests.ts';
+import { withStandIns } from '../../core/who-can/stand-in-review.ts';
+import { recoverySetText } from '../policies/zone-notes.ts';
+import { recoveryUserWeakening } from './recovery-users.ts';
+
+export async function reviewCluster(
+  context: ReviewContext,
+  { cluster, replaces }: ChangeOf<'cluster-put'>,
+): Promise<PartialReview> {
+  const inForce = await context.document<ClusterRecord>(clusterKey(cluster.name));
+  const after = votedCluster(inForce, cluster);
+  const moves = context.isPending ? await movedNodes(context, inForce, after) : [];
+  const review = await compare(context, {
+    subject: `cluster ${cluster.name}`,
+    inForce,
+    replaces,
+    after,
+    versionOf,
+    async *candidates() {
+      const first = (await context.session.reader.genesis()).genesis.clusters;
+      yield* first;
+      for await (const [earlier] of context.earlierChanges())
+        if (earlier.type === 'cluster-put')
+          yield* [inForce, ...first].map((base) => votedCluster(base, earlier.cluster));
+    },
+    effects: (before) => ({
+      weakenings: clusterWeakenings(before, votedCluster(before, cluster)),
+      warnings: [
+        ...moves,
+        ...when(
+          before?.failClosed === 'governed' && cluster.failClosed === 'all',
+          "while the chain is down, the cluster refuses also the writes that bring the chain's own pods back, such as an uncordon",
+        ),
+        ...missingIn(hookNames(before ?? cluster), hookNames(cluster)).map(
+          (hook) =>
+            `once this is in force, governed changes fail until a cluster administrator has installed webhook ${hook} (kubectl chain enlist, or install)`,
+        ),
+      ],
+      notes: [
+        ...missingIn(recoveryUsersOf(votedCluster(before, cluster)), recoveryUsersOf(before)).map(
+          (user) => `${user} can still repair while the chain is down, until the gate is installed again`,
+        ),
+        ...missingIn(before?.observers ?? cluster.observers, cluster.observers).map(
+          (org) => `the node of ${org} reads the cluster's objects, Secrets too, and the contents of earlier changes`,
+        ),
+        ...when(
+          before !== undefined &&
+            (!isDeepStrictEqual(requiredScope(before, []), requiredScope(votedCluster(before, cluster), [])) ||
+              canonicalText(before.operators ?? []) !== canonicalText(cluster.operators ?? [])),
+          'after the vote, a cluster administrator must run kubectl chain install',
+        ),
+      ],
+    }),
+  });
+  const operators = (cluster.operators ?? []).filter((writes) => !isExempt(writes, inForce));
+  return withStandIns(context, review, operatorEntries({ operators }), [cluster.name]);
+}
+
+/** A node serves one cluster. If it moves while another record still names it, that cluster's webhook loses it. */
+async function movedNodes(
+  context: ReviewContext,
+  before: ClusterRecord | undefined,
+  after: ClusterRecord,
+): Promise<readonly string[]> {
+  const added = missingIn(before === undefined ? [] : serving(before), serving(after));
+  const names = added.length === 0 ? [] : ((await context.document<readonly string[]>(KEY.clusters)) ?? []);
+  const warnings: string[] = [];
+  for (const name of names.filter((one) => one !== after.name))
+    for (const hook of (await context.document<ClusterRecord>(clusterKey(name)))?.hooks ?? []) {
+      const moved = hook.orgs.filter((org) => added.includes(org));
+      const effect =
+        moved.length === hook.orgs.length ? `governed changes in ${name} stop` : 'that webhook has fewer nodes';
+      if (moved.length > 0)
+        warnings.push(
+          `${moved.join(', ')} serves webhook ${hook.name} of cluster ${name}, and a node serves one cluster: when it moves, ${effect}. First vote it out of the record of ${name}, and run kubectl chain install there`,
+        );
+    }
+  return warnings;
+}
+
+const serving = ({ hooks }: ClusterRecord): readonly string[] => hooks.flatMap(({ orgs }) => orgs);
+
+const hookNames = ({ hooks }: ClusterRecord): readonly string[] => hooks.map(({ name }) => name);
+
+export function clusterWeakenings(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
+  return [
+    ...(before === undefined ? [] : lostProtection(before, after)),
+    ...when(
+      before === undefined && after.namespaces !== undefined,
+      `policies hold only in the namespaces ${after.namespaces?.join(', ')} of this cluster`,
+    ),
+    ...openedZone(before, after),
+    ...missingIn(recoveryUsersOf(before), recoveryUsersOf(after)).map(recoveryUserWeakening),
+    ...(after.operators ?? []).filter((writes) => !isExempt(writes, before)).map(exemption),
+  ];
+}
+
+const recoveryUsersOf = (cluster: ClusterRecord | undefined): readonly string[] =>
+  (cluster?.failClosed === 'governed' && cluster.recoveryUsers) || [];
+
+function openedZone(before: ClusterRecord | undefined, after: ClusterRecord): readonly string[] {
+  if (after.failClosed !== 'governed') return [];
+  const unlessNamed = 'need no votes, unless a policy names them';
+  if (before?.failClosed !== 'governed')
+    return [
+      `failClosed: governed: while the chain is down, writes that no policy can reach pass, perhaps without a record, and writes to ${recoverySetText(after)} ${unlessNamed}`,
+    ];
+  const added = missingIn(recoveryNamespaces(before), recoveryNamespaces(after));
+  return when(added.length > 0, `while the chain is down, writes to the namespaces ${added.join(', ')} ${unlessNamed}`);
+}
+
+function lostProtection(before: ClusterRecord, after: ClusterRecord): readonly string[] {
+  return [
+    ...when(
+      after.hooks.length < before.hooks.length,
+      `${counted(before.hooks.length, 'webhook')} -> ${after.hooks.length}: fewer nodes check each change`,
+    ),
+    ...when(
+      canaryNamespace(before) !== canaryNamespace(after),
+      `canaries move to the namespace ${canaryNamespace(after)} with the next kubectl chain install`,
+    ),
+    ...missingIn(after.observers, before.observers).map((org) => `${org} no longer observes the cluster`),
+    ...missingIn(serving(before), serving(after)).map((org) => `the node of ${org} may serve a webhook`),
+    ...when(
+      before.uid !== '' && after.uid !== before.uid,
+      `the name refers to ${after.uid === '' ? 'any' : 'another'} cluster: its uid changes`,
+    ),
+  ];
+}
+
+const isExempt = (writes: OperatorWrites, cluster: ClusterRecord | undefined): boolean =>
+  cluster?.operators?.some((old) => isDeepStrictEqual({ ...old, reason: '' }, { ...writes, reason: '' })) ?? false;
+
+export function exemption({
+  user,
+  operations,
+  group,
+  resources,
+  names,
+  namespaces,
+  ownerKinds,
+  credential,
+}: OperatorWrites): string {
+  const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(', ');
+  const which = names === undefined ? '' : ` named ${names.join(', ')}`;
+  const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;
+  const where = namespaces === undefined ? 'all namespaces' : namespaces.join(', ');
+  return `new exemption: ${user} may ${operations.join(', ')} ${what}${which}${owned} in ${where} without votes${credential ? ', with its token' : ''}`;
+}
+
+export async function reviewBinding(
+  context: ReviewContext,
+  change: ChangeOf<'binding-put' | 'binding-delete'>,
+): Promise<PartialReview> {
+  const after = change.type === 'binding-put' ? change.binding : undefined;
+  const { cluster, user } = change.type === 'binding-put' ? change.binding : change;
+  return compare<UserBinding>(context, {
+    subject: `the mapping of Kubernetes user ${user} in cluster ${cluster}`,
+    inForce: await context.document<UserBinding>(userBindingKey(nativeBackend.sha256, cluster, user)),
+    replaces: change.replaces,
+    after,
+    versionOf,
+    async *candidates() {
+      yield* (await context.session.reader.genesis()).genesis.bindings;
+      for await (const [earlier] of context.earlierChanges()) if (earlier.type === 'binding-put') yield earlier.binding;
+    },
+    effects: (before) => ({
+      weakenings: bindingWeakenings(before, after),
+      notes: [
+        after === undefined
+          ? 'no organisation is responsible for this user'
+          : `${owner(after)} is responsible for this user's changes${after.member === null ? '' : ', and uses its break-glass and tickets under this name'}`,
+      ],
+    }),
+  });
+}
+
+const owner = ({ org, member }: UserBinding): string => (member === null ? org : `${org}/${member}`);
+
+export function bindingWeakenings(before: UserBinding | undefined, after: UserBinding | undefined): readonly string[] {
+  return before === undefined || (after !== undefined && owner(after) === owner(before))
+    ? []
+    : [`${owner(before)} no longer counts as the author of this user's changes`];
+}

@@ -1,0 +1,112 @@
+/** `propose member --apply`: proposes, votes, waits for the others, and then lets the cluster's RBAC follow. Each step is skipped if it is done. */
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { Person } from '../../../../src/governance/author.ts';
+import { LIVE_PROPOSALS_KEY } from '../../../../src/modules/proposals/state-keys.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { signAsAuthor } from '../../change/changes/author-apply/own-vote.ts';
+import type { Identity } from '../../core/chain/identity.ts';
+import { clusterNameOf, durationOption, type Session } from '../../core/chain/session.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
+import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
+import { submitConfig, type FileOptions } from '../../core/config/propose-config.ts';
+import { ReviewContext } from '../../core/config/review-context.ts';
+import { describeProposal } from '../../core/proposals/proposal-json.ts';
+import { checkedTerms, loadProposal, loadProposals } from '../../core/proposals/proposal.ts';
+import { endedError } from '../../core/proposals/rejections.ts';
+import { poll } from '../../core/terminal/poll.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { MemberRequest } from './member-changes.ts';
+import { updateNodeAccess } from './node-access.ts';
+import { userMappings } from './user-mappings.ts';
+
+const POLL_INTERVAL_MS = 1_000;
+
+export async function applyMembers(
+  session: Session,
+  identity: Identity,
+  { removed, kubeUser }: MemberRequest,
+  config: readonly ConfigChange[],
+  options: FileOptions & { readonly timeout?: string },
+): Promise<void> {
+  const cluster = await clusterNameOf(session);
+  if (config.length === 0) session.terminal.stderr('note: the chain already has these members\n');
+  else {
+    const id = (await liveProposalWith(session, config)) ?? (await proposeAndVote(session, identity, config, options));
+    await awaitExecution(session, id, durationOption('--timeout', options.timeout, Infinity));
+  }
+  const mappings = (await userMappings(session)).filter((one) => one.cluster === cluster);
+  const removals = await Promise.all(removed.map((person) => earlierRemoval(session, person)));
+  const unmapped = [...config, ...removals.flat()].flatMap((change) =>
+    change.type === 'binding-delete' && change.cluster === cluster ? [change.user] : [],
+  );
+  await updateNodeAccess(session, {
+    granted: kubeUser === undefined ? [] : [kubeUser],
+    revoked: [...new Set(unmapped)].filter((user) => !mappings.some((one) => one.user === user)),
+  });
+}
+
+/** The changes of the newest executed proposal that removed this member; none if there is none. Only they still name his Kubernetes users. */
+export async function earlierRemoval(session: Session, { org, member }: Person): Promise<readonly ConfigChange[]> {
+  const history = new ReviewContext(session, () => Promise.resolve(undefined), undefined);
+  for await (const [change, id] of history.earlierChanges()) {
+    if (change.type !== 'member-delete' || change.org !== org || change.name !== member) continue;
+    const { proposal } = await loadProposal(session.reader, id, false);
+    if (proposal.state === 'EXECUTED') return proposal.config;
+  }
+  return [];
+}
+
+async function liveProposalWith({ reader }: Session, config: readonly ConfigChange[]): Promise<number | undefined> {
+  const ids = documentOf<number[]>((await reader.state([LIVE_PROPOSALS_KEY])).values, LIVE_PROPOSALS_KEY) ?? [];
+  const live = await loadProposals(reader, ids, false);
+  return live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(config))?.proposal.id;
+}
+
+async function proposeAndVote(
+  session: Session,
+  identity: Identity,
+  config: readonly ConfigChange[],
+  options: FileOptions,
+): Promise<number> {
+  const asked = { ...options, offersVote: false } as const;
+  const id = (await submitConfig(session, identity, config, asked, ', and add your vote')) as number;
+  const { proposal } = await loadProposal(session.reader, id, false);
+  await signAsAuthor(session, identity, {
+    proposal,
+    termsHash: checkedTerms(session.chain.genesisHash, proposal, undefined),
+  });
+  return id;
+}
+
+/** Throws CLI_NOT_APPLIED, CLI_WAIT_TIMEOUT. */
+async function awaitExecution(session: Session, id: number, timeoutMs: number): Promise<void> {
+  const { terminal, reader } = session;
+  const tryRead = tolerantReader(session);
+  let shown = '';
+  await poll(terminal, POLL_INTERVAL_MS, async ({ elapsedMs }) => {
+    const isLast = elapsedMs() >= timeoutMs;
+    const read = () => loadProposal(reader, id, false);
+    const loaded = await (isLast ? read() : tryRead(read));
+    if (loaded === undefined) return undefined;
+    const { state, deadlineExecutionMs } = loaded.proposal;
+    if (state === 'EXECUTED') return true;
+    if (state !== 'OPEN' && state !== 'APPROVED') throw endedError(loaded.proposal);
+    const progress =
+      state === 'OPEN'
+        ? describeProposal(loaded).progress
+        : `approved; takes effect at ${new Date(deadlineExecutionMs ?? 0).toISOString()}`;
+    if (progress !== shown) terminal.stderr(`${printable(`proposal/${id}: ${progress}`)}\n`);
+    if (isLast)
+      throw new ChainError('CLI_WAIT_TIMEOUT', {
+        what: `proposal/${id}`,
+        state: progress,
+        seconds: Math.round(timeoutMs / 1_000),
+      });
+    if (shown === '' && state === 'OPEN') terminal.stderr(`voters: kubectl chain approve ${id}\n`);
+    if (shown === '') terminal.stderr('note: you can stop waiting at any time; the same command continues\n');
+    shown = progress;
+    return undefined;
+  });
+  terminal.stdout(`proposal/${id} executed\n`);
+}

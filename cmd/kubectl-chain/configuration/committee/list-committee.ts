@@ -1,0 +1,112 @@
+import { keyIdOf } from '../../../../src/crypto/index.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { joinerKey, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
+import type { Joiner, Validator } from '../../../../src/types/chain.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { withReadSession } from '../../core/chain/session.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
+import type { ListOptions } from '../../core/output/options.ts';
+import { printList, type View } from '../../core/output/print.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { listTeams } from '../teams/list-teams.ts';
+
+interface MemberJson {
+  readonly org: string;
+  readonly name: string;
+  readonly roles: readonly string[];
+  readonly votesRequired: number;
+  readonly key: string;
+  readonly keyId: string;
+  /** Nothing that the key signs counts, until a vote registers another one. */
+  readonly frozen: boolean;
+}
+
+const memberView: View<MemberJson> = {
+  kind: 'Member',
+  name: ({ org, name }) => `member/${org}/${name}`,
+  columns: [
+    { header: 'ORG', cell: ({ org }) => org },
+    { header: 'NAME', cell: ({ name }) => name },
+    { header: 'ROLES', cell: ({ roles }) => roles.join(',') },
+    { header: 'VOTES-REQUIRED', cell: ({ votesRequired }) => String(votesRequired) },
+    { header: 'KEY', cell: ({ keyId, frozen }) => `${keyId.slice(0, 16)}${frozen ? ' (frozen)' : ''}` },
+    { header: 'PUBLIC-KEY', cell: ({ key }) => key, isWide: true },
+  ],
+};
+
+export async function members(terminal: Terminal, options: ListOptions & { readonly teams?: boolean }): Promise<void> {
+  if (options.teams === true) return listTeams(terminal, options);
+  await withReadSession(terminal, options, async (session) => {
+    const found = (await organisations(session)).flatMap(({ name: org, votesRequired, members: people }) =>
+      people.map(({ name, roles, key, frozen = false }) => ({
+        org,
+        name,
+        roles,
+        votesRequired,
+        key,
+        keyId: keyIdOf(key),
+        frozen,
+      })),
+    );
+    await printList(terminal, options, memberView, found);
+  });
+}
+
+const validatorView: View<Validator & { readonly state: string }> = {
+  kind: 'Validator',
+  name: ({ id }) => `validator/${id}`,
+  columns: [
+    { header: 'NAME', cell: ({ id }) => id },
+    { header: 'ORG', cell: ({ org }) => org },
+    { header: 'PEER', cell: ({ peerAddress }) => peerAddress },
+    { header: 'API', cell: ({ apiUrl }) => apiUrl },
+    { header: 'STATE', cell: ({ state }) => state },
+    { header: 'VOTE-KEY', cell: ({ voteKey }) => keyIdOf(voteKey).slice(0, 16) },
+    { header: 'CHECKPOINT-KEY', cell: ({ checkpointKey }) => keyIdOf(checkpointKey).slice(0, 16), isWide: true },
+  ],
+};
+
+interface SetJson {
+  readonly set: number;
+  readonly fromHeight: number;
+  readonly validators: readonly string[];
+  readonly handover: 'genesis' | 'signed' | 'pending';
+}
+
+const setView: View<SetJson> = {
+  kind: 'ValidatorSet',
+  name: ({ set }) => `set/${set}`,
+  columns: [
+    { header: 'SET', cell: ({ set }) => String(set) },
+    { header: 'FROM-HEIGHT', cell: ({ fromHeight }) => String(fromHeight) },
+    { header: 'VALIDATORS', cell: ({ validators: ids }) => ids.join(',') },
+    { header: 'HANDOVER', cell: ({ handover }) => handover },
+  ],
+};
+
+export async function validators(
+  terminal: Terminal,
+  options: ListOptions & { readonly sets?: boolean },
+): Promise<void> {
+  await withReadSession(terminal, options, async ({ reader }) => {
+    if (options.sets === true) {
+      const sets = (await reader.validatorSets()).map(({ n, fromHeight, validators: all, isHandedOver }): SetJson => ({
+        set: n,
+        fromHeight,
+        validators: all.map(({ id }) => id),
+        handover: n === 0 ? 'genesis' : isHandedOver ? 'signed' : 'pending',
+      }));
+      return printList(terminal, options, setView, sets);
+    }
+    const { values } = await reader.state([KEY.validators, JOINERS_KEY]);
+    const found = documentOf<Validator[]>(values, KEY.validators) ?? [];
+    const names = documentOf<string[]>(values, JOINERS_KEY) ?? [];
+    const joiners = names.length === 0 ? values : (await reader.state(names.map(joinerKey))).values;
+    const joining = names.flatMap((name) => documentOf<Joiner>(joiners, joinerKey(name))?.validator ?? []);
+    const items = [
+      ...found.map((validator) => ({ ...validator, state: 'validator' })),
+      ...joining.map((validator) => ({ ...validator, state: 'joining' })),
+    ];
+    await printList(terminal, options, validatorView, items);
+  });
+}

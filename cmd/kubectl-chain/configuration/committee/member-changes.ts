@@ -1,0 +1,118 @@
+/** Everything that a newcomer, a new key or a leaver changes on the chain, as the changes of one proposal. */
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { Person } from '../../../../src/governance/author.ts';
+import { isProposer } from '../../../../src/governance/electors.ts';
+import { idOf } from '../../../../src/governance/teams/roster.ts';
+import type { Member, Organisation } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { acceptsSshsig, appVersionInForce } from '../../core/chain/app-version.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { versionOf } from '../../core/config/comparison.ts';
+import { putIfChanged } from '../../core/config/propose-config.ts';
+import { readTeams } from '../teams/staff.ts';
+import type { StatedMember } from './member-files.ts';
+import { mapUser, unmapUsers } from './user-mappings.ts';
+
+export interface RequestedThreshold {
+  readonly org: string;
+  readonly votesRequired?: number | undefined;
+}
+
+export interface MemberRequest {
+  readonly added: readonly StatedMember[];
+  readonly removed: readonly Person[];
+  readonly thresholds: readonly RequestedThreshold[];
+  /** Like `kubeUser`, for the only one of `added`. */
+  readonly teams: readonly string[];
+  readonly kubeUser: string | undefined;
+}
+
+export const memberNamed = (orgs: readonly Organisation[], { org, member }: Person): Member | undefined =>
+  orgs.find(({ name }) => name === org)?.members.find(({ name }) => name === member);
+
+export const personIn = ({ org, member }: StatedMember): Person => ({ org, member: member.name });
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+/** Leaves out what is so already. */
+export async function memberChanges(
+  session: Session,
+  orgs: readonly Organisation[],
+  request: MemberRequest,
+): Promise<readonly ConfigChange[]> {
+  const { added, removed, kubeUser } = request;
+  const thresholds = thresholdChanges(orgs, [...added, ...request.thresholds]);
+  await checkRules(session, added, thresholds.length > 0);
+  const puts = added.flatMap((one) => {
+    const { org, member } = one;
+    const before = memberNamed(orgs, personIn(one));
+    return putIfChanged(before, member, (replaces) => ({ type: 'member-put', org, member, replaces }));
+  });
+  const deletions = removed.flatMap((person): ConfigChange[] => {
+    const before = memberNamed(orgs, person);
+    if (before === undefined) return [];
+    return [{ type: 'member-delete', org: person.org, name: before.name, replaces: versionOf(before) }];
+  });
+  const [first] = added;
+  const mapped = first && kubeUser !== undefined ? await mapUser(session, personIn(first), kubeUser) : [];
+  // After each single change, the organisation must have enough voters. The chain itself takes a leaver out of all teams.
+  const lowered = thresholds.filter((one) => one.votesRequired < one.from);
+  return [
+    ...lowered,
+    ...puts,
+    ...mapped,
+    ...(first ? await joinTeams(session, first, request.teams) : []),
+    ...thresholds.filter((one) => !lowered.includes(one)),
+    ...deletions,
+    ...(await unmapUsers(session, removed)),
+  ];
+}
+
+async function checkRules(session: Session, added: readonly StatedMember[], setsThreshold: boolean): Promise<void> {
+  const upgrade = (lack: string): ChainError =>
+    usage(`this chain ${lack}: run \`kubectl chain propose upgrade\` first`);
+  const isBefore = async (version: number): Promise<boolean> => (await appVersionInForce(session.reader)) < version;
+  const withToken = added.find(({ isSshsig }) => isSshsig === true);
+  if (withToken !== undefined && !(await acceptsSshsig(session.reader)))
+    throw upgrade(`cannot verify the token or card of ${withToken.member.name}`);
+  if (added.some(({ member }) => isProposer(member)) && (await isBefore(SINCE_VERSION.proposers)))
+    throw upgrade('does not have the role proposer');
+  if (setsThreshold && (await isBefore(SINCE_VERSION.signedAuthors))) throw upgrade('cannot change votesRequired');
+}
+
+async function joinTeams(
+  session: Session,
+  newcomer: StatedMember,
+  names: readonly string[],
+): Promise<readonly ConfigChange[]> {
+  if (names.length === 0) return [];
+  if (!newcomer.member.roles.includes('member')) throw usage('--team: only the role member can be in a team');
+  const teams = await readTeams(session);
+  return [...new Set(names)].flatMap((name) => {
+    const before = teams.find((team) => team.name === name);
+    if (before === undefined)
+      throw usage(
+        `--team ${name}: the teams are ${teams.map((team) => team.name).join(', ') || 'none yet'}; to create one, use kubectl chain propose team`,
+      );
+    const team = { name, members: [...new Set([...before.members, idOf(personIn(newcomer))])].sort() };
+    return putIfChanged(before, team, (replaces) => ({ type: 'team-put', ...team, replaces }));
+  });
+}
+
+/** Every printed member repeats the number of its organisation, so it is enough to edit one of them. */
+function thresholdChanges(
+  orgs: readonly Organisation[],
+  asked: readonly RequestedThreshold[],
+): readonly Extract<ConfigChange, { type: 'votes-required-put' }>[] {
+  const stated = asked.filter(({ votesRequired }) => votesRequired !== undefined);
+  return [...Map.groupBy(stated, ({ org }) => org)].flatMap(([name, own]) => {
+    const org = orgs.find((one) => one.name === name);
+    if (org === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `organisation ${name}` });
+    const { votesRequired: from } = org;
+    const [votesRequired, other] = new Set(own.map((one) => one.votesRequired).filter((count) => count !== from));
+    if (other !== undefined)
+      throw new ChainError('CLI_USAGE', { problem: `votesRequired of ${name} is both ${votesRequired} and ${other}` });
+    return votesRequired === undefined ? [] : [{ type: 'votes-required-put', org: org.name, from, votesRequired }];
+  });
+}

@@ -1,0 +1,40 @@
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { validatorsNow } from '../../core/chain/committee-nodes.ts';
+import { clusterOf, type Session } from '../../core/chain/session.ts';
+import { CLIENT_ROLE, withUsers, type ClientBinding, type UserChange } from '../../core/cluster/client-access.ts';
+import { KubeApi, objectsIn } from '../../core/cluster/kube-api.ts';
+import { printable } from '../../core/terminal/printable.ts';
+
+/** Changes who may reach the nodes' pods, with the caller's own rights. Without pods there is nothing to do. Throws CLI_NODE_ACCESS. */
+export async function updateNodeAccess(session: Session, change: UserChange): Promise<void> {
+  const { terminal, options } = session;
+  const namespace = change.granted.length + change.revoked.length > 0 ? await podNamespace(session) : undefined;
+  if (namespace === undefined) return;
+  const kube = new KubeApi(terminal, options);
+  try {
+    const found = objectsIn(await kube.run(['get', 'rolebindings', `--namespace=${namespace}`, '--output=json']));
+    for (const binding of found as readonly unknown[] as readonly ClientBinding[]) {
+      const updated = withUsers(binding, change);
+      if (updated === binding) continue;
+      await kube.run(['replace', '--filename=-'], JSON.stringify(updated));
+      const users = updated.subjects?.map(({ name }) => name).join(', ') || 'nobody';
+      terminal.stdout(`${printable(`rolebinding/${binding.metadata.name} in ${namespace} updated: ${users}`)}\n`);
+    }
+  } catch (cause) {
+    if (!isChainError(cause, 'CLI_KUBECTL')) throw cause;
+    const todo = [...change.granted.map((user) => `add ${user}`), ...change.revoked.map((user) => `remove ${user}`)];
+    const { reason } = cause.payload;
+    throw new ChainError(
+      'CLI_NODE_ACCESS',
+      { binding: CLIENT_ROLE, namespace, todo: todo.join(', '), reason },
+      { cause },
+    );
+  }
+}
+
+async function podNamespace(session: Session): Promise<string | undefined> {
+  const ofServices = (await validatorsNow(session)).map(
+    ({ peerAddress }) => /\.([^.]+)\.svc:\d+$/.exec(peerAddress)?.[1],
+  );
+  return ofServices.find((namespace) => namespace !== undefined) ?? (await clusterOf(session)).chainNamespace;
+}

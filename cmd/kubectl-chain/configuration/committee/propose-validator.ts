@@ -1,0 +1,79 @@
+import { descriptorIn } from '../../../../src/client/config-title.ts';
+import { openNodeDescriptor } from '../../../../src/client/descriptor.ts';
+import { canonicalText, utf8Encode } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { FileDocument } from '../../../../src/files/documents.ts';
+import { versionHash } from '../../../../src/ledger/version-hash.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
+import type { OrgId } from '../../../../src/types/brand.ts';
+import type { Joiner, Validator } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import type { Json } from '../../../../src/types/json.ts';
+import { checkKeyTypes } from '../../core/chain/app-version.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
+import { proposeConfig, requireVersion } from '../../core/config/propose-config.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { documentsOf } from '../../core/terminal/files.ts';
+import { contentError } from '../../core/terminal/home.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+const { sha256 } = nativeBackend;
+
+interface ValidatorOptions extends SigningOptions {
+  readonly filename?: readonly string[];
+  readonly remove?: readonly string[];
+}
+
+/** Proposes a new organisation, new keys of a validator, or the removal of one. The meaning of a descriptor depends on the existing validators. */
+export function proposeValidator(terminal: Terminal, options: ValidatorOptions): Promise<void> {
+  return proposeConfig(terminal, options, async ({ reader }) => {
+    const { filename = [], remove = [] } = options;
+    if (filename.length + remove.length !== 1)
+      throw new ChainError('CLI_USAGE', {
+        problem: 'use one -f DESCRIPTOR or one --remove ORG: only one validator can change at a time',
+      });
+    const documents = await documentsOf(terminal, filename, 'descriptor');
+    const { values } = await reader.state([KEY.validators, ...remove.map(joinerKey)]);
+    const validators = documentOf<readonly Validator[]>(values, KEY.validators) ?? [];
+    const versionOf = (validator: Validator | undefined) =>
+      validator === undefined ? null : versionHash(sha256, validator);
+    const of = (org: string): Validator | undefined => validators.find((validator) => validator.org === org);
+    const puts = documents.flatMap((document): ConfigChange[] => {
+      if (isPrinted(document, validators)) return [];
+      const descriptor = canonicalText(document.value as Json);
+      const { org, validator } = openNodeDescriptor(document.placeOf([]).file, utf8Encode(descriptor));
+      const replaces = versionOf(of(org));
+      if (replaces === null) return [{ type: 'validator-join', descriptor, replaces }];
+      return replaces === versionOf(validator) ? [] : [{ type: 'validator-replace', descriptor, replaces }];
+    });
+    for (const put of puts)
+      if ('descriptor' in put) await checkKeyTypes(reader, descriptorIn(put.descriptor)?.members ?? []);
+    const removals = remove.map((org): ConfigChange => {
+      const leaving = of(org) ?? documentOf<Joiner>(values, joinerKey(org))?.validator;
+      return {
+        type: 'validator-remove',
+        org: org as OrgId,
+        replaces: requireVersion(versionOf(leaving), `validator/${org}`),
+      };
+    });
+    return [...puts, ...removals];
+  });
+}
+
+/**
+ * Whether this is the output of `kubectl chain validators -o yaml`. A changed one is refused: only the node itself can sign for its keys and
+ * addresses.
+ */
+function isPrinted(document: FileDocument, validators: readonly Validator[]): boolean {
+  const { kind, id, ...fields } = document.value as { readonly kind?: unknown; readonly id?: unknown };
+  if (kind !== 'Validator') return false;
+  const inForce = Object.entries(validators.find((validator) => validator.id === id) ?? { id: '' });
+  const changed = inForce.find(([name, value]) => name !== 'id' && (fields as Record<string, unknown>)[name] !== value);
+  if (inForce.length > 1 && changed === undefined) return true;
+  throw contentError(
+    document.placeOf([changed?.[0] ?? 'id']),
+    'the descriptor is not signed by the node: use the descriptor.json that chain-node keygen wrote',
+  );
+}

@@ -1,0 +1,158 @@
+import { descriptorIn } from '../../../../src/client/config-title.ts';
+import { keysOf, type NodeDescriptor } from '../../../../src/ledger/descriptor.ts';
+import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
+import { faultyMax, quorumOf } from '../../../../src/math/quorum.ts';
+import { joinerKey } from '../../../../src/modules/committee/state-keys.ts';
+import type { Joiner, Organisation, Validator } from '../../../../src/types/chain.ts';
+import { memberDocument } from './review-member.ts';
+import { authoritiesIn } from '../../core/config/ca-certificates.ts';
+import {
+  counted,
+  when,
+  yamlContext,
+  yamlDiff,
+  type ChangeOf,
+  type PartialReview,
+} from '../../core/config/change-review.ts';
+import { compare, staleWarning, versionOf } from '../../core/config/comparison.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
+
+const SUPERSEDES = 'when the committee changes, open proposals end and must be proposed again';
+
+const validatorsOf = async (context: ReviewContext): Promise<readonly Validator[]> =>
+  (await context.document<readonly Validator[]>(KEY.validators)) ?? [];
+
+/** Names the proposals that a change of the committee would end if it happened now. */
+async function supersededWarnings(context: ReviewContext): Promise<readonly string[]> {
+  if (!context.isPending) return [];
+  const { reader } = context.session;
+  const others = (await proposalIds(reader)).live.filter((id) => id !== context.proposal?.id);
+  const open = (await loadProposals(reader, others, false)).filter(({ proposal }) => proposal.state === 'OPEN');
+  const names = open.map(({ proposal }) => `proposal/${proposal.id}`).join(', ');
+  return when(open.length > 0, `these open proposals lose their votes and end as SUPERSEDED: ${names}`);
+}
+
+const peopleDocument = ({ members, votesRequired }: Pick<Organisation, 'members' | 'votesRequired'>): object => ({
+  members: members.map(memberDocument),
+  votesRequired,
+});
+
+/** What a descriptor has beside the validator. */
+const restOf = (descriptor: NodeDescriptor): object => ({
+  ...peopleDocument(descriptor),
+  apiCa: authoritiesIn(Buffer.from(descriptor.apiCa)),
+  webhookCa: authoritiesIn(Buffer.from(descriptor.webhookCa)),
+});
+
+const sizeChange = (from: number, to: number): string =>
+  `${counted(from, 'validator')} -> ${to}; quorum ${quorumOf(from)} -> ${quorumOf(to)}; tolerated faults ${faultyMax(from)} -> ${faultyMax(to)}`;
+
+/** Undefined for a descriptor that this version cannot read. */
+export async function reviewJoin(
+  context: ReviewContext,
+  change: ChangeOf<'validator-join'>,
+): Promise<PartialReview | undefined> {
+  const descriptor = descriptorIn(change.descriptor);
+  if (descriptor === undefined) return undefined;
+  const { org, validator } = descriptor;
+  const validators = await validatorsOf(context);
+  const isKnown = validators.some((one) => one.org === org) || (await context.document(joinerKey(org))) !== undefined;
+  context.changed.set(`the node of ${org}`, validator);
+  return {
+    title: `add organisation ${org}`,
+    warnings: isKnown
+      ? when(context.isPending, staleWarning(`organisation ${org}`))
+      : await supersededWarnings(context),
+    weakenings: joinWeakenings(descriptor),
+    notes: [
+      ...when(context.isPending && !isKnown, sizeChange(validators.length, validators.length + 1)),
+      'the organisation becomes a validator when its node has caught up',
+      SUPERSEDES,
+    ],
+    diff: yamlDiff(undefined, { name: org, validator, ...restOf(descriptor) }),
+  };
+}
+
+/** Undefined for a descriptor that this version cannot read. */
+export async function reviewReplacement(
+  context: ReviewContext,
+  change: ChangeOf<'validator-replace'>,
+): Promise<PartialReview | undefined> {
+  const descriptor = descriptorIn(change.descriptor);
+  if (descriptor === undefined) return undefined;
+  const { org, validator: after } = descriptor;
+  const { diff = [], ...review } = await compare<Validator>(context, {
+    subject: `the node of ${org}`,
+    inForce: (await validatorsOf(context)).find((one) => one.org === org),
+    replaces: change.replaces,
+    after,
+    versionOf,
+    candidates: () => earlierValidators(context),
+    effects: (before) => ({
+      weakenings: replacementWeakenings(before, after),
+    }),
+  });
+  const unused = [
+    '@@ also in the descriptor, without any effect except that clients accept apiCa for this node',
+    ...yamlContext(restOf(descriptor)),
+  ];
+  return { ...review, diff: [...diff, ...unused] };
+}
+
+export async function reviewRemoval(
+  context: ReviewContext,
+  { org, replaces }: ChangeOf<'validator-remove'>,
+): Promise<PartialReview> {
+  const validators = await validatorsOf(context);
+  const joiner = await context.document<Joiner>(joinerKey(org));
+  const inForce = joiner?.validator ?? validators.find((one) => one.org === org);
+  const people = joiner?.organisation ?? (await context.document<Organisation>(orgKey(org)));
+  const shrinks = context.isPending && joiner === undefined && inForce !== undefined && validators.length > 1;
+  const review = await compare<Validator>(context, {
+    subject: `the node of ${org}`,
+    inForce,
+    replaces,
+    after: undefined,
+    versionOf,
+    candidates: () => earlierValidators(context),
+    shown: (validator) => ({ name: org, validator, ...(context.isPending && people && peopleDocument(people)) }),
+    effects: () => ({
+      weakenings: removalWeakenings(org, shrinks ? validators.length : undefined),
+      notes: when(joiner === undefined, SUPERSEDES),
+    }),
+  });
+  const warnings = [...(review.warnings ?? []), ...(shrinks ? await supersededWarnings(context) : [])];
+  return { ...review, warnings, title: `remove organisation ${org}` };
+}
+
+async function* earlierValidators(context: ReviewContext): AsyncGenerator<Validator> {
+  for (const { validators } of await context.session.reader.validatorSets()) yield* validators;
+  for await (const [earlier] of context.earlierChanges()) {
+    const descriptor = earlier.type === 'validator-join' ? descriptorIn(earlier.descriptor) : undefined;
+    if (descriptor !== undefined) yield descriptor.validator;
+  }
+}
+
+export function joinWeakenings({ org, members }: NodeDescriptor): readonly string[] {
+  const onCall = members.filter(({ roles }) => roles.includes('emergency')).map(({ name }) => `${org}/${name}`);
+  return [
+    `${org} gets a vote on changes and on the configuration, and its node a vote on blocks`,
+    ...when(onCall.length > 0, `${onCall.join(', ')} may change objects without votes (role emergency)`),
+  ];
+}
+
+export function replacementWeakenings(before: Validator | undefined, after: Validator): readonly string[] {
+  return when(
+    before === undefined || keysOf(before).join() !== keysOf(after).join(),
+    `whoever has the new keys acts as the node of ${after.org}`,
+  );
+}
+
+/** `validators`: their number before, if the removal lowers it. */
+export function removalWeakenings(org: string, validators: number | undefined): readonly string[] {
+  return [
+    `${org} loses its votes, and its members their keys`,
+    ...(validators === undefined ? [] : [sizeChange(validators, validators - 1)]),
+  ];
+}

@@ -1,0 +1,48 @@
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { KEY, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import { isSamePerson, type Person } from '../../../../src/governance/author.ts';
+import { USER_MAX } from '../../../../src/schema/limits.ts';
+import type { UserBinding } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { clusterNameOf, type Session } from '../../core/chain/session.ts';
+import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { versionOf } from '../../core/config/comparison.ts';
+import { putIfChanged } from '../../core/config/propose-config.ts';
+
+/** Of all clusters. */
+export async function userMappings({ reader }: Session): Promise<readonly UserBinding[]> {
+  const clusters = documentOf<readonly string[]>((await reader.state([KEY.clusters])).values, KEY.clusters) ?? [];
+  const ofCluster = (cluster: string): Promise<readonly UserBinding[]> =>
+    listedDocuments(reader, userBindingsKey(cluster), (user) => userBindingKey(nativeBackend.sha256, cluster, user));
+  return (await Promise.all(clusters.map(ofCluster))).flat();
+}
+
+const mappingsOf = (all: readonly UserBinding[], people: readonly Person[]): readonly UserBinding[] =>
+  all.filter((binding) => people.some((person) => isSamePerson(binding, person)));
+
+/** In the cluster of the session. Throws CLI_USAGE. */
+export async function mapUser(session: Session, person: Person, user: string): Promise<readonly ConfigChange[]> {
+  const refuse = (reason: string): ChainError =>
+    new ChainError('CLI_USAGE', { problem: `--kube-user ${user}: ${reason}` });
+  // `init` takes MEMBER=USER.
+  const isName = /^\P{Cc}+$/u.test(user) && user === user.trim() && !user.startsWith(`${person.member}=`);
+  if (!isName || user.length > USER_MAX) throw refuse('must be the user name that `kubectl auth whoami` shows');
+  if (user === 'system:anonymous') throw refuse('that user is anybody without credentials');
+  const cluster = await clusterNameOf(session);
+  const before = (await userMappings(session)).find((one) => one.cluster === cluster && one.user === user);
+  if (before !== undefined && before.member !== null && !isSamePerson(before, person))
+    throw refuse(`it belongs to ${before.org}/${before.member}; to move it, use kubectl chain propose binding`);
+  const binding = { cluster, user, ...person };
+  return putIfChanged(before, binding, (replaces) => ({ type: 'binding-put', binding, replaces }));
+}
+
+export async function unmapUsers(session: Session, people: readonly Person[]): Promise<readonly ConfigChange[]> {
+  if (people.length === 0) return [];
+  return mappingsOf(await userMappings(session), people).map((binding) => ({
+    type: 'binding-delete',
+    cluster: binding.cluster,
+    user: binding.user,
+    replaces: versionOf(binding),
+  }));
+}

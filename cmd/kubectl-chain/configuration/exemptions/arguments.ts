@@ -1,0 +1,168 @@
+/** Reads the words and flags of `propose exemption`. Every function throws CLI_USAGE for bad input. */
+import { reachOf } from '../../../../src/change/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { ACCOUNT_PREFIX, accountOf, shortUser } from '../../../../src/governance/accounts.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import { RIGHTS, type Right } from '../../../../src/governance/rights.ts';
+import { changesOf } from '../../../../src/modules/proposals/details.ts';
+import type { ChangeAttributes, Operation } from '../../../../src/types/change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { checkNamespace, resourceType } from '../../core/cluster/resource-types.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
+import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
+import { PROFILES, type Profile } from './profiles.ts';
+import { distinct, WRITE } from '../../core/coverage/selectors.ts';
+
+export interface ExemptionOptions extends SigningOptions {
+  readonly serviceaccount?: readonly string[];
+  readonly actor?: readonly string[];
+  readonly namespace?: readonly string[];
+  readonly allow?: readonly string[];
+  readonly profile?: string;
+  readonly resource?: readonly string[];
+  readonly operation?: readonly string[];
+  readonly name?: readonly string[];
+  readonly path?: readonly string[];
+  readonly policy?: readonly string[];
+  readonly withoutQuorum?: boolean;
+  readonly remove?: boolean;
+}
+
+export interface Flags {
+  readonly users: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly profile: Profile | undefined;
+  /** One for each `--resource`, without user and namespace. */
+  readonly entries: readonly Selector[];
+}
+
+export const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+export const deployerError = (user: string): ChainError =>
+  usage(
+    `${shortUser(user)} looks like a deployer: with an exemption, whoever can change its repository or pipeline needs no votes. Vote on its releases with kubectl chain propose change, or name single writes with kubectl chain propose exemption --resource`,
+  );
+
+/** `NAMESPACE:NAME`, `NAMESPACE/NAME`, or the whole user name. */
+function userOfAccount(text: string): string {
+  const user = text.startsWith(ACCOUNT_PREFIX) ? text : ACCOUNT_PREFIX + text.replace('/', ':');
+  if (accountOf(user) === undefined) throw usage(`"${text}" is not a ServiceAccount: write NAMESPACE:NAME`);
+  return user;
+}
+
+const listed = (values: readonly string[] = []): readonly string[] => distinct(values.flatMap((one) => one.split(',')));
+
+/** A ServiceAccount, unless a binding names a user with exactly this name. */
+export function userNamed(text: string, bound: readonly string[]): string {
+  if (text.includes('*')) throw usage(`${text} would be read as a pattern: name the exact user`);
+  // Whoever can write a binding must not be able to turn the name of an account into that of a user.
+  return bound.includes(text) && !bound.includes(ACCOUNT_PREFIX + text) ? text : userOfAccount(text);
+}
+
+/** What voters grant apart. `impersonation`: the exemption needs no token. */
+export type Allowance = Right | 'impersonation';
+const ALLOWANCES: readonly Allowance[] = [...RIGHTS.slice(1), 'impersonation'];
+
+/** Reads `--allow [NAME=]RIGHT,...` for these users. */
+export function allowancesOf(
+  flags: readonly string[] | undefined,
+  users: readonly string[],
+  appVersion: number,
+): (user: string) => readonly Allowance[] {
+  const given = (flags ?? []).map((flag) => {
+    if (appVersion < SINCE_VERSION.addOns)
+      throw usage(
+        `--allow needs version ${SINCE_VERSION.addOns} of the rules: run kubectl chain propose upgrade first`,
+      );
+    const [, name, words = ''] = /^(?:(.*)=)?(.*)$/s.exec(flag) ?? [];
+    const meant = users.filter((user) => name === undefined || [user, shortUser(user)].includes(name));
+    if (meant.length === 0) throw usage(`--allow ${flag}: name a controller that this command exempts`);
+    const allowed = words.split(',').map((word) => {
+      const found = ALLOWANCES.find((one) => one === word.trim());
+      if (found === undefined) throw usage(`--allow ${flag}: each right must be one of ${ALLOWANCES.join(', ')}`);
+      return found;
+    });
+    return { meant, allowed };
+  });
+  return (user) => given.flatMap(({ meant, allowed }) => (meant.includes(user) ? allowed : []));
+}
+
+export function readFlags(words: readonly string[], options: ExemptionOptions): Flags {
+  const actors = (options.actor ?? []).map((user) =>
+    user.startsWith(ACCOUNT_PREFIX) && !options.remove ? userOfAccount(user) : user,
+  );
+  const users = distinct([...listed(options.serviceaccount).map(userOfAccount), ...actors]);
+  if (words.length + users.length === 0)
+    throw usage('name a refusal (proposal/7 or record/12), or give --serviceaccount NAMESPACE:NAME');
+  const namespaces = listed(options.namespace);
+  for (const namespace of namespaces) checkNamespace(namespace, true);
+  const profile = PROFILES.find(({ name }) => name === options.profile);
+  if (profile?.name !== options.profile)
+    throw usage(`--profile ${options.profile}: must be one of ${PROFILES.map(({ name }) => name).join(', ')}`);
+  if (profile !== undefined && options.resource !== undefined) throw usage('use either --profile or --resource');
+  if (options.resource === undefined && (options.operation ?? options.name ?? options.path) !== undefined)
+    throw usage('--operation, --name and --path need --resource');
+  if (options.remove === true && (profile ?? options.path ?? options.allow) !== undefined)
+    throw usage('--remove takes none of --profile, --path and --allow');
+  const entries = listed(options.resource).flatMap((type) => withEffects(entryOf(type, options)));
+  return { users, namespaces, profile, entries };
+}
+
+/** An eviction also counts as the deletion of its Pod, so its entry alone would exempt nothing. */
+function withEffects(entry: Selector): readonly Selector[] {
+  if (entry.resources?.[0]?.resource !== 'pods/eviction') return [entry];
+  return [entry, { ...entry, operations: ['DELETE'], resources: [{ group: '', resource: 'pods' }] }];
+}
+
+const OPERATIONS: readonly Operation[] = [...WRITE, 'CONNECT'];
+
+function entryOf(text: string, { operation, name, path }: ExemptionOptions): Selector {
+  // Both `deployments.apps/scale` and `deployments/scale.apps` are in use.
+  const [, type, subresource = '', suffix = ''] = /^([^/]+)(?:(\/[^/.]+)(\.[^/]+)?)?$/.exec(text) ?? [];
+  if (type === undefined) throw usage(`--resource ${text}: write TYPE or TYPE/SUBRESOURCE`);
+  const { group, resource: plural } =
+    type + suffix === '*' ? { group: '*', resource: '*' } : resourceType(type + suffix);
+  const resource = plural + subresource;
+  const asked = distinct(listed(operation).map(operationOf));
+  if (path !== undefined && asked.some((one) => one !== 'UPDATE')) throw usage('--path fits only --operation UPDATE');
+  const wanted: readonly Operation[] = path !== undefined ? ['UPDATE'] : asked.length > 0 ? asked : OPERATIONS;
+  const operations = wanted.filter((one) => reachOf(group, resource, one).kind === 'asked');
+  if (operations.length === 0) {
+    const reach = reachOf(group, resource, wanted[0] ?? 'UPDATE');
+    throw usage(
+      `--resource ${text}: ${reach.kind === 'never' ? reach.reason : 'the API server asks no webhook about it, so nobody sees who writes it'}`,
+    );
+  }
+  return {
+    operations,
+    resources: [{ group, resource }],
+    ...(name && { names: listed(name) }),
+    ...(path && { paths: distinct(path) }),
+  };
+}
+
+function operationOf(text: string): Operation {
+  const found = OPERATIONS.find((one) => one === text.toUpperCase().replace('PATCH', 'UPDATE'));
+  if (found === undefined) throw usage(`--operation ${text}: must be one of ${OPERATIONS.join(', ')}`);
+  return found;
+}
+
+/** The requests of `record/12`, or of `proposal/7`, which a bare number means too. */
+export async function writesAt(session: Session, word: string): Promise<readonly ChangeAttributes[]> {
+  if (word.startsWith('record')) {
+    const { payload } = (await recordByIndex(session, recordIndex(word))).transaction;
+    if (payload.kind !== 'mutation')
+      throw usage(`${word} is not a request to a cluster: list those with kubectl chain audit --decision REFUSED`);
+    return [payload.attestation.attributes];
+  }
+  if (!/^(proposals?\/)?\d+$/.test(word))
+    throw usage(`"${word}" is not a refusal: write proposal/7 or record/12, or give --serviceaccount NAMESPACE:NAME`);
+  const { proposal, details } = await loadProposal(session.reader, Number(proposalNumber(word)));
+  if (proposal.origin !== 'refusal')
+    throw usage(`proposal/${proposal.id} was not opened by a refusal; for a record, write record/NUMBER`);
+  if (details === undefined) return writesAt(session, `record/${proposal.openedLeaf}`);
+  return changesOf(details, nativeBackend.sha256).map(({ attributes }) => attributes);
+}

@@ -1,0 +1,47 @@
+/** Everybody whom RBAC lets write in a namespace. Names and roles only sort them: people choose. */
+import { accountOf, isDeployer } from '../../../../src/governance/accounts.ts';
+import { RIGHTS, type Right } from '../../../../src/governance/rights.ts';
+import { subjectOf, userOf } from '../../core/cluster/rbac.ts';
+import { observerRole } from '../../core/installed-gate/observer-rbac.ts';
+import { allowedWrites, type Write } from './copy-rbac.ts';
+import type { Survey } from '../../core/cluster/survey.ts';
+
+export interface Candidate {
+  readonly user: string;
+  /** `reporter`: it writes only status. `unlimited`: its RBAC does not say what it needs. Only a `controller` is suggested. */
+  readonly sort: 'controller' | 'reporter' | 'deployer' | 'unlimited' | 'person';
+  /** The further rights that its RBAC suggests it needs. */
+  readonly extras: readonly Right[];
+}
+
+const PLATFORM_USER = /^(system:|eks:|aks|gke|kubelet|k3s-|openshift)[^@]*$/;
+const ROLES_OF_PEOPLE = ['edit', 'admin', 'cluster-admin'];
+
+export function candidatesIn(survey: Survey, namespace: string): readonly Candidate[] {
+  const subjects = survey.rbac
+    .grantsIn(namespace)
+    // Observers send only dry runs.
+    .flatMap((grant) => (grant.role === observerRole ? [] : grant.subjects));
+  return [...new Set(subjects)]
+    .sort()
+    .flatMap((subject) => userOf(subject) ?? [])
+    .flatMap((user) => candidateOf(survey, user, namespace) ?? []);
+}
+
+/** Undefined if RBAC lets the user write nothing there. */
+export function candidateOf(survey: Survey, user: string, namespace: string): Candidate | undefined {
+  const writes = allowedWrites(survey, user, namespace);
+  if (writes.length === 0) return undefined;
+  // Few of those who write Secrets write tokens.
+  const needs = (right: Right): boolean => writes.some((one) => one.right === right && one.resource !== 'secrets');
+  const roles = survey.rbac.grantsTo(subjectOf(user), namespace).map(({ role }) => role);
+  return { user, sort: sortOf(user, roles, writes), extras: RIGHTS.slice(1).filter(needs) };
+}
+
+function sortOf(user: string, roles: readonly string[], writes: readonly Write[]): Candidate['sort'] {
+  if (isDeployer(user)) return 'deployer';
+  if (writes.every(({ resource }) => resource.endsWith('/status'))) return 'reporter';
+  const isWildcard = ({ group, resource }: Write): boolean => ['*', ''].includes(group) && resource === '*/*';
+  if (roles.some((role) => ROLES_OF_PEOPLE.includes(role)) || writes.some(isWildcard)) return 'unlimited';
+  return accountOf(user) || PLATFORM_USER.test(user) ? 'controller' : 'person';
+}

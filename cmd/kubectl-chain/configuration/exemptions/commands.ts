@@ -1,0 +1,50 @@
+import type { Command } from 'commander';
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { collect, proposalFlags } from '../../core/terminal/flags.ts';
+
+export const allowFlag = (command: Command): Command =>
+  command.option(
+    '--allow <[name=]rights>',
+    'also exempt the connections, tokens, roles or definitions that its RBAC allows, or its impersonation; separate with commas',
+    collect,
+  );
+
+export const exemptionCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'propose exemption [refusals...]',
+    description: 'propose that the writes of a controller need no votes, or need them again (--remove)',
+    examples: [
+      ['Exempt the controller whose write was refused', 'propose exemption proposal/7'],
+      [
+        'Exempt what RBAC allows a controller, before it is refused',
+        'propose exemption --serviceaccount keda:keda-operator -n shop',
+      ],
+      [
+        'Exempt exactly one write',
+        'propose exemption --serviceaccount ops:rotator -n shop --resource secrets --name db --operation UPDATE',
+      ],
+      ['Remove all exemptions of an account', 'propose exemption --serviceaccount keda:keda-operator --remove'],
+    ],
+    flags: (command) =>
+      allowFlag(proposalFlags(command))
+        .option('--serviceaccount <namespace:name>', 'ServiceAccount of the controller; repeat for several', collect)
+        .option('--actor <user>', 'Kubernetes user of a controller without a ServiceAccount', collect)
+        .option('-n, --namespace <namespace>', 'namespace in which the controller writes; repeat for several', collect)
+        .option(
+          '--profile <name>',
+          'exempt the usual writes of this type of controller, instead of its RBAC: keda, autoscaler, operator, cert-manager, external-secrets, reloader or velero',
+        )
+        .option('--resource <type>', 'exempt only this TYPE or TYPE/SUBRESOURCE; repeat for several', collect)
+        .option('--operation <operation>', 'with --resource: only CREATE, UPDATE, DELETE or CONNECT', collect)
+        .option('--name <pattern>', 'with --resource: only objects with this name', collect)
+        .option('--path <pattern>', 'with --resource: only updates of these fields, such as /data/**', collect)
+        .option('--policy <name>', 'change only this policy (default: each that governs the writes)', collect)
+        .option(
+          '--without-quorum',
+          'also admit the writes while the chain is down; needs kubectl chain install after the vote',
+        )
+        .option('--remove', 'remove exemptions'),
+    run: async (terminal, words, options) =>
+      (await import('./propose-exemption.ts')).proposeExemption(terminal, words, options),
+  },
+];

@@ -1,0 +1,155 @@
+/** The entries that exempt one controller in one namespace. */
+import { accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import { rightFor, RIGHTS, type Right } from '../../../../src/governance/rights.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { isCopied } from '../../core/coverage/powers.ts';
+import { inGroup, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
+import { didYouMean } from '../../core/terminal/nearest.ts';
+import { deployerError, usage, type Allowance } from './arguments.ts';
+import { candidateOf } from './candidates.ts';
+import { copiedEntries, grantedRights } from './copy-rbac.ts';
+import { covering, profileEntries, profileOf } from './narrowest.ts';
+import { PLAIN_SECRETS, type Profile } from './profiles.ts';
+import type { Site, Survey } from '../../core/cluster/survey.ts';
+
+export interface Wish {
+  readonly user: string;
+  readonly allowed: readonly Allowance[];
+  /** Refused requests, which must pass. */
+  readonly writes?: readonly ChangeAttributes[];
+  readonly profile?: Profile | undefined;
+  /** The entries of `exclude` that hold there today. */
+  readonly inForce?: readonly Selector[];
+}
+
+export interface Exemption {
+  /** Empty if nothing says what the user writes. */
+  readonly entries: readonly Selector[];
+  /** Where they come from. */
+  readonly note: string;
+}
+
+/** A copy of its RBAC. Only where that is unknown or unlimited, a profile and the refused writes take its place. Throws CLI_USAGE for a deployer. */
+export function exemptionOf(site: Site, wish: Wish): Exemption {
+  const { user, allowed, writes = [], inForce = [] } = wish;
+  const { namespace } = site.inventory;
+  const profile = wish.profile ?? profileOf(site, user, writes);
+  if ((wish.profile === undefined && isDeployer(user)) || (profile === undefined && writes.some(isRelease)))
+    throw deployerError(user);
+
+  const hasRights = site.appVersion >= SINCE_VERSION.addOns;
+  const sort = candidateOf(site, user, namespace)?.sort;
+  const isTelling = hasRights && sort !== undefined && sort !== 'unlimited';
+  const isUnknown = !isTelling && profile === undefined && writes.length === 0;
+  // A repetition must not widen a narrow exemption to a wildcard.
+  const kept = isUnknown
+    ? inForce.filter(
+        (entry) => !isCopied(entry) && entry.users?.join() === user && entry.namespaces?.join() === namespace,
+      )
+    : [];
+  const copies = wish.profile === undefined && (isTelling || (isUnknown && kept.length === 0));
+  const refused = hasRights && wish.profile === undefined ? writes.map(rightFor) : [];
+  const isGranted = (right: Right): boolean =>
+    right === 'objects' ? copies : allowed.includes(right) || refused.includes(right);
+  const entries = [
+    ...kept,
+    ...copiedEntries(site, user, namespace, RIGHTS.filter(isGranted)),
+    ...(copies || profile === undefined ? [] : profileEntries(site, user, profile, writes)),
+  ].flatMap((entry) => forRules(entry, site.appVersion));
+
+  const name = shortUser(user);
+  const narrow =
+    profile === undefined
+      ? `the RBAC of ${name} is unknown or unlimited, so this covers only ${kept.length > 0 ? 'what it has today' : 'writes like the refused ones'}; if it needs more, give --profile or --resource`
+      : `${name} gets the writes of the profile ${profile.name}`;
+  return {
+    entries: covering(entries, writes).map((entry) =>
+      boundTo(entry, wish, isCopied(entry) && isOutsideNamespaces(entry) ? '' : namespace, site.appVersion),
+    ),
+    note: copies
+      ? `${name} gets all that its RBAC allows in ${namespace} today, which may be more than it has written so far; for less, use propose exemption with --resource or --profile`
+      : narrow,
+  };
+}
+
+const isRelease = ({
+  operation,
+  group,
+  resource,
+  subresource,
+  paths,
+  owner,
+  generatedName,
+}: ChangeAttributes): boolean =>
+  (group === 'apps' || resource === 'cronjobs') &&
+  subresource === '' &&
+  owner === undefined &&
+  !generatedName &&
+  (operation === 'CREATE' || paths.some((path) => path.endsWith('/image')));
+
+export function boundTo(entry: Selector, { user, allowed }: Wish, namespace: string, appVersion: number): Selector {
+  const needsToken = appVersion >= SINCE_VERSION.addOns && accountOf(user) && !allowed.includes('impersonation');
+  return {
+    ...entry,
+    ...(namespace !== '' && { namespaces: [namespace] }),
+    users: [user],
+    ...(needsToken && { credentials: ['token'] }),
+  };
+}
+
+/** The copied entries of a user that a new copy for this namespace replaces. */
+export const copiesFor = (exclude: readonly Selector[], user: string, namespace: string): readonly Selector[] =>
+  exclude.filter(
+    (entry) =>
+      isCopied(entry) &&
+      entry.users?.join() === user &&
+      (entry.namespaces === undefined ? isOutsideNamespaces(entry) : entry.namespaces.join() === namespace),
+  );
+
+/** What earlier votes have allowed, and a new copy keeps. */
+export const allowedBy = (copies: readonly Selector[]): readonly Allowance[] => [
+  ...grantedRights(copies),
+  ...(copies.some(({ credentials }) => credentials === undefined) ? ['impersonation' as const] : []),
+];
+
+/** As much of the entry as these rules can say. */
+function forRules(entry: Selector, appVersion: number): readonly Selector[] {
+  if (appVersion >= SINCE_VERSION.addOns) return [entry];
+  return withoutRights(entry).flatMap((one) => (appVersion < SINCE_VERSION.exemptions ? withoutOwners(one) : [one]));
+}
+
+/** Without `rights`, a wildcard would include tokens and roles. */
+export function withoutRights({ rights, ...entry }: Selector): readonly Selector[] {
+  if (rights === undefined) return [entry];
+  const { resources: all = [] } = entry;
+  const resources = all.filter(
+    ({ group, resource }) =>
+      resource !== 'secrets' && !(['', '*'].includes(group) && /^\*\/(\*|token)$/.test(resource)),
+  );
+  const secrets = { ...entry, resources: inGroup('', 'secrets'), secretTypes: PLAIN_SECRETS };
+  return [
+    ...(resources.length === 0 || isOutsideNamespaces(entry) ? [] : [{ ...entry, resources }]),
+    ...(all.some(({ resource }) => resource === 'secrets') ? [secrets] : []),
+  ];
+}
+
+/** These rules know neither owners nor types of Secrets. Of an operator's objects, only Pods and claims are worth an entry for all of their kind. */
+function withoutOwners({ owners, secretTypes: _secretTypes, ...entry }: Selector): readonly Selector[] {
+  if (owners === undefined) return [entry];
+  const resources = entry.resources?.filter(({ resource }) => /^(pods|persistentvolumeclaims)\b/.test(resource)) ?? [];
+  return resources.length === 0 ? [] : [{ ...entry, resources }];
+}
+
+export function unknownControllerError({ rbac }: Survey, user: string, namespaces: readonly string[]): Error {
+  const name = shortUser(user);
+  const hint = rbac.users.includes(user) ? '' : didYouMean(name, rbac.users.map(shortUser));
+  const remedy =
+    rbac.unread.length > 0
+      ? `you may not list ${rbac.unread.join(', ')}. Ask somebody who may`
+      : 'check the names and its RBAC, and --allow for connections and tokens';
+  return usage(
+    `found no write of ${name}${hint} in ${namespaces.join(', ')}: ${remedy}, or say what it writes with kubectl chain propose exemption --profile or --resource`,
+  );
+}

@@ -1,0 +1,204 @@
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { shortUser } from '../../../../src/governance/accounts.ts';
+import { grouped, usersIn, type ExemptionChange } from '../../../../src/governance/exemptions.ts';
+import { isAbout } from '../../../../src/governance/match.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import type { Policy, Selector } from '../../../../src/governance/policy.ts';
+import { withExemptions } from '../../../../src/modules/committee/exemptions.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { attestRulesInForce } from '../../core/chain/policies-in-force.ts';
+import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
+import { checkOperators } from '../cluster-records/operator-exemptions.ts';
+import { clusterPut } from '../cluster-records/propose-cluster.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { proposeConfig } from '../../core/config/propose-config.ts';
+import { uncovered } from '../policies/policy-weakenings.ts';
+import { loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
+import { didYouMean } from '../../core/terminal/nearest.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { readFlags, usage, writesAt, type ExemptionOptions } from './arguments.ts';
+import { isCopied } from '../../core/coverage/powers.ts';
+import { distinct, isOutsideNamespaces, overlaps, without, writesText } from '../../core/coverage/selectors.ts';
+import { targetsOf, wantedEntries, type Request } from './wanted.ts';
+import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
+
+/** What the command may change. */
+interface Configuration {
+  readonly cluster: ClusterRecord;
+  readonly policies: readonly Policy[];
+  readonly appVersion: number;
+}
+
+export function proposeExemption(
+  terminal: Terminal,
+  words: readonly string[],
+  options: ExemptionOptions,
+): Promise<void> {
+  const flags = readFlags(words, options);
+  return proposeConfig(terminal, options, async (opened) => {
+    const refused = (await Promise.all(words.map((word) => writesAt(opened, word)))).flat();
+    const [clusterName, other] = distinct([
+      ...refused.map(({ cluster }) => cluster),
+      ...(options.clusterName === undefined ? [] : [options.clusterName]),
+    ]);
+    if (other !== undefined)
+      throw usage(`this is about the clusters ${clusterName} and ${other}: run the command once for each`);
+    const session = withClusterContext({
+      ...opened,
+      options: { ...opened.options, ...(clusterName !== undefined && { clusterName }) },
+    });
+    const configuration = await configurationOf(session, options.policy);
+    const kube = new KubeApi(terminal, { requestTimeout: '30s', ...session.options });
+    kube.readOnce();
+    const { appVersion, policies } = configuration;
+    const request = { ...flags, session, kube, refused, allow: options.allow, appVersion, policies };
+    const changes =
+      options.remove === true
+        ? removal(request, configuration, options)
+        : await addition(request, configuration, options);
+    await refuseDuplicate(session, changes);
+    if (changes.some(({ type }) => type === 'policy-put'))
+      terminal.stderr(
+        'warning: with the rules of this chain, this vote ends the open proposals and unused approvals of the policy; to keep them, run `kubectl chain propose upgrade` first\n',
+      );
+    return changes;
+  });
+}
+
+/** A controller is refused again and again, so several people may paste the same command. */
+async function refuseDuplicate({ reader }: Session, changes: readonly ConfigChange[]): Promise<void> {
+  const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
+  const same = live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(changes))?.proposal;
+  if (same !== undefined)
+    throw usage(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
+}
+
+async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {
+  const [cluster, { policies: all, appVersion }] = await Promise.all([clusterOf(session), attestRulesInForce(session)]);
+  const policies = all.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster.name));
+  const known = policies.map(({ name }) => name);
+  const unknown = names?.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw usage(`cluster ${cluster.name} has no policy ${unknown}${didYouMean(unknown, known)}`);
+  return { cluster, appVersion, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
+}
+
+/** A copied entry for CRDs or APIServices, which reach the objects of every namespace. */
+const reachesInside = (entry: Selector): boolean => isCopied(entry) && entry.namespaces === undefined;
+
+async function addition(
+  request: Request,
+  configuration: Configuration,
+  { withoutQuorum }: ExemptionOptions,
+): Promise<readonly ConfigChange[]> {
+  const { policies, appVersion } = configuration;
+  const wanted = await wantedEntries(request);
+  const writes = targetsOf(request).flatMap((target) => target.writes);
+  const namespaces = targetsOf(request).map(({ namespace }) => namespace);
+  // A policy also refuses a write for what it does to other objects, such as the deletion of their namespace.
+  const isGoverned = (entry: Selector, { spec }: Policy): boolean =>
+    spec.match.some((selector) =>
+      overlaps(selector, reachesInside(entry) ? { namespaces } : { namespaces: [''], ...entry }),
+    ) ||
+    writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
+  const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
+  if (governed.length === 0 && withoutQuorum !== true)
+    throw usage(`no policy asks for votes on this, so check -n and --resource: ${wanted.map(writesText).join('; ')}`);
+  const changes = [
+    ...policies.flatMap((policy) => {
+      const added = uncovered(
+        governed.filter((entry) => isGoverned(entry, policy)),
+        policy.spec.exclude,
+      );
+      const removed = policy.spec.exclude.filter((old) => isCopied(old) && uncovered([old], added).length === 0);
+      return policyChange(policy, { added, removed }, appVersion);
+    }),
+    ...(withoutQuorum === true ? await recordChange(request, configuration, wanted) : []),
+  ];
+  if (changes.length === 0) throw new ChainError('CLI_NOTHING', { what: 'these writes are exempt already' });
+  return changes;
+}
+
+async function recordChange(
+  { kube, session }: Request,
+  { cluster, appVersion }: Configuration,
+  wanted: readonly Selector[],
+): Promise<readonly ConfigChange[]> {
+  const { operators: added, rest } = await asOperators(kube, wanted, appVersion);
+  if (added.length === 0)
+    throw usage(
+      `--without-quorum cannot cover ${rest.map(writesText).join('; ')}. It needs an account other than default, and exact resources and names without paths or types of Secrets: give them with --resource and --name. Permissions, tokens, connections and the workloads of kube-system always need a quorum`,
+    );
+  for (const entry of rest)
+    session.terminal.stderr(`warning: this still needs a quorum: ${printable(writesText(entry))}\n`);
+  const operators = withOperators(cluster.operators ?? [], added);
+  checkOperators(operators);
+  return clusterPut(cluster, { ...cluster, operators }, appVersion);
+}
+
+/** With `--without-quorum` only from the cluster's record, with `--policy` only from policies, and else from both. */
+function removal(
+  request: Request,
+  { cluster, policies, appVersion }: Configuration,
+  options: ExemptionOptions,
+): readonly ConfigChange[] {
+  const { session, entries, namespaces, refused } = request;
+  const isEverywhere = namespaces.length + refused.length === 0;
+  const taken = targetsOf(request).flatMap(({ user, namespace }) =>
+    (entries.length > 0 ? entries : [{}]).map((entry): Selector => ({
+      ...entry,
+      users: [user],
+      ...(!isEverywhere && !isOutsideNamespaces(entry) && { namespaces: [namespace] }),
+    })),
+  );
+  const users = usersIn(taken);
+  const changes = (options.withoutQuorum === true ? [] : policies).flatMap((policy) => {
+    const fitting = policy.spec.exclude.filter(
+      (entry) => entry.users !== undefined && taken.some((one) => overlaps(entry, one)),
+    );
+    const removed = fitting.filter((entry) => entry.users?.some((user) => users.includes(user)));
+    for (const pattern of usersIn(fitting.filter((entry) => !removed.includes(entry))))
+      session.terminal.stderr(
+        `warning: policy ${policy.name} still exempts ${printable(pattern)}: remove that with --actor\n`,
+      );
+    const added = taken.reduce<readonly Selector[]>(
+      (left, one) => left.flatMap((entry) => without(entry, one)),
+      removed,
+    );
+    const isReached =
+      entries.length === 0 && policy.spec.match.some((selector) => taken.some((one) => overlaps(selector, one)));
+    const outside = policy.spec.exclude.filter(
+      (entry) => isReached && reachesInside(entry) && entry.users?.every((user) => users.includes(user)),
+    );
+    return policyChange(policy, { added, removed: distinct([...removed, ...outside]) }, appVersion);
+  });
+  const operators = taken.reduce(withoutOperators, cluster.operators ?? []);
+  if (options.policy === undefined) changes.push(...clusterPut(cluster, { ...cluster, operators }, appVersion));
+  else if (canonicalText(operators) !== canonicalText(cluster.operators ?? []))
+    session.terminal.stderr("warning: the cluster's record still exempts these writes: leave out --policy\n");
+  if (changes.length > 0) return changes;
+  const exempt = distinct([
+    ...usersIn(policies.flatMap(({ spec }) => spec.exclude)),
+    ...(cluster.operators ?? []).map(({ user }) => user),
+  ]);
+  throw usage(
+    `${users.map(shortUser).join(', ')} has no such exemption. Exemptions exist for: ${exempt.map(shortUser).join(', ') || 'nobody'}`,
+  );
+}
+
+function policyChange(
+  { name, spec, digest }: Policy,
+  change: ExemptionChange,
+  appVersion: number,
+): readonly ConfigChange[] {
+  if (change.added.length + change.removed.length === 0) return [];
+  const next = parsePolicySpec(withExemptions(spec, change), appVersion);
+  return appVersion < SINCE_VERSION.exemptions
+    ? [{ type: 'policy-put', name, spec: next, replaces: digest }]
+    : [{ type: 'exemption-put', policy: name, added: change.added.map(grouped), removed: change.removed.map(grouped) }];
+}

@@ -1,0 +1,70 @@
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { shortUser } from '../../../../src/governance/accounts.ts';
+import { usersIn, type ExemptionChange } from '../../../../src/governance/exemptions.ts';
+import { parseExemptions } from '../../../../src/governance/policy-parse.ts';
+import type { Policy, Selector } from '../../../../src/governance/policy.ts';
+import { policyKey } from '../../../../src/execution/state-keys.ts';
+import { when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { withStandIns } from '../../core/who-can/stand-in-review.ts';
+import { uncovered } from '../policies/policy-weakenings.ts';
+import { controllerLines, inOneLine, isCopied, runsCode } from '../../core/coverage/powers.ts';
+import { writesText } from '../../core/coverage/selectors.ts';
+
+/** Undefined for entries that this version cannot read. */
+export async function reviewExemption(
+  context: ReviewContext,
+  change: ChangeOf<'exemption-put'>,
+): Promise<PartialReview | undefined> {
+  const exemptions = readable(change);
+  if (exemptions === undefined) return undefined;
+  const { added, removed } = exemptions;
+  const policy = await context.document<Policy>(policyKey(change.policy));
+  const granted = uncovered(added, removed);
+  const isStale = policy === undefined || uncovered(removed, policy.spec.exclude).length > 0;
+  const lost = uncovered(removed, added);
+  const running = granted.filter(runsCode);
+  const listed = (exclude: readonly Selector[]): unknown =>
+    exclude.length === 0 ? undefined : { exclude: exclude.map(inOneLine) };
+  const review = {
+    title: `change the exemptions of policy ${change.policy}`,
+    weakenings: exemptionWeakenings(exemptions),
+    warnings: [
+      ...when(
+        context.isPending && isStale,
+        `policy ${change.policy} or the exemption to remove is gone, so the whole proposal will fail`,
+      ),
+      ...when(
+        running.length > 0,
+        `${names(running)} can then run any code there, with the Secrets and ServiceAccounts of the namespace`,
+      ),
+    ],
+    notes: when(
+      lost.length > 0,
+      `the removed writes of ${names(lost)} need votes again, unless another exemption covers them`,
+    ),
+    diff: yamlDiff(listed(removed), listed(added)),
+  };
+  return withStandIns(context, review, granted, policy?.spec.clusters ?? ['*']);
+}
+
+const names = (entries: readonly Selector[]): string => usersIn(entries).map(shortUser).join(', ');
+
+export function exemptionWeakenings({ added, removed }: ExemptionChange): readonly string[] {
+  const granted = uncovered(added, removed);
+  const single = granted.filter((entry) => !isCopied(entry));
+  return [
+    ...controllerLines(granted),
+    ...single.map((entry) => `without votes, ${names([entry])} may ${writesText(entry)}`),
+  ];
+}
+
+function readable(change: ChangeOf<'exemption-put'>): ExemptionChange | undefined {
+  try {
+    return parseExemptions(change, APP_VERSION_NEWEST);
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,157 @@
+/** The entries that the arguments of `propose exemption` ask for, checked against the cluster. */
+import { textAt } from '../../../../src/change/json.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
+import { usersIn } from '../../../../src/governance/exemptions.ts';
+import { partsOf } from '../../../../src/governance/match.ts';
+import { matchesGlob } from '../../../../src/governance/pattern.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import type { Policy, Selector } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { inventoryOf } from '../../core/cluster/inventory.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { checkNames } from '../policies/served-resources.ts';
+import { didYouMean } from '../../core/terminal/nearest.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import { Rbac } from '../../core/cluster/rbac.ts';
+import { isCopied } from '../../core/coverage/powers.ts';
+import { distinct, isOutsideNamespaces, merged, overlaps } from '../../core/coverage/selectors.ts';
+import { allowancesOf, deployerError, usage, type Flags } from './arguments.ts';
+import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, type Wish } from './exemption.ts';
+import { covering, isLiteral } from './narrowest.ts';
+import { surveyOf, type Site } from '../../core/cluster/survey.ts';
+
+export interface Request extends Flags {
+  readonly session: Session;
+  readonly kube: KubeApi;
+  /** The writes of the named records and proposals. */
+  readonly refused: readonly ChangeAttributes[];
+  readonly allow: readonly string[] | undefined;
+  readonly appVersion: number;
+  /** Those that the command may change. */
+  readonly policies: readonly Policy[];
+}
+
+/** Each user with each namespace: those of the flags, else those of the refusals, else that of the kube context. */
+export function targetsOf({ session, users, namespaces, refused }: Request): readonly {
+  readonly user: string;
+  readonly namespace: string;
+  readonly writes: readonly ChangeAttributes[];
+}[] {
+  return (users.length > 0 ? users : distinct(refused.map(({ user }) => user))).flatMap((user) => {
+    const own = refused.filter((write) => users.length > 0 || write.user === user);
+    const usual = own.length > 0 ? distinct(own.map(({ namespace }) => namespace)) : [session.context.namespace];
+    return (namespaces.length > 0 ? namespaces : usual).map((namespace) => ({
+      user,
+      namespace,
+      writes: own
+        .filter((write) => namespaces.length > 0 || write.namespace === namespace)
+        .map((write) => ({ ...write, user, namespace })),
+    }));
+  });
+}
+
+/** Throws CLI_USAGE. */
+export async function wantedEntries(request: Request): Promise<readonly Selector[]> {
+  const { users, refused, entries } = request;
+  const targets = targetsOf(request);
+  const odd =
+    targets.find(({ user }) => user.includes('*'))?.user ??
+    refused.filter((write) => entries.length === 0 && !isLiteral(write)).map(changeTitle)[0];
+  if (odd !== undefined)
+    throw usage(`${odd} would be read as a pattern: name the exact user, and its writes with --resource`);
+  const person = users.length > 0 ? undefined : targets.find(({ user }) => !accountOf(user))?.user;
+  if (person !== undefined)
+    throw usage(
+      `the refused user ${person} is not a ServiceAccount, and exemptions are for controllers: if it is one, add --actor ${person}`,
+    );
+  if (request.namespaces.length > 0 && entries.length === 0 && refused.some(({ namespace }) => namespace === ''))
+    throw usage('the refused object has no namespace: leave out -n');
+  await Promise.all([checkServed(request), warnOfNamespaces(request)]);
+  const allowances = allowancesOf(
+    request.allow,
+    targets.map(({ user }) => user),
+    request.appVersion,
+  );
+  const wanted: Selector[] = [];
+  for (const { user, namespace, writes } of targets) {
+    const inForce = request.policies
+      .filter(({ spec }) => spec.match.some((entry) => overlaps(entry, { namespaces: [namespace] })))
+      .flatMap(({ spec }) => spec.exclude);
+    const allowed = [...allowances(user), ...allowedBy(copiesFor(inForce, user, namespace))];
+    const wish = { user, allowed, writes, profile: request.profile, inForce };
+    if (entries.length === 0) wanted.push(...(await derived(request, wish, namespace)));
+    for (const entry of entries)
+      wanted.push(boundTo(entry, wish, (await isNamespaced(request.kube, entry)) ? namespace : '', request.appVersion));
+  }
+  warnOfImpersonation(request, wanted);
+  return [...distinct(wanted.filter(isCopied)), ...merged(wanted.filter((entry) => !isCopied(entry)))];
+}
+
+function warnOfImpersonation({ session, refused }: Request, wanted: readonly Selector[]): void {
+  const needingToken = usersIn(wanted.filter(({ credentials }) => credentials !== undefined));
+  for (const user of needingToken.filter((one) => refused.some((write) => write.user === one && !write.credential)))
+    session.terminal.stderr(
+      `warning: the refused request shows no token of ${shortUser(user)}, so somebody may have impersonated it. If its controller does that on purpose, add --allow impersonation\n`,
+    );
+}
+
+async function isNamespaced(kube: KubeApi, entry: Selector): Promise<boolean> {
+  const { group = '', resource = '' } = entry.resources?.[0] ?? {};
+  const served = group.includes('.')
+    ? await kube.servedResource(group, partsOf(resource)[0]).catch(orUndefined)
+    : undefined;
+  return served?.isNamespaced ?? !isOutsideNamespaces(entry);
+}
+
+async function derived(request: Request, wish: Wish, namespace: string): Promise<readonly Selector[]> {
+  const { user, writes = [] } = wish;
+  if (wish.profile === undefined && isDeployer(user)) throw deployerError(user);
+  // Without a namespace, other entries would hold in all of them.
+  if (namespace === '') return covering([], writes).map((entry) => boundTo(entry, wish, '', request.appVersion));
+  const site = await siteOf(request, namespace);
+  const { entries, note } = exemptionOf(site, wish);
+  if (entries.length === 0) throw unknownControllerError(site, user, [namespace]);
+  request.session.terminal.stderr(`note: ${printable(note)}\n`);
+  return entries;
+}
+
+async function siteOf({ session, kube, appVersion }: Request, namespace: string): Promise<Site> {
+  const empty = { namespace, objects: [], forbidden: [], errors: [] };
+  try {
+    const inventory = namespace.includes('*') ? empty : await inventoryOf(kube, namespace);
+    return { ...(await surveyOf(kube, [namespace])), inventory, appVersion };
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    session.terminal.stderr(`note: cannot list the objects of ${namespace}: ${printable(error.message)}\n`);
+    return { rbac: new Rbac({}, ['roles']), clusterScoped: new Set(), inventory: empty, appVersion };
+  }
+}
+
+async function checkServed({ session, entries }: Request): Promise<void> {
+  if (entries.length === 0) return;
+  const spec = parsePolicySpec({ clusters: ['*'], match: entries, require: { approvals: 1 } }, APP_VERSION_NEWEST);
+  const { problemsOf, unchecked } = await checkNames(session, [spec]);
+  for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
+  const [problem] = problemsOf(spec);
+  if (problem !== undefined) throw usage(`--resource: ${problem.reason}`);
+}
+
+async function warnOfNamespaces({ session, kube, namespaces }: Request): Promise<void> {
+  if (namespaces.length === 0) return;
+  const list = await kube.get('/api/v1/namespaces').catch(orUndefined);
+  if (list === undefined) return;
+  const known = (list['items'] as readonly JsonObject[]).map((item) => textAt(item, 'metadata', 'name'));
+  for (const namespace of namespaces)
+    if (!known.some((name) => matchesGlob(namespace, name)))
+      session.terminal.stderr(`warning: the namespace ${namespace} does not exist${didYouMean(namespace, known)}\n`);
+}
+
+function orUndefined(error: unknown): undefined {
+  if (!isChainError(error)) throw error;
+  return undefined;
+}

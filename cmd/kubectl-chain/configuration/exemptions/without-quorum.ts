@@ -1,0 +1,90 @@
+/** Exemptions in the cluster's record. The API server evaluates them itself, so they hold while the chain is down. */
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { operatorProblem } from '../../../../src/governance/operators.ts';
+import { matchesAnyGlob, matchesGlob } from '../../../../src/governance/pattern.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import type { OperatorWrites } from '../../../../src/types/chain.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { distinct, inGroup, without, WRITE } from '../../core/coverage/selectors.ts';
+import { withoutRights } from './exemption.ts';
+
+const REASON = 'must work without a quorum';
+
+/** The parts of the entries that a record can hold without becoming wider, and the rest. */
+export async function asOperators(
+  kube: KubeApi,
+  entries: readonly Selector[],
+  appVersion: number,
+): Promise<{ readonly operators: readonly OperatorWrites[]; readonly rest: readonly Selector[] }> {
+  const operators: OperatorWrites[] = [];
+  const rest: Selector[] = [];
+  for (const entry of entries.flatMap(withoutRights)) {
+    const { users: [user = ''] = [], operations = WRITE, resources = [], names, namespaces, owners } = entry;
+    const ownerKinds = owners && (await kindsOf(kube, owners));
+    const isExpressible =
+      (entry.paths ?? entry.secretTypes) === undefined && ownerKinds?.length !== 0 && !operations.includes('CONNECT');
+    const common = {
+      user,
+      operations,
+      ...(names && { names }),
+      ...(namespaces && { namespaces }),
+      ...(ownerKinds && { ownerKinds }),
+      ...(entry.credentials && { credential: 'token' as const }),
+      reason: REASON,
+    };
+    const left = [];
+    for (const [group, patterns] of Map.groupBy(resources, (one) => one.group)) {
+      const exact = (await Promise.all(patterns.map(({ resource }) => spelledOut(kube, group, resource)))).flat();
+      const possible = distinct(exact).filter(
+        (one) => isExpressible && operatorProblem({ ...common, group, resources: [one] }, appVersion) === undefined,
+      );
+      if (possible.length > 0) operators.push({ ...common, group, resources: possible });
+      left.push(...inGroup(group, ...exact.filter((one) => !possible.includes(one))));
+    }
+    if (left.length > 0) rest.push({ ...entry, resources: left });
+  }
+  return { operators, rest };
+}
+
+async function spelledOut(kube: KubeApi, group: string, pattern: string): Promise<readonly string[]> {
+  const [name = ''] = pattern.split('/');
+  if (!name.includes('*') || group.includes('*')) return [pattern];
+  const served = (await kube.resourcesOfGroup(group)).filter(
+    (one) => one.isNamespaced && matchesGlob(name, one.resource),
+  );
+  return served.length === 0 ? [pattern] : served.map(({ resource }) => resource + pattern.slice(name.length));
+}
+
+async function kindsOf(kube: KubeApi, owners: readonly string[]): Promise<readonly string[]> {
+  const groups = owners.map((owner) => owner.slice(owner.indexOf('.') + 1)).filter((group) => !group.includes('*'));
+  const served = (await Promise.all(groups.map((group) => kube.resourcesOfGroup(group)))).flat();
+  return distinct(
+    served.filter(({ kind, group }) => matchesAnyGlob(owners, `${kind}.${group}`)).map(({ kind }) => kind),
+  );
+}
+
+export const withOperators = (
+  before: readonly OperatorWrites[],
+  added: readonly OperatorWrites[],
+): readonly OperatorWrites[] => [
+  ...before,
+  ...added.filter((one) => !before.some((old) => canonicalText({ ...old, reason: REASON }) === canonicalText(one))),
+];
+
+export function withoutOperators(before: readonly OperatorWrites[], taken: Selector): readonly OperatorWrites[] {
+  return before.flatMap((writes) => {
+    const { user, group, operations, resources, names, namespaces } = writes;
+    const entry = {
+      users: [user],
+      operations,
+      resources: inGroup(group, ...resources),
+      ...(names && { names }),
+      ...(namespaces && { namespaces }),
+    };
+    return without(entry, taken).map(({ users: _users, resources: left = [], ...lists }) => ({
+      ...writes,
+      ...lists,
+      resources: left.map(({ resource }) => resource),
+    }));
+  });
+}

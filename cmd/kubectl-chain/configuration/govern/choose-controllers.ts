@@ -1,0 +1,138 @@
+/** Lists the controllers of each namespace. Only a flag or an answer exempts one. */
+import { isDeepStrictEqual } from 'node:util';
+import { shortUser } from '../../../../src/governance/accounts.ts';
+import { freesReports } from '../../../../src/governance/free-writes.ts';
+import type { PolicySpec } from '../../../../src/governance/policy.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { missingIn, when } from '../../core/config/change-review.ts';
+import { exemptUsersIn } from '../../core/coverage/deployers.ts';
+import { someOf } from '../../core/coverage/listing.ts';
+import { powersText } from '../../core/coverage/powers.ts';
+import { distinct } from '../../core/coverage/selectors.ts';
+import { allowancesOf, userNamed, type Allowance } from '../exemptions/arguments.ts';
+import { candidatesIn, type Candidate } from '../exemptions/candidates.ts';
+import { allowedBy, copiesFor, exemptionOf, unknownControllerError, type Wish } from '../exemptions/exemption.ts';
+import type { Site } from '../../core/cluster/survey.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { agrees, mayAsk, say, type GovernOptions } from './dialogue.ts';
+
+/** `sites`: one for each of `specs`. Throws CLI_USAGE. */
+export async function withControllers(
+  terminal: Terminal,
+  specs: readonly PolicySpec[],
+  sites: readonly Site[],
+  options: GovernOptions,
+): Promise<readonly PolicySpec[]> {
+  const named = namedWishes(sites, options);
+  const result: PolicySpec[] = [];
+  for (const [i, site] of sites.entries()) {
+    const exempting = (spec: PolicySpec, wish: Wish): PolicySpec => withExemption(terminal, site, spec, wish);
+    const spec = named.reduce(exempting, specs[i] as PolicySpec);
+    const { namespace } = site.inventory;
+    const candidates = candidatesIn(site, namespace).map((one): Candidate =>
+      one.sort === 'reporter' && !freesReports(spec, [namespace]) ? { ...one, sort: 'controller' } : one,
+    );
+    say(terminal, candidateLines(site, spec, candidates));
+    const open = candidates.filter(
+      ({ user, sort }) => sort === 'controller' && !exemptUsersIn(spec.exclude).includes(user),
+    );
+    const chosen = options.exempt === undefined && mayAsk(terminal, options) ? await ask(terminal, site, open) : [];
+    result.push(chosen.reduce(exempting, spec));
+  }
+  return result;
+}
+
+function namedWishes(sites: readonly Site[], { exempt = [], allow }: GovernOptions): readonly Wish[] {
+  const [site] = sites;
+  if (site === undefined) return [];
+  const users = distinct(exempt.flatMap((names) => names.split(',')).map((name) => userNamed(name, site.rbac.users)));
+  const allowances = allowancesOf(allow, users, site.appVersion);
+  return users.map((user) => {
+    const wish = { user, allowed: allowances(user) };
+    if (sites.some((one) => exemptionOf(one, wish).entries.length > 0)) return wish;
+    throw unknownControllerError(
+      site,
+      user,
+      sites.map(({ inventory }) => inventory.namespace),
+    );
+  });
+}
+
+function withExemption(terminal: Terminal, site: Site, spec: PolicySpec, { user, allowed }: Wish): PolicySpec {
+  const copies = copiesFor(spec.exclude, user, site.inventory.namespace);
+  const { entries, note } = exemptionOf(site, {
+    user,
+    allowed: [...allowed, ...allowedBy(copies)],
+    inForce: spec.exclude,
+  });
+  if (entries.length === 0) return spec;
+  say(terminal, [`note: ${note}`]);
+  const outdated =
+    site.rbac.unread.length > 0 ? [] : copies.filter((old) => !entries.some((one) => isDeepStrictEqual(one, old)));
+  return { ...spec, exclude: distinct([...missingIn(outdated, spec.exclude), ...entries]) };
+}
+
+const UNSUGGESTED = {
+  reporter: 'only report status, which is free',
+  deployer: 'deployers, whose releases will need votes',
+  unlimited: 'may write nearly everything, so they are not suggested',
+  person: 'probably people, so they are not suggested',
+} as const;
+
+/** In a large cluster, hundreds of people may write in a namespace. */
+const UNSUGGESTED_MAX = 20;
+
+function candidateLines(site: Site, { exclude }: PolicySpec, candidates: readonly Candidate[]): readonly string[] {
+  const { namespace } = site.inventory;
+  const isExempt = ({ user }: Candidate): boolean => exemptUsersIn(exclude).includes(user);
+  const listed = candidates.filter((one) => one.sort === 'controller' || isExempt(one));
+  const lines = listed.flatMap((candidate) => {
+    const [{ user }, name] = [candidate, shortUser(candidate.user)];
+    const entries = isExempt(candidate)
+      ? exclude.filter(({ users }) => users?.includes(user))
+      : exemptionOf(site, { user, allowed: [] }).entries;
+    const extras = missingIn<Allowance>(allowedBy(copiesFor(exclude, user, namespace)), extrasOf(site, candidate));
+    const flag = `--allow ${name}=${extras.join(',')}`;
+    if (entries.length === 0)
+      return when(extras.length > 0, `  ${name} writes no object; with an exemption and ${flag}, it keeps these`);
+    return [
+      `  ${isExempt(candidate) ? `${name} is exempt, and` : `--exempt ${name}  `} can ${powersText(entries)}`,
+      ...when(extras.length > 0, `      its RBAC allows more, which needs votes unless you add ${flag}`),
+    ];
+  });
+  const others = Object.entries(UNSUGGESTED).flatMap(([sort, text]) => {
+    const users = missingIn(listed, candidates).flatMap((one) => (one.sort === sort ? [one.user] : []));
+    return when(users.length > 0, `  ${text}: ${someOf(users.map(shortUser), UNSUGGESTED_MAX)}`);
+  });
+  return [
+    ...when(
+      candidates.length > 0,
+      `Controllers that RBAC lets write in ${namespace}; those without an exemption will be refused:`,
+    ),
+    ...lines,
+    ...others,
+    ...when(
+      site.rbac.unread.length > 0,
+      `warning: you may not list ${site.rbac.unread.join(', ')}, so controllers that would be refused in ${namespace} are missing here`,
+    ),
+  ];
+}
+
+const extrasOf = ({ appVersion }: Site, { extras }: Candidate): Candidate['extras'] =>
+  appVersion < SINCE_VERSION.addOns ? [] : extras;
+
+async function ask(terminal: Terminal, site: Site, open: readonly Candidate[]): Promise<readonly Wish[]> {
+  const place = `in ${site.inventory.namespace}, as listed`;
+  const takesAll =
+    open.length > 1 && (await agrees(terminal, `exempt all ${open.length} suggested controllers ${place}`));
+  const wishes: Wish[] = [];
+  for (const candidate of open) {
+    const { user } = candidate;
+    if (!takesAll && !(await agrees(terminal, `exempt ${user} ${place}`))) continue;
+    const allowed: Allowance[] = [];
+    for (const right of extrasOf(site, candidate))
+      if (await agrees(terminal, `also allow ${shortUser(user)} the ${right} of its RBAC`)) allowed.push(right);
+    wishes.push({ user, allowed });
+  }
+  return wishes;
+}

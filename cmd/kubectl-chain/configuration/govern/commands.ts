@@ -1,0 +1,54 @@
+import { Option, type Command } from 'commander';
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { collect, proposalFlags } from '../../core/terminal/flags.ts';
+import { allowFlag } from '../exemptions/commands.ts';
+
+/** Of `propose govern` and `init --govern`. */
+export const governFlags = (command: Command): Command =>
+  allowFlag(command)
+    .addOption(
+      new Option('--mode <mode>', 'warn: refuse nothing, and record what would need votes (default: enforce)').choices([
+        'enforce',
+        'warn',
+      ]),
+    )
+    .option(
+      '--exempt <namespace:name>',
+      'ServiceAccount or user of a listed controller: what its RBAC allows today needs no votes; repeat for several',
+      collect,
+    )
+    .option(
+      '--deployer <user>',
+      "Kubernetes user who may write Helm's release Secrets; repeat for several (default for a new policy: you)",
+      collect,
+    )
+    .option(
+      '--cover <way>',
+      'also require votes for this listed access path from outside the namespace, or for all; repeat for several',
+      collect,
+    );
+
+export const governCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'propose govern <namespace...>',
+    description: 'propose that everything in a namespace needs votes, except a short list of routine writes',
+    examples: [
+      ['Show what the namespace contains, and which controllers would stop', 'propose govern shop --dry-run'],
+      ['Begin with warnings only', 'propose govern shop --mode warn'],
+      ['Enforce the policy, and keep an autoscaler working', 'propose govern shop --exempt keda:keda-operator'],
+      ['Let a pipeline run Helm there', 'propose govern shop --deployer system:serviceaccount:ci:release'],
+    ],
+    flags: (command) =>
+      governFlags(proposalFlags(command))
+        .option('--keep-rules', 'do not add what newer rules offer to an older policy')
+        .option('--replace', "replace the policy that has the namespace's name with the standard policy")
+        .addOption(
+          new Option(
+            '--templates <mode>',
+            'enforce: the store refuses Pods that follow no approved template (default for a new policy in the store)',
+          ).choices(['enforce', 'observe']),
+        ),
+    run: async (terminal, words, options) =>
+      (await import('./propose-govern.ts')).proposeGovern(terminal, words, options),
+  },
+];

@@ -1,0 +1,23 @@
+/** How `propose govern` and `init --govern` learn what the user wants. */
+import type { SigningOptions } from '../../core/output/options.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import type { TemplateMode } from './store-templates.ts';
+
+export interface GovernOptions extends SigningOptions {
+  readonly mode?: 'enforce' | 'warn';
+  readonly exempt?: readonly string[];
+  readonly deployer?: readonly string[];
+  readonly allow?: readonly string[];
+  readonly cover?: readonly string[];
+  readonly templates?: TemplateMode;
+}
+
+export const say = (terminal: Terminal, lines: readonly string[]): void =>
+  terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
+
+export const mayAsk = (terminal: Terminal, { yes, dryRun }: SigningOptions): boolean =>
+  terminal.isInteractive && yes !== true && dryRun !== true;
+
+export const agrees = async (terminal: Terminal, question: string): Promise<boolean> =>
+  /^y(es)?$/i.test((await terminal.ask(`${printable(question)}? [y/N] `, false)).trim());

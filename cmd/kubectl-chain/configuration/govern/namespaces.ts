@@ -1,0 +1,70 @@
+import { textAt } from '../../../../src/change/json.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { matchesGlob } from '../../../../src/governance/pattern.ts';
+import { CONFIGURATION_POLICY } from '../../../../src/governance/policy.ts';
+import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { listOf } from '../../core/cluster/list-of.ts';
+import { describeDriver } from '../../installation/gate/driver-layer.ts';
+import { detectDrivers } from '../../installation/gate/drivers.ts';
+import { didYouMean } from '../../core/terminal/nearest.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+export function refuse(problem: string, remedy: string): never {
+  throw new ChainError('CLI_GOVERN', { problem, remedy });
+}
+
+/** `recovery`: the namespaces of the chain's pods and of drivers. */
+export function checkGovernable(namespaces: readonly string[], recovery: readonly string[] = []): void {
+  for (const namespace of namespaces) {
+    if (!LABEL_PATTERN.test(namespace))
+      refuse(
+        `"${namespace}" is not the name of a namespace`,
+        'Give exact names in lowercase, separated by spaces: each gets its own policy. For a pattern, write a policy: docs/guides/policies.md.',
+      );
+    if (namespace === CONFIGURATION_POLICY)
+      refuse(
+        `no policy can have the name ${namespace}`,
+        'Write a policy with another name for this namespace: docs/guides/policies.md.',
+      );
+    if (['kube-system', ...recovery].includes(namespace))
+      refuse(
+        `cannot govern ${namespace}: while the chain is down, nobody could repair what it needs there in order to start`,
+        'Govern the namespaces of applications. A policy can protect chosen objects of this one: docs/concepts/zones.md.',
+      );
+  }
+}
+
+/** A policy for a misspelt namespace protects nothing. It is no error, because the namespace may be created later. */
+export async function warnOfMissing(terminal: Terminal, kube: KubeApi, patterns: readonly string[]): Promise<void> {
+  if (patterns.length === 0) return;
+  const names = (await listOf(kube, '/api/v1/namespaces'))?.map((one) => textAt(one, 'metadata', 'name'));
+  for (const pattern of patterns) {
+    const exists = names?.some((name) => matchesGlob(pattern, name)) ?? (await existsByName(kube, pattern));
+    const absent = pattern.includes('*')
+      ? `no namespace matches ${pattern}`
+      : `the namespace ${pattern} does not exist`;
+    if (exists === undefined)
+      terminal.stderr(`warning: cannot check that the namespace ${pattern} exists: check its spelling\n`);
+    else if (!exists)
+      terminal.stderr(
+        `warning: ${absent}${printable(didYouMean(pattern, names ?? []))}: the policy protects nothing there until it is created\n`,
+      );
+  }
+}
+
+/** A role in a namespace usually allows to read that Namespace, and not to list all. */
+async function existsByName(kube: KubeApi, pattern: string): Promise<boolean | undefined> {
+  if (pattern.includes('*')) return undefined;
+  const { code, stdout } = await kube.attempt(['get', `namespace/${pattern}`, '--ignore-not-found', '--output=name']);
+  return code === 0 ? stdout.length > 0 : undefined;
+}
+
+export async function warnOfDrivers(terminal: Terminal, kube: KubeApi, namespaces: readonly string[]): Promise<void> {
+  for (const driver of (await detectDrivers((path) => listOf(kube, path))) ?? [])
+    if (namespaces.includes(driver.workload?.namespace ?? ''))
+      terminal.stderr(
+        `warning: ${printable(describeDriver(driver))} would be governed: nobody can repair it while the chain is down, and the chain's pods may need it in order to start\n`,
+      );
+}

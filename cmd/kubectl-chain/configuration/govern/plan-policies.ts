@@ -1,0 +1,167 @@
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import { POLICIES_MAX, type Policy, type Selector } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { mapConcurrently } from '../../core/chain/concurrency.ts';
+import { inventoryOf, type Inventory } from '../../core/cluster/inventory.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { kubeContext } from '../../core/cluster/kubeconfig.ts';
+import { missingIn, when } from '../../core/config/change-review.ts';
+import { distinct } from '../../core/coverage/selectors.ts';
+import { COVERS, waysIn } from '../../core/coverage/ways-in.ts';
+import { surveyOf } from '../../core/cluster/survey.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { readFacts, type People } from '../../core/who-can/facts.ts';
+import { summaryLines } from '../../core/who-can/summary.ts';
+import { withControllers } from './choose-controllers.ts';
+import { deployerWarnings, forControllers, withDeployers } from './choose-deployers.ts';
+import { say, type GovernOptions } from './dialogue.ts';
+import { refuse, warnOfDrivers, warnOfMissing } from './namespaces.ts';
+import { votesText, type Electorate } from './required-votes.ts';
+import { withTemplates } from './store-templates.ts';
+import { freeLines, inventoryLines, warnModeLines } from './summary.ts';
+
+/** A policy that has the name of its namespace. */
+export type Named = Pick<Policy, 'name' | 'spec'>;
+
+interface Plan {
+  readonly drafts: readonly Named[];
+  readonly orgs: Electorate;
+  /** The cluster of the kube context. */
+  readonly cluster: ClusterRecord;
+  /** The policies that stay in force beside the drafts. */
+  readonly others: readonly Named[];
+  /** The cluster that is in the store, if there is one. */
+  readonly storeCluster?: string | undefined;
+  /** The policies in force that drafts may continue. */
+  readonly continued?: readonly Named[];
+  readonly appVersion: number;
+  readonly people: People;
+}
+
+/** Each is a run of kubectl that holds a whole namespace in memory. */
+const LISTED_AT_ONCE = 2;
+
+/** Inspects the cluster, says what the policies will do there, and returns them with the user's choices. */
+export async function planPolicies(terminal: Terminal, options: GovernOptions, plan: Plan): Promise<readonly Named[]> {
+  const [unknown] = missingIn([...COVERS, 'all'], options.cover ?? []);
+  if (unknown !== undefined)
+    refuse(`--cover ${unknown}: there is no such way in`, `Give ${COVERS.join(', ')}, or all.`);
+  if (plan.drafts.length + plan.others.length > POLICIES_MAX)
+    refuse(
+      `a chain has at most ${POLICIES_MAX} policies`,
+      'Add the namespaces to an existing policy: `kubectl chain propose policy`.',
+    );
+  const kube = new KubeApi(terminal, { requestTimeout: '30s', ...options });
+  kube.readOnce();
+  const namespaces = plan.drafts.map(({ name }) => name);
+  const inventories = await inventoriesOf(terminal, kube, namespaces, forControllers(options));
+  const drafts = await withDeployers(terminal, options, plan);
+  let policies: readonly Named[] = drafts.map(({ name, spec: { mode: _mode, ...spec } }) => ({ name, spec }));
+  if (inventories !== undefined) {
+    await warnOfMissing(terminal, kube, namespaces);
+    await warnOfDrivers(terminal, kube, namespaces);
+    say(terminal, inventories.flatMap(inventoryLines));
+  }
+  say(terminal, [
+    ...policies.map(({ name, spec }) => `Everything in ${name} needs ${votesText(spec.require, plan.orgs)}.`),
+    ...when(
+      plan.cluster.namespaces === undefined,
+      "So do the cluster's mutating webhooks and admission policies: a change of one without votes is a finding.",
+    ),
+    ...freeLines(policies),
+  ]);
+  policies = policies.map(({ name, spec: draft }, i) => {
+    const { spec, lines } = withTemplates(name, draft, {
+      flag: options.templates,
+      isInStore: plan.storeCluster !== undefined && matchesAnyGlob(draft.clusters, plan.storeCluster),
+      isNew: plan.continued?.some((one) => one.name === name) !== true,
+      governsMutators: plan.cluster.namespaces === undefined,
+      inventory: inventories?.[i],
+    });
+    say(terminal, lines);
+    return { name, spec };
+  });
+  if (inventories !== undefined) {
+    const survey = await surveyOf(kube, namespaces);
+    const sites = inventories.map((inventory) => ({ ...survey, inventory, appVersion: plan.appVersion }));
+    const specs = await withControllers(
+      terminal,
+      policies.map(({ spec }) => spec),
+      sites,
+      forControllers(options),
+    );
+    say(terminal, deployerWarnings(survey, policies, options));
+    policies = policies.map(({ name }, i) => ({ name, spec: parsePolicySpec(specs[i], plan.appVersion) }));
+    policies = await withCovers(terminal, kube, { ...plan, drafts: policies }, options);
+    const rules = { cluster: plan.cluster, policies: [...plan.others, ...policies] };
+    say(terminal, summaryLines(await readFacts(kube, rules, plan.people, survey), namespaces));
+  }
+  if (options.mode !== 'warn') return policies;
+  say(terminal, warnModeLines(namespaces));
+  return policies.map(({ name, spec }) => ({ name, spec: { ...spec, mode: 'warn' } }));
+}
+
+/** Undefined without an API server: a member needs no access to the cluster in order to propose. */
+async function inventoriesOf(
+  terminal: Terminal,
+  kube: KubeApi,
+  namespaces: readonly string[],
+  options: GovernOptions,
+): Promise<readonly Inventory[] | undefined> {
+  const without = (reason: string): undefined => {
+    if ((options.exempt ?? options.allow ?? options.cover) !== undefined)
+      refuse(`--exempt and --cover must read the cluster: ${reason}`, 'Choose its kube context with --context.');
+    say(terminal, [
+      `warning: cannot check that ${namespaces.join(', ')} exists, nor which controllers would stop there: ${reason}`,
+    ]);
+  };
+  if (kubeContext(terminal.env, options).server === '' && terminal.env['KUBERNETES_SERVICE_HOST'] === undefined)
+    return without('no kube context names an API server');
+  try {
+    return await mapConcurrently(namespaces, LISTED_AT_ONCE, (namespace) => inventoryOf(kube, namespace));
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL') && !isChainError(error, 'CLI_KUBECTL_MISSING')) throw error;
+    return without(error.message);
+  }
+}
+
+async function withCovers(
+  terminal: Terminal,
+  kube: KubeApi,
+  { drafts, others, cluster }: Plan,
+  { cover = [] }: GovernOptions,
+): Promise<readonly Named[]> {
+  const result: Named[] = [];
+  for (const policy of drafts) {
+    const ways = await waysIn(kube, { cluster, policies: [...others, ...drafts] }, [policy.name]);
+    const covered = ways.filter(({ name }) => cover.includes(name) || cover.includes('all'));
+    say(terminal, [
+      ...when(ways.length > 0, `Ways into ${policy.name} from outside:`),
+      ...ways.flatMap((way) => [
+        `  - ${way.title}`,
+        way.match.length === 0
+          ? '    this policy cannot cover it'
+          : `    ${covered.includes(way) ? 'covered' : `open; with --cover ${way.name}`}: ${way.cost}`,
+      ]),
+      ...missingIn(['all', ...ways.map(({ name }) => name)], cover).map(
+        (name) => `note: --cover ${name} adds nothing: no such way into ${policy.name} was found open`,
+      ),
+    ]);
+    result.push(
+      extended(
+        policy,
+        covered.flatMap(({ match }) => match),
+      ),
+    );
+  }
+  return result;
+}
+
+/** Without the entries that it has already, so that a repetition changes nothing. */
+function extended({ name, spec }: Named, added: readonly Selector[]): Named {
+  const { match } = parsePolicySpec({ ...spec, match: [...spec.match, ...added] }, APP_VERSION_NEWEST);
+  return { name, spec: { ...spec, match: distinct(match) } };
+}

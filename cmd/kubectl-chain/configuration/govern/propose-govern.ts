@@ -1,0 +1,203 @@
+import { isObservedOnly } from '../../../../src/change/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { canVote, voters } from '../../../../src/governance/electors.ts';
+import { groupedSpec } from '../../../../src/governance/exemptions.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
+import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
+import { policyDigest } from '../../../../src/ledger/version-hash.ts';
+import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
+import type { StoreRecord } from '../../../../src/modules/store/types.ts';
+import { TX_BYTES_MAX } from '../../../../src/schema/limits.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
+import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
+import { missingIn } from '../../core/config/change-review.ts';
+import { proposeConfig, putIfChanged } from '../../core/config/propose-config.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { uncovered } from '../policies/policy-weakenings.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { peopleOf } from '../../core/who-can/facts.ts';
+import { checkGovernable, refuse } from './namespaces.ts';
+import type { GovernOptions } from './dialogue.ts';
+import { withNewerRules } from './newer-rules.ts';
+import { planPolicies, type Named } from './plan-policies.ts';
+import type { Electorate } from './required-votes.ts';
+import { governsAll, standardSpec } from './standard-spec.ts';
+
+interface Options extends SigningOptions, GovernOptions {
+  readonly replace?: boolean;
+  readonly keepRules?: boolean;
+  readonly clusterNames?: readonly string[];
+}
+
+/** One proposal, with a policy for each namespace. */
+export function proposeGovern(terminal: Terminal, words: readonly string[], options: Options): Promise<void> {
+  const namespaces = [...new Set(words)];
+  checkGovernable(namespaces);
+  return proposeConfig(terminal, options, async (session) => {
+    const version = await appVersionInForce(session.reader);
+    if (version < SINCE_VERSION.governedNamespaces)
+      refuse(
+        `a governed namespace needs version ${SINCE_VERSION.governedNamespaces} of the rules, and the chain has ${version}`,
+        'Run `kubectl chain propose upgrade` first.',
+      );
+    const orgs = await electorate(session);
+    const inForce = await policiesInForce(session);
+    const before = (name: string): Policy | undefined => inForce.find((policy) => policy.name === name);
+    const drafts = namespaces.map((name) => {
+      const standard = withFreeMutators(
+        standardSpec(name, orgs, version),
+        inForce.filter((one) => one.name !== name),
+      );
+      const spec = draftOf(terminal, name, before(name)?.spec, standard, options);
+      return { name, spec: options.keepRules === true ? spec : withNewerRules(terminal, name, spec, version) };
+    });
+    if (version < SINCE_VERSION.addOns)
+      terminal.stderr(
+        "warning: under this chain's rules, status reports need votes, so some Pods never start: run `kubectl chain propose upgrade` first\n",
+      );
+    const clusters = await reachedClusters(session, drafts, options);
+    checkGovernable(namespaces, [
+      ...clusters.flatMap(recoveryNamespaces),
+      ...[(await namespaceOfPods(session)) ?? []].flat(),
+    ]);
+    const cluster = await inspectedCluster(session, clusters);
+    const others = inForce.filter(({ name }) => !namespaces.includes(name));
+    const there = { ...options, ...withClusterContext(session).options };
+    const planned = await planPolicies(terminal, there, {
+      drafts,
+      orgs,
+      cluster: withNamespaces(cluster, drafts),
+      others,
+      storeCluster: documentOf<StoreRecord>((await session.reader.state([STORE_KEY])).values, STORE_KEY)?.cluster,
+      continued: options.replace === true ? [] : inForce,
+      appVersion: version,
+      people: await peopleOf(session, cluster.name),
+    });
+    return withinLimit([
+      ...clusters.flatMap((record) => gateExtension(terminal, record, planned)),
+      ...planned.flatMap(({ name, spec }): ConfigChange[] => {
+        const replaces = before(name)?.digest ?? null;
+        return replaces === policyDigest(nativeBackend.sha256, name, spec)
+          ? []
+          : [{ type: 'policy-put', name, spec: groupedSpec(spec), replaces }];
+      }),
+    ]);
+  });
+}
+
+/** An envelope holds its payload in base64, beside the reason and the signature. */
+const CHANGES_BYTES_MAX = (TX_BYTES_MAX * 3) / 4 - 2_000;
+
+function withinLimit(changes: readonly ConfigChange[]): readonly ConfigChange[] {
+  const bytes = Buffer.byteLength(JSON.stringify(changes));
+  if (bytes > CHANGES_BYTES_MAX)
+    refuse(
+      `these policies have ${bytes} bytes, and a proposal holds ${CHANGES_BYTES_MAX}`,
+      'Name fewer namespaces at once, or add some of the controllers with `kubectl chain propose exemption`.',
+    );
+  return changes;
+}
+
+async function electorate(session: Session): Promise<Electorate> {
+  const orgs = (await organisations(session)).filter(canVote);
+  if (orgs.flatMap(voters).length < 2)
+    refuse(
+      'the chain has only one voter, who would approve their own changes',
+      'Add a second person first: `kubectl chain propose member`.',
+    );
+  if (orgs.length === 1 && orgs[0]?.votesRequired === 1)
+    session.terminal.stderr(
+      'warning: one member alone can still change or delete a policy; to prevent it, run `kubectl chain propose member --votes-required 2`\n',
+    );
+  return orgs;
+}
+
+/** A mutator that rewrites itself, and that the other governed namespaces leave free, must not become a finding because of this one. */
+function withFreeMutators(spec: PolicySpec, inForce: readonly Policy[]): PolicySpec {
+  const [first, ...others] = inForce.filter((one) => one.spec.mode !== 'warn' && governsAll(one.spec, one.name));
+  const shared = (first?.spec.exclude ?? [])
+    .filter(({ resources }) => resources?.every(({ group }) => isObservedOnly(group)))
+    .filter((entry) => others.every((other) => uncovered([entry], other.spec.exclude).length === 0));
+  return { ...spec, exclude: [...spec.exclude, ...shared] };
+}
+
+/** A repetition starts from the policy in force, so that no exemption, edit or cluster is lost. */
+function draftOf(
+  terminal: Terminal,
+  name: string,
+  before: PolicySpec | undefined,
+  standard: PolicySpec,
+  options: Options,
+): PolicySpec {
+  const { clusterNames, replace } = options;
+  if (before === undefined || replace === true) return { ...standard, ...(clusterNames && { clusters: clusterNames }) };
+  if (!governsAll(before, name))
+    refuse(
+      `a policy ${name} exists, and does not govern the whole namespace ${name}`,
+      `Read it with \`kubectl chain policies ${name} -o yaml\`. --replace proposes the standard policy in its place, and the review shows what would be lost.`,
+    );
+  const isEnforcing = before.mode === 'warn' && options.mode !== 'warn';
+  terminal.stderr(
+    `note: policy ${name} ${isEnforcing ? 'only warns today, and will be enforced' : 'exists'}; it keeps its exemptions and edits\n`,
+  );
+  return {
+    ...before,
+    clusters: [...before.clusters, ...(clusterNames ?? []).filter((one) => !matchesAnyGlob(before.clusters, one))],
+  };
+}
+
+const policiesFor = (cluster: ClusterRecord, policies: readonly Named[]): readonly string[] =>
+  policies.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster.name)).map(({ name }) => name);
+
+async function reachedClusters(
+  { reader }: Session,
+  drafts: readonly Named[],
+  { clusterNames = [] }: Options,
+): Promise<readonly ClusterRecord[]> {
+  const all = await listedDocuments<ClusterRecord>(reader, KEY.clusters, clusterKey);
+  const names = all.map(({ name }) => name);
+  const [unknown] = missingIn<string>(names, clusterNames);
+  if (unknown !== undefined)
+    refuse(`cluster ${unknown} is not registered`, `The chain has the clusters ${names.join(', ')}.`);
+  return all.filter((cluster) => policiesFor(cluster, drafts).length > 0);
+}
+
+/** The cluster of the kube context. If nothing says which one that is, the first stands for it. */
+async function inspectedCluster(session: Session, clusters: readonly ClusterRecord[]): Promise<ClusterRecord> {
+  if (clusters.length > 1)
+    session.terminal.stderr(
+      `warning: this applies to the clusters ${clusters.map(({ name }) => name).join(', ')}, and only that of the kube context is inspected; --cluster-name chooses among them\n`,
+    );
+  return clusterOf(session).catch((error: unknown) => {
+    if (!isChainError(error, 'CLI_CLUSTER') || clusters[0] === undefined) throw error;
+    return clusters[0];
+  });
+}
+
+function withNamespaces(cluster: ClusterRecord, policies: readonly Named[]): ClusterRecord {
+  const { namespaces } = cluster;
+  return namespaces === undefined
+    ? cluster
+    : { ...cluster, namespaces: [...new Set([...namespaces, ...policiesFor(cluster, policies)])] };
+}
+
+/** A gate for chosen namespaces is never called for others, so the same vote adds them. */
+function gateExtension(terminal: Terminal, before: ClusterRecord, policies: readonly Named[]): readonly ConfigChange[] {
+  const cluster = withNamespaces(before, policies);
+  const changes = putIfChanged(before, cluster, (replaces) => ({ type: 'cluster-put', cluster, replaces }));
+  if (changes.length > 0)
+    terminal.stderr(
+      `warning: the gate of cluster ${cluster.name} covers only ${before.namespaces?.join(', ')}. The policy holds elsewhere after the vote and \`kubectl chain install\`, which extends the gate and lets observers read the whole cluster\n`,
+    );
+  return changes;
+}

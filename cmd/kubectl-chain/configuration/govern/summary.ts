@@ -1,0 +1,78 @@
+/** What the commands say about a namespace before they ask. */
+import { isDeepStrictEqual } from 'node:util';
+import { shortUser } from '../../../../src/governance/accounts.ts';
+import type { Policy, Selector } from '../../../../src/governance/policy.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import type { Inventory } from '../../core/cluster/inventory.ts';
+import { counted, when } from '../../core/config/change-review.ts';
+import { someOf } from '../../core/coverage/listing.ts';
+import { isCopied } from '../../core/coverage/powers.ts';
+import { freeWrites, NEVER_ASKED } from '../policies/namespace-policy.ts';
+import { selectorText } from '../policies/policy-weakenings.ts';
+import { deployersIn, namesDeployers } from '../../core/coverage/deployers.ts';
+
+const NAMED_MAX = 8;
+
+const shortList = (items: readonly string[]): string => someOf(items, NAMED_MAX);
+
+export function inventoryLines({ namespace, objects, forbidden, errors }: Inventory): readonly string[] {
+  const kinds = [...Map.groupBy(objects, ({ resource }) => resource.kind)]
+    .toSorted(([, a], [, b]) => b.length - a.length)
+    .map(([kind, { length }]) => `${kind} ${length}`);
+  const effect = 'they are governed too, but are not counted here';
+  return [
+    `namespace ${namespace}: found ${counted(objects.length, 'object')}${kinds.length === 0 ? '' : ` (${shortList(kinds)})`}`,
+    ...when(forbidden.length > 0, `warning: you may not list ${shortList(forbidden)} in ${namespace}: ${effect}`),
+    ...errors.map((error) => `warning: some objects in ${namespace} cannot be listed; ${effect}: ${error}`),
+  ];
+}
+
+const freeList = (heading: string, excluded: readonly string[]): readonly string[] => [
+  heading,
+  ...[
+    ...excluded,
+    'what built-in and exempt controllers write',
+    ...NEVER_ASKED.map(({ title }) => `${title} (not recorded)`),
+  ].map((title) => `  - ${title}`),
+];
+
+/** Under the newest rules, and under the first. */
+const standardWrites = (namespace: string): ReturnType<typeof freeWrites> => [
+  ...freeWrites(namespace),
+  ...freeWrites(namespace, SINCE_VERSION.governedNamespaces),
+];
+
+const FOR_DEPLOYERS = "Helm's release Secrets, for ";
+
+const STANDARD_TITLES = standardWrites('').map(({ title }) => title);
+
+const HEADING = 'Free, without votes:';
+
+/** One list if all policies have the standard exclusions, otherwise one for each. */
+export function freeLines(policies: readonly Pick<Policy, 'name' | 'spec'>[]): readonly string[] {
+  const lists = policies.map(({ name, spec }) => ({
+    name,
+    titles: [
+      ...spec.exclude.filter((one) => !isCopied(one) && !namesDeployers(one)).map((one) => titleOf(one, name)),
+      ...when(spec.exclude.some(namesDeployers), FOR_DEPLOYERS + deployersIn(spec.exclude).map(shortUser).join(', ')),
+    ],
+  }));
+  const first = lists[0]?.titles ?? [];
+  const isShared = lists.every(({ titles }) => isDeepStrictEqual(new Set(titles), new Set(first)));
+  if (isShared && first.every((title) => STANDARD_TITLES.includes(title) || title.startsWith(FOR_DEPLOYERS)))
+    return freeList(HEADING, first);
+  return lists.flatMap(({ name, titles }) => freeList(`Free in ${name}, without votes:`, titles));
+}
+
+function titleOf(exclusion: Selector, namespace: string): string {
+  const text = selectorText(exclusion);
+  return standardWrites(namespace).find(({ selector }) => selectorText(selector) === text)?.title ?? text;
+}
+
+export function warnModeLines(namespaces: readonly string[]): readonly string[] {
+  return [
+    'With --mode warn, nothing is refused. Later, see what would have needed votes, and enforce it:',
+    '  kubectl chain audit -A --decision WARNED',
+    `  kubectl chain propose govern ${namespaces.join(' ')} --mode enforce`,
+  ];
+}

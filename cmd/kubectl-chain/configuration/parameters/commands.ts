@@ -1,0 +1,42 @@
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { collect, fileFlags, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
+
+export const parameterCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'params',
+    description: 'show the parameters of the chain, and the votes that a configuration change needs',
+    examples: [
+      ['Show the parameters', 'params'],
+      ['Print the parameters in the form that `propose params` accepts', 'params -o yaml'],
+    ],
+    flags: outputFlags,
+    run: async (terminal, _words, options) => (await import('./list-params.ts')).params(terminal, options),
+  },
+  {
+    usage: 'propose params',
+    description: 'propose parameters of the chain (ChainParams), or the votes for configuration changes (ConfigPolicy)',
+    examples: [['Propose the edited output of `params -o yaml`', 'propose params -f params.yaml']],
+    flags: (command) => fileFlags(proposalFlags(command)),
+    run: async (terminal, _words, options) => (await import('./propose-params.ts')).proposeParams(terminal, options),
+  },
+  {
+    usage: 'propose upgrade',
+    description: 'propose the newest version of the chain rules; every node must support it',
+    examples: [
+      ['Propose the newest version of the chain rules', 'propose upgrade'],
+      ['Propose version 7, although the node of delta does not answer', 'propose upgrade --to 7 --without delta'],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .option('--to <version>', 'propose this version instead of the newest')
+        .option('--without <org>', 'do not wait for the node of this organisation; repeat for several', collect),
+    run: async (terminal, _words, options) => (await import('./propose-upgrade.ts')).proposeUpgrade(terminal, options),
+  },
+  {
+    usage: 'propose receipts',
+    description: 'propose to turn receipts on permanently: changes that no policy matches get faster',
+    examples: [['Propose to turn receipts on', 'propose receipts --reason "shorter admission latency"']],
+    flags: proposalFlags,
+    run: async (terminal, _words, options) => (await import('./propose-params.ts')).proposeReceipts(terminal, options),
+  },
+];

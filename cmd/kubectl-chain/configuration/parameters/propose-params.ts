@@ -1,0 +1,106 @@
+import * as z from 'zod';
+import { decodeWith } from '../../../../src/codec/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { durationSchema, parameterSchema } from '../../../../src/files/duration.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { PARAM_RANGES } from '../../../../src/ledger/index.ts';
+import type { ChainParams, ConfigPolicy } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { rulesOf, type Rules } from '../../core/chain/app-version.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
+import {
+  documentHeader,
+  proposeConfig,
+  putIfChanged,
+  requiredFiles,
+  requireVersion,
+  type FileOptions,
+} from '../../core/config/propose-config.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { upgradeNote } from './review-upgrade.ts';
+import { documentsOf } from '../../core/terminal/files.ts';
+import { contentError } from '../../core/terminal/home.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+export function proposeParams(terminal: Terminal, options: FileOptions): Promise<void> {
+  const schema = z.discriminatedUnion('kind', [
+    z.strictObject({
+      ...documentHeader,
+      kind: z.literal('ChainParams'),
+      spec: z.object({ receipts: z.boolean().optional() }).catchall(z.unknown()),
+    }),
+    z.strictObject({
+      ...documentHeader,
+      kind: z.literal('ConfigPolicy'),
+      spec: z.strictObject({
+        rule: z.enum(['majority', 'two-thirds', 'all']),
+        delay: durationSchema,
+        voting: durationSchema,
+      }),
+    }),
+  ]);
+  return proposeConfig(terminal, options, async (session) => {
+    const { values } = await session.reader.state([KEY.params, KEY.configPolicy]);
+    const documents = await documentsOf(terminal, requiredFiles(options), 'ChainParams or ConfigPolicy');
+    const rules = await rulesOf(session.reader);
+    const changes = documents.flatMap((document): ConfigChange[] => {
+      const found = document.check(() => decodeWith(schema, document.value, 'parameters'));
+      if (found.kind === 'ConfigPolicy') {
+        const { rule, delay: delayMs, voting: votingMs } = found.spec;
+        const configPolicy: ConfigPolicy = { rule, delayMs, votingMs };
+        return putIfChanged(documentOf<ConfigPolicy>(values, KEY.configPolicy), configPolicy, (replaces) => ({
+          type: 'config-policy-put',
+          configPolicy,
+          replaces: requireVersion(replaces, 'the configuration policy'),
+        }));
+      }
+      const before = documentOf<ChainParams>(values, KEY.params);
+      const { receipts, ...written } = found.spec;
+      const unknown = Object.keys(written).find((name) => !Object.hasOwn(PARAM_RANGES, name));
+      if (unknown !== undefined)
+        throw contentError(document.placeOf(['spec', unknown]), `unknown parameter ${unknown}`);
+      const shape = Object.fromEntries(Object.keys(written).map((name) => [name, parameterSchema(name)]));
+      const numbers = document.check(() => decodeWith(z.object({ spec: z.object(shape) }), found, 'parameters')).spec;
+      if (receipts === false && rules.hasReceipts)
+        throw contentError(document.placeOf(['spec', 'receipts']), 'receipts cannot be turned off again');
+      const needed = SINCE_VERSION.ungovernedRetention;
+      if ('ungovernedBodyRetentionMs' in numbers && rules.version < needed)
+        throw new ChainError('LEDGER_RULES', { needed, appVersion: rules.version });
+      return paramsPut(before, { ...numbers, ...(receipts === true && receiptsOn(rules)) });
+    });
+    return withUpgradeNote(terminal, session, changes);
+  });
+}
+
+export function proposeReceipts(terminal: Terminal, options: SigningOptions): Promise<void> {
+  return proposeConfig(terminal, options, async (session) => {
+    const rules = await rulesOf(session.reader);
+    if (rules.hasReceipts) throw new ChainError('CLI_NOTHING', { what: 'the chain already has receipts' });
+    const before = documentOf<ChainParams>((await session.reader.state([KEY.params])).values, KEY.params);
+    return withUpgradeNote(terminal, session, paramsPut(before, receiptsOn(rules)));
+  });
+}
+
+/** Throws LEDGER_RULES. A chain that has receipts from version 6 needs no parameter for them. */
+function receiptsOn({ version, hasReceipts }: Rules): Partial<ChainParams> {
+  if (hasReceipts) return {};
+  if (version < SINCE_VERSION.optionalReceipts)
+    throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.optionalReceipts, appVersion: version });
+  return { receipts: true };
+}
+
+function paramsPut(before: ChainParams | undefined, changed: Partial<ChainParams>): ConfigChange[] {
+  const params = { ...before, ...changed } as ChainParams;
+  return putIfChanged(before, params, (replaces) => ({
+    type: 'params-put',
+    params,
+    replaces: requireVersion(replaces, 'the parameters'),
+  }));
+}
+
+async function withUpgradeNote(terminal: Terminal, session: Session, changes: ConfigChange[]): Promise<ConfigChange[]> {
+  terminal.stderr(await upgradeNote(session, changes));
+  return changes;
+}

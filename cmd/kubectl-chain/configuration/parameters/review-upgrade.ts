@@ -1,0 +1,91 @@
+import { configTitle } from '../../../../src/client/config-title.ts';
+import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { turnsReceiptsOn } from '../../../../src/modules/committee/params.ts';
+import type { MemberRole } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { rulesOf } from '../../core/chain/app-version.ts';
+import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { printable } from '../../core/terminal/printable.ts';
+
+const RECEIPTS = `note: this turns receipts on, permanently. The API server's audit log then names the record of a change that no policy matches by \`transaction\`, not by \`height\` and \`leaf\`. Check scripts that read these annotations: docs/operate/upgrade.md
+`;
+
+const POWERS_BEGAN = 4;
+
+/** Roles without an effect before that version of the rules, and what they allow since. */
+const POWERS: { readonly [R in MemberRole]?: string } = {
+  operator: 'stop approved changes, and freeze the keys of colleagues',
+  emergency: 'change objects without votes (break-glass)',
+};
+
+/** What voters must know if these changes activate a version of the rules, or receipts; empty if there is nothing. */
+export async function upgradeNote(session: Session, changes: readonly ConfigChange[]): Promise<string> {
+  const named = changes.flatMap((change) => (change.type === 'tombstone' && versionActivatedBy(change.body)) || []);
+  const asksForReceipts = changes.some(turnsReceiptsOn);
+  if (named.length === 0 && !asksForReceipts) return '';
+  const rules = await rulesOf(session.reader);
+  const [from, to] = [rules.version, rules.versionAfter(changes)];
+  const getsReceipts = !rules.hasReceipts && (asksForReceipts || to === SINCE_VERSION.epochs);
+  const waiting = named.filter((version) => version > to);
+  return [
+    to > from ? `note: the chain goes from version ${from} to version ${to} of its rules, and cannot go back\n` : '',
+    waiting.length > 0
+      ? `note: version ${waiting.join(', ')} comes into force without another vote as soon as the versions before it do\n`
+      : '',
+    from < POWERS_BEGAN && to >= POWERS_BEGAN ? await powersNote(session) : '',
+    getsReceipts ? RECEIPTS : '',
+    ...conditionWarnings(to > from ? await policiesInForce(session) : [], from).map(
+      (line) => `warning: ${printable(line)}\n`,
+    ),
+  ].join('');
+}
+
+/** Who gets power by version 4. */
+async function powersNote(session: Session): Promise<string> {
+  const people = (await organisations(session)).flatMap(({ name: org, members }) =>
+    members.map(({ name, roles }) => ({ who: `${org}/${name}`, roles })),
+  );
+  return Object.entries(POWERS)
+    .map(([role, power]) => {
+      const named = people.filter(({ roles }) => roles.some((one) => one === role)).map(({ who }) => who);
+      return named.length === 0 ? '' : `note: from this version on, ${printable(named.join(', '))} may ${power}\n`;
+    })
+    .join('');
+}
+
+/** What each version of the rules adds; `src/ledger/app-version.ts` defines them. */
+export const ADDS: Readonly<Record<number, string>> = {
+  2: 'policies that only warn, and gates for selected namespaces',
+  3: 'policies that approve results',
+  4: 'the brake, break-glass, frozen keys, policies with conditions, amendments and notarised files',
+  5: 'releases for several clusters, tasks, and tickets for changes without a quorum',
+  6: 'receipts: a change that no policy matches does not wait for its block',
+  7: 'approvals that bind what their voters saw; only a signature speaks for somebody; comments; the role proposer',
+  8: 'baselines for a first rollback; exemptions that end no approval and can name owners; policies for types of Secrets and for evictions; no votes on kubelet metrics, nor for a namespace on cluster-scoped CRDs; gates that fail closed only for what policies can reach, and votes that add namespaces to a gate; overtaken proposals close, only a member reopens a rejected change, a connection or token serves only the reviewed user, and a recreation cannot expire half-way; a later mutator excuses no Pod until it is approved; policies that enforce templates in the store; access for an incident; teams, and policies that name approvers; each gate stays as it is until a further vote',
+  9: "an approval lists its grants, and can have a window and an applier; a proposal can name its source, and its proposer can give up an unused approval; under every policy, only deployers roll back, a release rolls back whole, and a Job that is no hook runs once; policies can free status reports and harmless mutators, and limit evictions to drains; exemptions can copy a controller's RBAC, and refuse its impersonation; no member obstructs a vote about himself or ratifies his own changes, so a key that he froze may vote on his removal, and no vote leaves too few keys; a port-forward to a node's own pod has no record, unless a policy is about it; a vote can let members on call repair while the chain is down; a vote can shorten how long the contents of ungoverned writes are kept; otherwise each policy stays as it is until a further vote",
+};
+
+export function reviewUpgrade(
+  change: ChangeOf<'tombstone'>,
+  version: number,
+  all: readonly ConfigChange[],
+): PartialReview {
+  const isPassed = all.some((one) => one.type === 'tombstone' && versionActivatedBy(one.body) === version + 1);
+  // Only a chain that runs under this version gets receipts without asking for them.
+  const adds =
+    version === SINCE_VERSION.epochs && isPassed ? 'nothing, because the chain only passes it' : ADDS[version];
+  return {
+    title: configTitle(change),
+    notes: when(adds !== undefined, `version ${version} adds ${adds}`),
+    warnings: when(
+      version > APP_VERSION_NEWEST,
+      `this release does not know version ${version}; a node that does not know it stops when it comes into force`,
+    ),
+  };
+}

@@ -1,0 +1,86 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { isEnforcedIn } from '../../../../src/governance/match.ts';
+import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
+import { observersNeeded } from '../../../../src/execution/active-config.ts';
+import { listOf } from '../../../../src/execution/lists.ts';
+import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
+import { enforcedAdoptions } from '../../../../src/modules/baselines/adoption.ts';
+import { baselineProgress, hasFinished } from '../../../../src/modules/baselines/baseline-report.ts';
+import type { BaselineProgress } from '../../../../src/modules/baselines/types.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { evaluateOnState, listedDocuments } from '../../core/chain/state-documents.ts';
+import { counted, when } from '../../core/config/change-review.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+
+/** For a policy that adopts: what that allows, and what the observers of each cluster have listed and attested. */
+export async function baselineNotes(
+  context: ReviewContext,
+  policy: string,
+  spec: PolicySpec,
+): Promise<readonly string[]> {
+  const {
+    session: { reader },
+    proposal,
+  } = context;
+  const moment =
+    proposal === undefined ? 'exists when this proposal opens' : `existed at record ${proposal.openedLeaf}`;
+  const { execution, rollback } = spec.deadlines;
+  const effect =
+    spec.binding === 'result'
+      ? `deployers${rollback === undefined ? ' (before rules 9, anybody)' : ''} may roll an object back to it for ${rollback ?? execution} after its first approved change`
+      : 'a rollback to it still needs votes, because the approval scope (binding) is not result';
+  const summary = `baseline: adopts what ${moment}, unless it changes before the vote ends or has a finding; ${effect}`;
+  // The review of an ended proposal is part of reports, which must not change afterwards.
+  if (!context.isPending) return [summary];
+  const validators = (await context.document<readonly unknown[]>(KEY.validators))?.length ?? 0;
+  const clusters = await listedDocuments<ClusterRecord>(reader, KEY.clusters, clusterKey);
+  const details = await evaluateOnState(reader, (docs) =>
+    clusters
+      .filter(({ name }) => isEnforcedIn(spec, name))
+      .flatMap((cluster) =>
+        [
+          ...when(
+            cluster.observers.length <= faultyMax(validators),
+            `it has ${counted(cluster.observers.length, 'observer')}, too few to rule out a false baseline`,
+          ),
+          ...(proposal === undefined
+            ? []
+            : [
+                revisionsText(
+                  baselineProgress(docs, cluster.name, { policy, proposal: proposal.id }),
+                  observersNeeded(validators, cluster),
+                ),
+              ]),
+        ].map((text) => `baseline of cluster ${cluster.name}: ${text}`),
+      ),
+  );
+  return [summary, ...details];
+}
+
+function revisionsText({ observers }: BaselineProgress, needed: number): string {
+  if (observers.length === 0) return 'no observer has reported its revision yet';
+  const lists = Map.groupBy(
+    observers,
+    ({ listed, revision }) => `${counted(listed, 'object')} at revision ${revision}`,
+  );
+  const texts = [...lists].map(([list, by]) => `${list} (${by.map(({ org }) => org).join(', ')})`);
+  return `${texts.join(', ')}; ${counted(needed, 'observer')} must attest each`;
+}
+
+/** How far the baseline of a policy in force is, a line for each cluster. */
+export function baselineStatus(reader: ChainReader, policy: Policy): Promise<readonly string[]> {
+  return evaluateOnState(reader, (docs) =>
+    enforcedAdoptions(docs, [policy]).flatMap((adoption) =>
+      listOf(docs, KEY.clusters)
+        .filter((cluster) => isEnforcedIn(policy.spec, cluster))
+        .map((cluster) => {
+          const { observers, adopted } = baselineProgress(docs, cluster, adoption);
+          const finished = observers
+            .filter(hasFinished)
+            .map(({ org, listed, revision }) => `${org} (listed ${listed} at revision ${revision})`);
+          return `baseline of cluster ${cluster}: ${counted(adopted, 'object')} adopted; finished: ${finished.join(', ') || 'no observer yet'}`;
+        }),
+    ),
+  );
+}

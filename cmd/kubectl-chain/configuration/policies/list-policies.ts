@@ -1,0 +1,82 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { PolicySpec } from '../../../../src/governance/policy.ts';
+import type { PolicyDocument } from '../../../../src/execution/active-config.ts';
+import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import type { ApproverGroup } from '../../../../src/types/chain.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
+import { withReadSession } from '../../core/chain/session.ts';
+import { listedDocuments } from '../../core/chain/state-documents.ts';
+import type { ListOptions } from '../../core/output/options.ts';
+import { isTable, printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { baselineStatus } from './baseline-notes.ts';
+import { fewestApprovals } from '../../../../src/governance/approvers.ts';
+import { namesIn } from '../../../../src/governance/teams/roster.ts';
+
+interface PolicyJson {
+  readonly name: string;
+  readonly digest: Hash;
+  readonly sinceHeight: number;
+  readonly spec: PolicySpec;
+}
+
+const groupCell = (group: ApproverGroup): string => `${namesIn(group).join('|')}:${group.count}`;
+
+const policyView: View<PolicyJson> = {
+  kind: 'Policy',
+  name: ({ name }) => `policy/${name}`,
+  columns: [
+    { header: 'NAME', cell: ({ name }) => name },
+    { header: 'APPROVALS', cell: ({ spec }) => String(fewestApprovals(spec.require)) },
+    {
+      header: 'REQUIRED',
+      cell: ({ spec }) => [...spec.require.requiredOrgs, ...(spec.require.approvers ?? []).map(groupCell)].join(','),
+    },
+    { header: 'BINDING', cell: ({ spec }) => spec.binding },
+    { header: 'CLUSTERS', cell: ({ spec }) => spec.clusters.join(',') },
+    {
+      header: 'NAMESPACES',
+      cell: ({ spec }) =>
+        [...new Set(spec.match.flatMap(({ namespaces, scopes }) => namespaces ?? (scopes ? [] : ['*'])))].join(',') ||
+        '<none>',
+    },
+    {
+      header: 'RESOURCES',
+      cell: ({ spec }) =>
+        [
+          ...new Set(
+            spec.match.flatMap(
+              ({ resources }) =>
+                resources?.map(({ group, resource }) => (group === '' ? resource : `${resource}.${group}`)) ?? ['*'],
+            ),
+          ),
+        ].join(','),
+    },
+    { header: 'SINCE', cell: ({ sinceHeight }) => String(sinceHeight) },
+    { header: 'MODE', cell: ({ spec }) => spec.mode ?? 'enforce' },
+    { header: 'EXCLUDES', cell: ({ spec }) => String(spec.exclude.length) },
+    { header: 'WHEN', cell: ({ spec }) => spec.when?.trim().replaceAll(/\s+/g, ' ') ?? '' },
+    { header: 'VOTING', cell: ({ spec }) => spec.deadlines.voting, isWide: true },
+    { header: 'EXECUTION', cell: ({ spec }) => spec.deadlines.execution, isWide: true },
+    { header: 'DIGEST', cell: ({ digest }) => digest, isWide: true },
+    { header: 'ROLLBACK', cell: ({ spec }) => spec.deadlines.rollback ?? spec.deadlines.execution, isWide: true },
+  ],
+};
+
+export async function policies(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
+  await withReadSession(terminal, options, async ({ reader }) => {
+    const stored = await listedDocuments<PolicyDocument>(reader, KEY.policies, policyKey);
+    const all = stored.map(({ formerDigests: _formerDigests, ...policy }) => policy);
+    const found = name === undefined ? all : all.filter((policy) => policy.name === withoutKind(name, 'policy'));
+    for (const warning of conditionWarnings(found, await appVersionInForce(reader)))
+      terminal.stderr(`warning: ${printable(warning)}\n`);
+    if (name === undefined) return printList(terminal, options, policyView, found);
+    const [only] = found;
+    if (only === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `policy/${withoutKind(name, 'policy')}` });
+    if (isTable(options)) for (const line of await baselineStatus(reader, only)) terminal.stderr(`note: ${line}\n`);
+    return printOne(terminal, options, policyView, only);
+  });
+}

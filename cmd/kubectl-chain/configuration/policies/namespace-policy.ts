@@ -1,0 +1,112 @@
+import { MUTATOR_GROUP, MUTATOR_RESOURCES } from '../../../../src/change/index.ts';
+import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
+import type { PolicySpec, Selector } from '../../../../src/governance/policy.ts';
+import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { HELM_SECRET_NAMES, isForHelm } from '../../core/coverage/deployers.ts';
+
+const core = (resource: string): Pick<Selector, 'resources'> => ({ resources: [{ group: '', resource }] });
+
+/** They can rewrite every Pod after its template was approved. */
+const MUTATORS = MUTATOR_RESOURCES.map((resource) => ({ group: MUTATOR_GROUP, resource }));
+
+interface FreeWrite {
+  readonly title: string;
+  readonly selector: Selector;
+  /** The first version of the rules that has it; absent: all that have governed namespaces. */
+  readonly since?: number;
+  /** The first version that no longer has it. */
+  readonly until?: number;
+}
+
+const helmSecrets = (namespace: string): Selector => ({
+  ...core('secrets'),
+  namespaces: [namespace],
+  names: [HELM_SECRET_NAMES],
+  secretTypes: [HELM_RELEASE],
+});
+
+/** The role `edit` may impersonate the ServiceAccounts of its namespace, so by default these need their token. */
+export const deployerEntry = (namespace: string, user: string, isImpersonated = false): Selector => ({
+  ...helmSecrets(namespace),
+  users: [user],
+  ...(user.startsWith(ACCOUNT_PREFIX) && !isImpersonated && { credentials: ['token'] }),
+});
+
+/** What needs no votes under the policy of a namespace. */
+export function freeWrites(namespace: string, appVersion = APP_VERSION_NEWEST): readonly FreeWrite[] {
+  const namespaces = [namespace];
+  const all: readonly FreeWrite[] = [
+    {
+      title: 'evicting a Pod that its controller replaces, as often as its PodDisruptionBudget allows',
+      selector: { operations: ['CREATE'], ...core('pods/eviction'), namespaces, traits: ['replaced-pod'] },
+      until: SINCE_VERSION.addOns,
+    },
+    {
+      title: 'evicting a Pod that its controller replaces, for those who may drain Nodes',
+      selector: { operations: ['CREATE'], ...core('pods/eviction'), namespaces, traits: ['drain'] },
+      since: SINCE_VERSION.addOns,
+    },
+    { title: "Helm's release Secrets", selector: helmSecrets(namespace), until: SINCE_VERSION.addOns },
+    {
+      title: 'creating the empty namespace',
+      selector: { operations: ['CREATE'], ...core('namespaces'), namespaces, traits: ['empty-namespace'] },
+    },
+    { title: 'status reports', selector: { namespaces, traits: ['status-report'] }, since: SINCE_VERSION.addOns },
+    {
+      title: 'changes of mutators that make no difference to governed objects',
+      selector: { traits: ['harmless-mutator'] },
+      since: SINCE_VERSION.addOns,
+    },
+  ];
+  return all.filter(({ since = 1, until = Infinity }) => since <= appVersion && appVersion < until);
+}
+
+/** Whoever has removed only one of the two entries has chosen so. */
+export const predatesAddOns = ({ exclude }: PolicySpec): boolean =>
+  !exclude.some(({ traits = [] }) => traits.includes('status-report') || traits.includes('harmless-mutator'));
+
+const isForAnybody = ({ users, groups }: Selector): boolean => (users ?? groups) === undefined;
+
+/** The two entries that the standard policy had for every editor under rules 8. */
+export const opensHelm = (entry: Selector): boolean => isForAnybody(entry) && isForHelm(entry);
+export const opensEvictions = (entry: Selector): boolean =>
+  isForAnybody(entry) && entry.traits?.includes('replaced-pod') === true;
+
+/** An exemption of ServiceAccounts that their impersonation gets too, although no vote has said so. */
+export const isByAccountName = ({ users, credentials, rights }: Selector): boolean =>
+  (credentials ?? rights) === undefined && users?.every((user) => user.startsWith(ACCOUNT_PREFIX)) === true;
+
+/** What anybody with the permission may do there without a record, under any policy: no webhook is called. Resources are globs of `GROUP/RESOURCE`. */
+export const NEVER_ASKED: readonly { readonly title: string; readonly resources: readonly string[] }[] = [
+  { title: 'Leases and Events', resources: ['coordination.k8s.io/leases', '/events', 'events.k8s.io/events'] },
+  {
+    title: 'access reviews, which store nothing',
+    resources: ['authorization.k8s.io/*reviews', 'authentication.k8s.io/*reviews'],
+  },
+  { title: "reading, also of Secrets, logs and a kubelet's metrics", resources: [] },
+];
+
+/** The policy of `propose govern` and `init --govern`, as people would write it. */
+export function namespacePolicy(
+  namespace: string,
+  require: object,
+  appVersion = APP_VERSION_NEWEST,
+  deployers: readonly string[] = [],
+): { readonly name: string; readonly spec: object } {
+  return {
+    name: namespace,
+    spec: {
+      clusters: ['*'],
+      match: [{ namespaces: [namespace] }, { resources: MUTATORS, scopes: ['Cluster'] }],
+      exclude: [
+        ...freeWrites(namespace, appVersion).map(({ selector }) => selector),
+        ...deployers.map((user) => deployerEntry(namespace, user)),
+      ],
+      require,
+      binding: 'result',
+      baseline: 'adopt',
+    },
+  };
+}

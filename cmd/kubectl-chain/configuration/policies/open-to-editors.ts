@@ -1,0 +1,26 @@
+import { isEnforcedIn } from '../../../../src/governance/match.ts';
+import { when } from '../../core/config/change-review.ts';
+import type { Rules } from '../../core/coverage/requests.ts';
+import { opensEvictions, opensHelm } from './namespace-policy.ts';
+
+/** What policies of earlier rules leave free for every editor, with the remedy. */
+export function openToEditors({ cluster, policies }: Rules): readonly string[] {
+  return policies
+    .filter(({ spec }) => isEnforcedIn(spec, cluster.name))
+    .flatMap(({ name, spec: { match, exclude } }) => {
+      const acts = [
+        ...when(
+          exclude.some(opensHelm),
+          "rewrite Helm's release Secrets, which steer an administrator's next Helm command",
+        ),
+        ...when(exclude.some(opensEvictions), 'evict Pods, some of which may not come back'),
+      ];
+      const remedy = match.some(({ namespaces }) => namespaces?.includes(name))
+        ? `run: kubectl chain propose govern ${name}`
+        : "give Helm's exclusion `users`, and replace the trait replaced-pod with drain: kubectl chain propose policy -f FILE";
+      return when(
+        acts.length > 0,
+        `policy ${name} lets every editor ${acts.join(', and ')}. On the newest rules (kubectl chain propose upgrade), ${remedy}`,
+      );
+    });
+}

@@ -1,0 +1,228 @@
+import * as z from 'zod';
+import { checkCondition } from '../../../../src/change/index.ts';
+import { decodeWith } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { suggestedResource } from '../../../../src/client/builtin-resources.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { FileDocument } from '../../../../src/files/documents.ts';
+import { withChainDeadlines } from '../../../../src/files/duration.ts';
+import { canVote, voters } from '../../../../src/governance/electors.ts';
+import { groupedSpec } from '../../../../src/governance/exemptions.ts';
+import { checkFeasible, checkSecondVoter } from '../../../../src/governance/feasibility.ts';
+import { checkPolicyName, parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import type { Policy, PolicySpec, ResourcePattern } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { policyDigest } from '../../../../src/ledger/version-hash.ts';
+import { clusterKey, KEY, policyKey } from '../../../../src/execution/state-keys.ts';
+import { unreachablePartsOf } from '../../../../src/modules/committee/policy-reach.ts';
+import type { ClusterRecord, Organisation } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { organisations } from '../../core/chain/identity.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { resourceOfKind } from '../../core/cluster/resource-types.ts';
+import {
+  proposeConfig,
+  requiredFiles,
+  requireVersion,
+  stateOf,
+  type FileOptions,
+} from '../../core/config/propose-config.ts';
+import { valuesAt } from '../../core/output/json-path.ts';
+import { apiVersion } from '../../core/output/print.ts';
+import { checkNames } from './served-resources.ts';
+import { documentsOf } from '../../core/terminal/files.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { checkNamedMembers, checkStaffed } from '../../../../src/governance/teams/staffing.ts';
+import { readTeams } from '../teams/staff.ts';
+
+interface PolicyOptions extends FileOptions {
+  readonly delete?: readonly string[];
+}
+
+/** A ChangePolicy as people write it, or as `kubectl chain policies -o yaml` prints it, with additional fields from the chain. */
+const schema = z.strictObject({
+  apiVersion: z.literal(apiVersion),
+  kind: z.enum(['ChangePolicy', 'Policy']),
+  metadata: z.strictObject({ name: z.string().min(1) }).optional(),
+  name: z.string().min(1).optional(),
+  digest: z.string().optional(),
+  sinceHeight: z.number().optional(),
+  firstHeight: z.number().optional(),
+  spec: z.unknown(),
+});
+
+interface Put {
+  readonly document: FileDocument;
+  readonly name: string;
+  readonly spec: PolicySpec;
+  /** Whether the file says how an approval binds. */
+  readonly isBound: boolean;
+  /** Digest of the version from which the file was printed. */
+  readonly digest: string | undefined;
+}
+
+/** Proposes new, changed or removed policies. */
+export function proposePolicy(terminal: Terminal, options: PolicyOptions): Promise<void> {
+  const removed = options.delete ?? [];
+  return proposeConfig(terminal, options, async (session) => {
+    const files = removed.length === 0 ? requiredFiles(options) : (options.filename ?? []);
+    const appVersion = await appVersionInForce(session.reader);
+    const read = (await documentsOf(terminal, files, 'policy')).map((document) => policyIn(document, appVersion));
+    const { values } = await stateOf(session, [...read.map(({ name }) => name), ...removed].map(policyKey));
+    const before = (name: string): Policy | undefined => documentOf<Policy>(values, policyKey(name));
+    const usual = appVersion < SINCE_VERSION.results ? 'diff' : 'result';
+    const puts = read.map((put): Put => {
+      const binding = put.isBound ? put.spec.binding : (before(put.name)?.spec.binding ?? usual);
+      return { ...put, spec: { ...put.spec, binding } };
+    });
+    const changed = puts.filter(
+      ({ name, spec }) => before(name)?.digest !== policyDigest(nativeBackend.sha256, name, spec),
+    );
+    await checkPolicies(session, changed, appVersion);
+    const changes = changed.map(({ name, spec, digest }): ConfigChange => {
+      const replaces = before(name)?.digest ?? null;
+      if (digest !== undefined && replaces !== null && digest !== replaces)
+        terminal.stderr(
+          `warning: policy ${name} has changed since this file was printed: compare it with kubectl chain policies ${name} -o yaml\n`,
+        );
+      return { type: 'policy-put', name, spec: groupedSpec(spec), replaces };
+    });
+    const deletions = removed.map((name): ConfigChange => {
+      const replaces = requireVersion(before(name)?.digest ?? null, `policy/${name}`);
+      return { type: 'policy-delete', name, replaces };
+    });
+    return [...changes, ...deletions];
+  });
+}
+
+function policyIn(document: FileDocument, appVersion: number): Put {
+  return document.check(() => {
+    const { metadata, name = metadata?.name, digest, spec } = decodeWith(schema, document.value, 'ChangePolicy');
+    const refused = (path: string, problem: string): ChainError =>
+      new ChainError('CODEC_SCHEMA', { what: 'ChangePolicy', path, problem });
+    if (name === undefined) throw refused('/metadata/name', 'a required field is missing');
+    if (metadata !== undefined && metadata.name !== name)
+      throw refused('/name', `the name is "${name}" here, but "${metadata.name}" in metadata`);
+    checkPolicyName(name);
+    const parsed = specIn(name, spec);
+    if (parsed.mode !== undefined && appVersion < SINCE_VERSION.policiesThatWarn)
+      throw refused(
+        '/spec/mode',
+        'this chain supports only enforce; for warn, run `kubectl chain propose upgrade` first',
+      );
+    if (parsed.binding === 'result' && appVersion < SINCE_VERSION.results)
+      throw refused(
+        '/spec/binding',
+        'this chain supports only diff and strict; for result, run `kubectl chain propose upgrade` first',
+      );
+    if (parsed.when !== undefined && appVersion < SINCE_VERSION.conditions)
+      throw refused('/spec/when', 'this chain has no conditions: run `kubectl chain propose upgrade` first');
+    if (parsed.baseline !== undefined && appVersion < SINCE_VERSION.governedNamespaces)
+      throw refused('/spec/baseline', 'this chain has no baselines: run `kubectl chain propose upgrade` first');
+    if (parsed.templates !== undefined && appVersion < SINCE_VERSION.enforcedTemplates)
+      throw refused(
+        '/spec/templates',
+        'this chain cannot enforce templates: run `kubectl chain propose upgrade` first',
+      );
+    if (parsed.require.approvers !== undefined && appVersion < SINCE_VERSION.namedApprovers)
+      throw refused(
+        '/spec/require/approvers',
+        'this chain cannot name approvers: run `kubectl chain propose upgrade` first',
+      );
+    if (parsed.require.signedAuthor === true && appVersion < SINCE_VERSION.signedAuthors)
+      throw refused(
+        '/spec/require/signedAuthor',
+        'this chain cannot demand a signed author: run `kubectl chain propose upgrade` first',
+      );
+    const isBound = (spec as { readonly binding?: unknown }).binding !== undefined;
+    return { document, name, digest, spec: parsed, isBound };
+  });
+}
+
+function specIn(policy: string, spec: unknown): PolicySpec {
+  try {
+    return parsePolicySpec(withChainDeadlines(spec), APP_VERSION_NEWEST);
+  } catch (cause) {
+    const [, path] = isChainError(cause, 'GOVERNANCE_POLICY_GLOB')
+      ? (/^(.*\.resources\[\d+\])\./.exec(cause.payload.path) ?? [])
+      : [];
+    if (path === undefined) throw cause;
+    const named = valuesAt(`.${path}`)({ spec })[0] as ResourcePattern;
+    // The format of objects in manifests: `apps/v1` and `Deployment`.
+    const group = named.group.replace(/^v\d\w*$|\/v\d\w*$/, '');
+    const resource = named.resource.toLowerCase();
+    const plural = resource.endsWith('s') ? { group, resource } : resourceOfKind(group, resource);
+    const meant = suggestedResource(group, resource) ?? plural;
+    if (meant.group === named.group && meant.resource === named.resource) throw cause;
+    throw new ChainError(
+      'GOVERNANCE_POLICY_NEVER_MATCHES',
+      { policy, path, reason: suggestionText(named, meant) },
+      { cause },
+    );
+  }
+}
+
+/** What to write instead of a resource name that Kubernetes does not have; undefined if the name may be correct. */
+function misnamed(pattern: ResourcePattern): string | undefined {
+  const meant = suggestedResource(pattern.group, pattern.resource);
+  return meant === undefined ? undefined : suggestionText(pattern, meant);
+}
+
+function suggestionText(named: ResourcePattern, meant: ResourcePattern): string {
+  const text = ({ group, resource }: ResourcePattern): string => `{group: "${group}", resource: ${resource}}`;
+  return `${text(named)} does not exist in Kubernetes: write ${text(meant)}`;
+}
+
+/**
+ * Refuses a policy that can never match or never be met, and warns about parts that match nothing in this cluster today. The chain does not know the
+ * resources of an API server: a policy for a missing resource would be active and protect nothing.
+ */
+async function checkPolicies(session: Session, puts: readonly Put[], appVersion: number): Promise<void> {
+  if (puts.length === 0) return;
+  const clusters = await listedDocuments<ClusterRecord>(session.reader, KEY.clusters, clusterKey);
+  const orgs = await organisations(session);
+  const teams = await readTeams(session);
+  const { problemsOf, unchecked } = await checkNames(
+    session,
+    puts.map(({ spec }) => spec),
+  );
+  for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
+  for (const { document, name, spec } of puts) {
+    const dead = document.check(() => {
+      checkCondition(spec.when, appVersion);
+      const parts = unreachablePartsOf(name, spec, clusters, misnamed);
+      checkFeasible(name, spec, orgs, clusters);
+      if (appVersion >= SINCE_VERSION.signedAuthors) checkSecondVoter(name, spec, orgs);
+      checkNamedMembers({ name, spec }, orgs);
+      checkStaffed([{ name, spec }], orgs, teams);
+      return parts;
+    });
+    const absent = problemsOf(spec).filter(({ path }) => !dead.some((part) => part.path === path));
+    for (const { path, reason } of [...dead, ...absent]) {
+      const { file, line, column } = document.placeOf(path);
+      session.terminal.stderr(`warning: ${file}:${line}:${column}: ${printable(reason)}\n`);
+    }
+    const weakness = singleOrgWeakness(spec, orgs, appVersion);
+    if (weakness !== undefined) session.terminal.stderr(`warning: policy ${name}: ${weakness}\n`);
+  }
+}
+
+/** How one person gets around a policy that excludes the author, if there is one organisation with several voters. */
+function singleOrgWeakness(
+  { require }: PolicySpec,
+  orgs: readonly Organisation[],
+  appVersion: number,
+): string | undefined {
+  const [sole, other] = orgs.filter(canVote);
+  if (sole === undefined || other !== undefined || voters(sole).length < 2) return undefined;
+  if ((require.excludeAuthor === 'none' && require.approvers === undefined) || sole.votesRequired > 1) return undefined;
+  if (appVersion < SINCE_VERSION.signedAuthors)
+    return 'with one organisation, authors can approve their own changes until you run `kubectl chain propose upgrade`';
+  return require.excludeAuthor === 'org' && require.approvers === undefined
+    ? 'with one organisation, authors can approve their own changes; to prevent it, write excludeAuthor: person'
+    : 'one member alone can still change or delete it; to prevent it, run `kubectl chain propose member --votes-required 2`';
+}

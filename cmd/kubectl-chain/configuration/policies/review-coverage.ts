@@ -1,0 +1,33 @@
+import { configChangeSchema } from '../../../../src/ledger/payload-schemas.ts';
+import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import { listedDocuments } from '../../core/chain/state-documents.ts';
+import type { ChangeOf, PartialReview } from '../../core/config/change-review.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { reviewHoles } from '../../core/coverage/review-holes.ts';
+import { canonical, reviewPolicy } from './review-policy.ts';
+
+/** The review of a policy, with the holes that are left after the whole proposal. They follow from proven state, so all voters see the same. */
+export async function reviewPolicyWithHoles(
+  context: ReviewContext,
+  change: ChangeOf<'policy-put' | 'policy-delete'>,
+  all: readonly ConfigChange[],
+): Promise<PartialReview | undefined> {
+  const review = await reviewPolicy(context, change);
+  if (review === undefined || !context.isPending) return review;
+  const records = await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey);
+  const clusters = new Map(records.map((record) => [record.name, record]));
+  const specs = new Map((await policiesInForce(context.session)).map(({ name, spec }) => [name, spec]));
+  const before = specs.get(change.name);
+  for (const one of all.filter((each) => configChangeSchema.safeParse(each).success)) {
+    if (one.type === 'cluster-put') clusters.set(one.cluster.name, one.cluster);
+    if (one.type === 'policy-delete') specs.delete(one.name);
+    if (one.type === 'policy-put') for (const spec of canonical(one.spec)) specs.set(one.name, spec);
+  }
+  const policies = [...specs].map(([name, spec]) => ({ name, spec }));
+  const holes = reviewHoles([...clusters.values()], policies, change.name, before);
+  const { warnings = [], notes = [] } = review;
+  return { ...review, warnings: [...warnings, ...holes.warnings], notes: [...notes, ...holes.notes] };
+}

@@ -1,0 +1,102 @@
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { policyDigest } from '../../../../src/ledger/version-hash.ts';
+import { clusterKey, KEY, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
+import { adopts } from '../../../../src/modules/baselines/adoption.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { listedDocuments } from '../../core/chain/state-documents.ts';
+import { when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { compare } from '../../core/config/comparison.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { withStandIns } from '../../core/who-can/stand-in-review.ts';
+import { baselineNotes } from './baseline-notes.ts';
+import { opensHelm } from './namespace-policy.ts';
+import { policyWeakenings, uncovered } from './policy-weakenings.ts';
+import { reopened, zoneNotes } from './zone-notes.ts';
+import { withApprovers } from '../teams/review-team.ts';
+import { controllerLines, inOneLine } from '../../core/coverage/powers.ts';
+import { deployerLines } from '../../core/coverage/deployers.ts';
+
+/** Undefined for a spec that this version cannot read. */
+export async function reviewPolicy(
+  context: ReviewContext,
+  change: ChangeOf<'policy-put' | 'policy-delete'>,
+): Promise<PartialReview | undefined> {
+  const { name, replaces } = change;
+  const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
+  if (change.type === 'policy-put' && after === undefined) return undefined;
+  const isSole = (await context.document<readonly string[]>(KEY.orgs))?.length === 1;
+  const clusters = context.isPending
+    ? await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey)
+    : [];
+  const zone = after && zoneNotes(clusters, after);
+  const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
+  const inForce = (await context.document<Policy>(policyKey(name)))?.spec;
+  const review = await compare<PolicySpec>(context, {
+    subject: `policy ${name}`,
+    inForce,
+    replaces,
+    after,
+    versionOf: (spec) => policyDigest(nativeBackend.sha256, name, spec),
+    shown: (spec) => ({ ...spec, exclude: spec.exclude.map(inOneLine) }),
+    async *candidates() {
+      yield* canonical((await context.document<Policy>(policyVersionKey(replaces ?? '')))?.spec);
+      const { genesis } = await context.session.reader.genesis();
+      for (const first of genesis.policies) if (first.name === name) yield* canonical(first.spec);
+      for await (const [earlier] of context.earlierChanges())
+        if (earlier.type === 'policy-put' && earlier.name === name) yield* canonical(earlier.spec);
+    },
+    effects: (before) => {
+      // Otherwise the weakenings name the new ones.
+      const isFirst = before === undefined || before.mode === 'warn';
+      const controllers = isFirst ? controllerLines(after?.exclude ?? []) : [];
+      const deployers = isFirst || before.exclude.some(opensHelm) ? deployerLines(after?.exclude ?? []) : [];
+      const notes = [...controllers, ...deployers, ...(zone?.notes ?? []), ...(adopts(before, after) ? baseline : [])];
+      if (before === undefined)
+        return after?.mode === 'warn' ? { notes: ['it only warns, and refuses nothing'] } : { ...zone, notes };
+      return {
+        ...zone,
+        notes,
+        weakenings: policyChangeWeakenings(before, after, clusters, isSole),
+      };
+    },
+  });
+  const exempted = uncovered(after?.exclude ?? [], inForce?.exclude ?? []);
+  const staffed = after && context.isPending ? await withApprovers(context, review, { name, spec: after }) : review;
+  return withStandIns(context, staffed, exempted, after?.clusters ?? []);
+}
+
+/** `isSole`: the committee has one organisation. */
+export function policyChangeWeakenings(
+  before: PolicySpec,
+  after: PolicySpec | undefined,
+  clusters: readonly ClusterRecord[],
+  isSole: boolean,
+): readonly string[] {
+  // The only organisation is never excluded.
+  const isFreed =
+    isSole &&
+    before.require.excludeAuthor === 'person' &&
+    after?.require.excludeAuthor === 'org' &&
+    after.require.approvers === undefined;
+  return [
+    ...policyWeakenings(before, after),
+    ...when(isFreed, 'the author may vote'),
+    ...(after ? reopened(clusters, before, after) : []),
+  ];
+}
+
+/** The spec as the chain stores it, with every default; nothing if it is invalid. Later rules refuse some specs that earlier ones took. */
+export function canonical(spec: unknown): readonly PolicySpec[] {
+  for (let version = APP_VERSION_NEWEST; version >= 1; version--) {
+    try {
+      return [parsePolicySpec(spec, version)];
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+    }
+  }
+  return [];
+}

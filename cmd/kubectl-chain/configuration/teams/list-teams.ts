@@ -1,0 +1,41 @@
+import type { Team } from '../../../../src/types/chain.ts';
+import { withReadSession } from '../../core/chain/session.ts';
+import type { ListOptions } from '../../core/output/options.ts';
+import { printList, type View } from '../../core/output/print.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { frozenVoters } from '../../../../src/governance/electors.ts';
+import { idOf } from '../../../../src/governance/teams/roster.ts';
+import { policiesNaming, readStaff } from './staff.ts';
+
+interface TeamJson extends Team {
+  /** Those of `members` who cannot vote until their key is replaced. */
+  readonly frozen: readonly string[];
+  readonly policies: readonly string[];
+}
+
+const teamView: View<TeamJson> = {
+  kind: 'Team',
+  name: ({ name }) => `team/${name}`,
+  columns: [
+    { header: 'NAME', cell: ({ name }) => name },
+    {
+      header: 'MEMBERS',
+      cell: ({ members, frozen }) => members.map((id) => (frozen.includes(id) ? `${id} (frozen)` : id)).join(','),
+    },
+    { header: 'POLICIES', cell: ({ policies }) => policies.join(',') },
+  ],
+};
+
+export async function listTeams(terminal: Terminal, options: ListOptions): Promise<void> {
+  await withReadSession(terminal, options, async (session) => {
+    const { orgs, teams, policies } = await readStaff(session);
+    const frozen = frozenVoters(orgs).map(idOf);
+    const found = teams.map(({ name, members }) => ({
+      name,
+      members,
+      frozen: members.filter((id) => frozen.includes(id)),
+      policies: policiesNaming(policies, name).map((policy) => policy.name),
+    }));
+    await printList(terminal, options, teamView, found);
+  });
+}

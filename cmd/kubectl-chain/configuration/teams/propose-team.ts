@@ -1,0 +1,68 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { LABEL } from '../../../../src/governance/policy-values.ts';
+import { voterIds } from '../../../../src/governance/teams/roster.ts';
+import { checkStaffed } from '../../../../src/governance/teams/staffing.ts';
+import { TEAM_MEMBERS_MAX } from '../../../../src/schema/limits.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { missingIn } from '../../core/config/change-review.ts';
+import { versionOf } from '../../core/config/comparison.ts';
+import { proposeConfig, putIfChanged, requireVersion } from '../../core/config/propose-config.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import { withoutKind } from '../../core/output/print.ts';
+import { listed } from '../../core/terminal/flags.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { readStaff } from './staff.ts';
+
+interface TeamOptions extends SigningOptions {
+  readonly add?: readonly string[];
+  readonly remove?: readonly string[];
+  readonly delete?: boolean;
+}
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+export async function proposeTeam(terminal: Terminal, word: string, options: TeamOptions): Promise<void> {
+  const name = withoutKind(word, 'team');
+  const { add = [], remove = [], delete: isDeleted = false } = options;
+  const isEdited = add.length + remove.length > 0;
+  if (!LABEL.test(name)) throw usage('the name of a team has up to 63 lower-case letters, digits and inner hyphens');
+  if (isEdited === isDeleted) throw usage('give --add or --remove with a member, or only --delete');
+  return proposeConfig(terminal, options, async (session, { org }) => {
+    if ((await appVersionInForce(session.reader)) < SINCE_VERSION.namedApprovers)
+      throw usage('this chain has no teams: run `kubectl chain propose upgrade` first');
+    const { orgs, teams, policies } = await readStaff(session);
+    const before = teams.find((team) => team.name === name);
+    const others = teams.filter((team) => team !== before);
+    if (isDeleted) {
+      const replaces = requireVersion(before === undefined ? null : versionOf(before), `team/${name}`);
+      checkStaffed(policies, orgs, others);
+      return [{ type: 'team-delete', name, replaces }];
+    }
+    const added = membersIn(add, org, voterIds(orgs), 'is not a voting member: see kubectl chain members');
+    const removed = membersIn(
+      remove,
+      org,
+      before?.members ?? [],
+      `is not in team ${name}: see kubectl chain members --teams`,
+    );
+    const team = { name, members: [...new Set([...missingIn(removed, before?.members ?? []), ...added])].sort() };
+    if (team.members.length > TEAM_MEMBERS_MAX) throw usage(`a team has at most ${TEAM_MEMBERS_MAX} members`);
+    checkStaffed(policies, orgs, [...others, team]);
+    return putIfChanged(before, team, (replaces) => ({ type: 'team-put', ...team, replaces }));
+  });
+}
+
+function membersIn(
+  values: readonly string[],
+  org: string,
+  known: readonly string[],
+  otherwise: string,
+): readonly string[] {
+  const ids = values
+    .flatMap((value) => (known.includes(value) ? value : listed([value])))
+    .map((text) => (text.includes('/') ? text : `${org}/${text}`));
+  const [unknown] = missingIn(known, ids);
+  if (unknown !== undefined) throw usage(`${unknown} ${otherwise}`);
+  return ids;
+}

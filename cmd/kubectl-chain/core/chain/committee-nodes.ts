@@ -1,0 +1,26 @@
+import type { NodeAnswer } from '../../../../src/client/reader.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
+import { followCommittee, type Session } from './session.ts';
+
+/** The validators of the next block, from the newest head. From now on the session knows their addresses. */
+export async function validatorsNow(session: Session): Promise<readonly Validator[]> {
+  const { reader } = session;
+  await reader.head();
+  await followCommittee(session);
+  return reader.provenSets.at(-1)?.validators ?? (await reader.genesis()).genesis.validators;
+}
+
+/** What the nodes of today's committee report about themselves, without proof. It also answers if none of them can be reached. */
+export async function nodeStatuses(session: Session, { passesBarrier = false } = {}): Promise<readonly NodeAnswer[]> {
+  const { reader } = session;
+  const first = await reader.statuses();
+  if (first.every(({ status }) => status === null)) return first;
+  if (passesBarrier) await session.freshness();
+  await validatorsNow(session).catch((error: unknown) => {
+    if (!isChainError(error)) throw error;
+  });
+  const { endpoints } = reader;
+  const more = await reader.statuses(endpoints.filter((url) => !first.some(({ endpoint }) => endpoint === url)));
+  return [...first.filter(({ endpoint }) => endpoints.includes(endpoint)), ...more];
+}

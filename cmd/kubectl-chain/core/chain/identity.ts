@@ -1,0 +1,133 @@
+import { randomUUID } from 'node:crypto';
+import {
+  signRequest,
+  type BodyRequest,
+  type CanonicalizeRequest,
+  type CommandRequest,
+  type DetailsRequest,
+} from '../../../../src/client/signed-request.ts';
+import { keyIdOf, nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { registry } from '../../../../src/errors/registry.ts';
+import { signTransaction } from '../../../../src/ledger/index.ts';
+import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
+import type { FormerKeys } from '../../../../src/modules/committee/member-keys.ts';
+import { formerKeysKey } from '../../../../src/modules/committee/state-keys.ts';
+import type { Signer } from '../../../../src/ports/crypto.ts';
+import type { Hash, OrgId } from '../../../../src/types/brand.ts';
+import type { Member, Organisation } from '../../../../src/types/chain.ts';
+import type { PayloadBase } from '../../../../src/types/payload-base.ts';
+import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
+import { acceptsSshsig } from './app-version.ts';
+import { sessionKeyFor } from './session-keys.ts';
+import type { Session } from './session.ts';
+import { hasKey, signedWith, signingKey, type SigningKey } from './signing-key.ts';
+import { documentOf, listedDocuments } from './state-documents.ts';
+import type { KeyOptions } from '../output/options.ts';
+
+/** A transaction of a person may reach a block for an hour; the chain allows a day. */
+const transactionLifeMs = 3_600_000;
+
+/** The signer: a member of an organisation, found on the chain by the key. */
+export interface Identity {
+  readonly org: OrgId;
+  readonly member: Member;
+  readonly key: SigningKey;
+}
+
+export function organisations({ reader }: Session): Promise<readonly Organisation[]> {
+  return listedDocuments<Organisation>(reader, KEY.orgs, orgKey);
+}
+
+/** Throws CLI_KEY_FOREIGN if no member has this key, and the errors of finding the key. */
+export async function identityOf(session: Session, options: KeyOptions): Promise<Identity> {
+  return memberWithKey(session, await signingKey(session.terminal, session.home, session.config.defaultKey, options));
+}
+
+/** The member with this key, or with the other one. Throws CLI_KEY_FOREIGN. */
+export async function memberWithKey(session: Session, key: SigningKey, other?: SigningKey): Promise<Identity> {
+  const orgs = await organisations(session);
+  for (const one of other === undefined ? [key] : [key, other])
+    for (const { name: org, members } of orgs) {
+      const member = members.find((candidate) => candidate.key === one.publicKey);
+      if (member !== undefined) return { org, member, key: one };
+    }
+  throw new ChainError('CLI_KEY_FOREIGN', { keyId: keyIdOf(key.publicKey) });
+}
+
+/** As `identityOf`, but also by a key that the member has replaced since. */
+export async function identityByAnyKey(session: Session, options: KeyOptions): Promise<Identity> {
+  const key = await signingKey(session.terminal, session.home, session.config.defaultKey, options);
+  return memberWithAnyKey(session, key);
+}
+
+/** The member who has or had this key. Throws CLI_KEY_FOREIGN. */
+export async function memberWithAnyKey(session: Session, key: SigningKey): Promise<Identity> {
+  const people = (await organisations(session)).flatMap(({ name, members }) =>
+    members.map((member) => ({ org: name, member, key })),
+  );
+  const current = people.find(({ member }) => member.key === key.publicKey);
+  if (current !== undefined) return current;
+  const keyOf = ({ org, member }: Identity): string => formerKeysKey(org, member.name);
+  const { values } = await session.reader.state(people.map(keyOf));
+  const former = people.find((one) =>
+    documentOf<FormerKeys>(values, keyOf(one))?.keys.some((known) => known.key === key.publicKey),
+  );
+  if (former === undefined) throw new ChainError('CLI_KEY_FOREIGN', { keyId: keyIdOf(key.publicKey) });
+  return former;
+}
+
+/** Undefined if no key was named. */
+export async function identityIfAny(session: Session, options: KeyOptions): Promise<Identity | undefined> {
+  return hasKey(session.terminal, session.config.defaultKey, options) ? identityOf(session, options) : undefined;
+}
+
+type MemberPayload = Extract<Payload, { readonly org: OrgId }>;
+type Content<P> = P extends MemberPayload ? Omit<P, keyof PayloadBase | 'org' | 'member'> : never;
+
+/** Signs and submits a transaction, and verifies its record. Throws CLI_RECORDED_REFUSAL if the chain recorded but refused it. */
+export async function signAndSubmit(
+  session: Session,
+  identity: Identity,
+  content: Content<MemberPayload>,
+): Promise<{ readonly index: number; readonly result: TxResult }> {
+  const { reader, terminal, chain } = session;
+  const payload = {
+    v: 1,
+    chain: chain.genesisHash,
+    // The chain's time is ahead if a node's clock once was.
+    notAfterMs: Math.max(terminal.nowMs(), reader.chainTimeMs) + transactionLifeMs,
+    org: identity.org,
+    member: identity.member.name,
+    ...content,
+  };
+  const envelope = await signedWith(
+    identity.key,
+    `sign the ${content.kind} transaction`,
+    (signer) => signTransaction({ ...payload, alg: signer.algorithm } as MemberPayload, signer, nativeBackend.sha256),
+    () => acceptsSshsig(reader),
+  );
+  const { index, result } = await reader.submit(envelope);
+  const { decision, code } = result;
+  if (decision !== 'DONE') {
+    const known = registry[code as keyof typeof registry] as { remedy: string } | undefined;
+    throw new ChainError('CLI_RECORDED_REFUSAL', { code, index, meaning: known?.remedy ?? decision });
+  }
+  return { index, result };
+}
+
+/** A request that only a member may make, valid for a minute, for the node with this certificate. */
+export async function signedRequest(
+  session: Session,
+  { org, member, key }: Identity,
+  content: BodyRequest | CommandRequest | CanonicalizeRequest | DetailsRequest,
+  audience: Hash,
+): Promise<Uint8Array> {
+  const sessionKey = await sessionKeyFor(session, key);
+  const now = session.terminal.nowMs();
+  const build = (signer: Signer): Uint8Array =>
+    signRequest(content, session.chain.genesisHash, { org, member: member.name, signer }, now, audience);
+  return sessionKey === undefined ? signedWith(key, 'sign a request', build, () => false) : build(sessionKey);
+}
+
+export const freshNonce = (): string => randomUUID();

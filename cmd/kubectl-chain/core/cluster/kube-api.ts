@@ -1,0 +1,280 @@
+import { textAt } from '../../../../src/change/json.ts';
+import { canonicalText, parseJson, utf8Decode, utf8Encode } from '../../../../src/codec/index.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { kubeContext, type KubeContext } from './kubeconfig.ts';
+import type { KubectlOptions } from '../output/options.ts';
+import type { KubectlFiles, KubectlResult, Terminal } from '../terminal/terminal.ts';
+
+/** A resource as the API server serves it. */
+export interface ServedResource {
+  readonly group: string;
+  readonly version: string;
+  readonly resource: string;
+  readonly kind: string;
+  readonly isNamespaced: boolean;
+}
+
+const passedOn: readonly (keyof KubectlOptions)[] = [
+  'kubeconfig', 'context', 'cluster', 'user', 'as', 'asGroup', 'asUid', 'asUserExtra', 'token', 'username', 'password', 'server', 'tlsServerName',
+  'certificateAuthority', 'clientCertificate', 'clientKey', 'insecureSkipTlsVerify', 'disableCompression', 'cacheDir', 'requestTimeout',
+]; // prettier-ignore
+
+/** Objects on one page of a list. Even with objects of 1 MiB, kubectl and this process have enough memory for a page. */
+const listedAtOnceMax = 100;
+/** Enough for a page of the largest objects that the API server stores. */
+const answerMax = { bytesMax: 256 * 1024 * 1024, nodesMax: 16_000_000 };
+
+export interface UserInfo {
+  readonly username: string;
+  readonly groups: readonly string[];
+}
+
+/** The API server through kubectl, so that credentials, their plugins, the merge of apply and kustomize are exactly those of the later `kubectl apply`. */
+export class KubeApi {
+  readonly #terminal: Terminal;
+  readonly #flags: readonly string[];
+  readonly #context: KubeContext;
+  #mayPrompt: boolean;
+  #lostPath: Promise<string> | undefined;
+  #running: Promise<void> | undefined;
+  readonly #served = new Map<string, Promise<readonly ServedResource[]>>();
+  #seen: Map<string, Promise<JsonObject | undefined>> | undefined;
+
+  constructor(terminal: Terminal, options: KubectlOptions) {
+    this.#terminal = terminal;
+    this.#flags = flagsOf(options);
+    this.#context = kubeContext(terminal.env, options);
+    this.#mayPrompt = this.#context.hasCredentialPlugin;
+  }
+
+  /** One request at a time while a credential plugin asks the user: nobody can answer two prompts at once. */
+  async #kubectl(args: readonly string[], stdin?: string, files?: KubectlFiles): Promise<KubectlResult> {
+    const { hasCredentialPlugin, serverPath } = this.#context;
+    const lostPath = serverPath === '' ? '' : await (this.#lostPath ??= this.#findLostPath());
+    const given = args.map((arg, i) =>
+      args[i - 1] === '--raw' ? lostPath + arg : arg.replace(/^--raw=/, `--raw=${lostPath}`),
+    );
+    while (this.#mayPrompt && this.#running !== undefined) await this.#running;
+    const result = this.#terminal.kubectl([...this.#flags, ...given], stdin, hasCredentialPlugin, files);
+    if (this.#mayPrompt)
+      this.#running = result
+        .then(({ hasPrompted }) => {
+          this.#mayPrompt = hasPrompted === true;
+        })
+        .catch(() => undefined)
+        .finally(() => {
+          this.#running = undefined;
+        });
+    return result;
+  }
+
+  /** The path of the server, if this kubectl omits it from requests with --raw, as all versions before 1.34 did. */
+  async #findLostPath(): Promise<string> {
+    const { stdout } = await this.#terminal.kubectl(['version', '--client', '--output=json'], undefined, false);
+    const minor = /"minor": "(\d+)/.exec(utf8Decode(stdout))?.[1];
+    return minor !== undefined && Number(minor) < 34 ? this.#context.serverPath : '';
+  }
+
+  /** Returns standard output. Throws CLI_KUBECTL with the message of kubectl. */
+  async run(args: readonly string[], stdin?: string, files?: KubectlFiles): Promise<Uint8Array> {
+    const { code, stdout, stderr } = await this.#kubectl(args, stdin, files);
+    if (code !== 0)
+      throw new ChainError('CLI_KUBECTL', { command: args[0] ?? '', reason: refusalIn(stderr) || `exit code ${code}` });
+    return stdout;
+  }
+
+  /** For a command that prints what it can, and fails for the rest. */
+  attempt(args: readonly string[]): Promise<KubectlResult> {
+    return this.#kubectl(args);
+  }
+
+  /** The warnings of the API server. Throws CLI_KUBECTL. */
+  async warnings(args: readonly string[], stdin?: string): Promise<readonly string[]> {
+    const { code, stderr } = await this.#kubectl(args, stdin);
+    if (code !== 0) throw new ChainError('CLI_KUBECTL', { command: args[0] ?? '', reason: refusalIn(stderr) });
+    return stderr.split('\n').filter((line) => line.startsWith('Warning: '));
+  }
+
+  /** From here on, each path is read only once, until the next call: all steps of a command see the same objects. */
+  readOnce(): void {
+    this.#seen = new Map();
+  }
+
+  /** An object by its path, undefined if it does not exist. Numbers are exact. */
+  get(path: string): Promise<JsonObject | undefined> {
+    const found = this.#seen?.get(path) ?? this.#get(path);
+    this.#seen?.set(path, found);
+    return found;
+  }
+
+  async #get(path: string): Promise<JsonObject | undefined> {
+    const { code, stdout, stderr } = await this.#kubectl(['get', '--raw', path]);
+    if (code === 0) return parseJson(stdout, answerMax) as JsonObject;
+    if (/\(NotFound\)|could not find the requested resource/.test(stderr)) return undefined;
+    throw new ChainError('CLI_KUBECTL', { command: `get --raw ${path}`, reason: stderr.trim() });
+  }
+
+  /** Objects of a resource in a namespace by name, each as complete as the answer to a single request. */
+  async list(resource: ServedResource, namespace: string): Promise<ReadonlyMap<string, JsonObject>> {
+    const { group, version, kind } = resource;
+    const found = new Map<string, JsonObject>();
+    let next = '';
+    do {
+      const path = `${pathOf(resource, namespace, '')}?limit=${listedAtOnceMax}${next === '' ? '' : `&continue=${encodeURIComponent(next)}`}`;
+      const page = (await this.get(path)) ?? {};
+      for (const item of (page['items'] ?? []) as JsonObject[])
+        found.set(textAt(item, 'metadata', 'name'), {
+          apiVersion: group === '' ? version : `${group}/${version}`,
+          kind,
+          ...item,
+        });
+      next = textAt(page, 'metadata', 'continue');
+    } while (next !== '');
+    return found;
+  }
+
+  /**
+   * The objects as the API server would store them, in their order, by a dry run: with defaults, and with the changes of admission plugins and
+   * webhooks. Their managed fields show which values were requested, and which the server chose.
+   */
+  async dryRun(
+    command: 'apply' | 'create' | 'replace',
+    objects: readonly JsonObject[],
+    flags: readonly string[] = [],
+  ): Promise<readonly JsonObject[]> {
+    const found = await this.#dryRun(command, objects, flags);
+    if (found.length === objects.length) return found;
+    const reason = `${found.length} objects returned instead of ${objects.length}`;
+    throw new ChainError('CLI_KUBECTL', { command, reason });
+  }
+
+  /** What `kubectl apply --prune` would delete after it has applied these objects. */
+  async pruned(objects: readonly JsonObject[], flags: readonly string[]): Promise<readonly JsonObject[]> {
+    return (await this.#dryRun('apply', objects, ['--prune', ...flags])).slice(objects.length);
+  }
+
+  async #dryRun(
+    command: string,
+    objects: readonly JsonObject[],
+    flags: readonly string[],
+  ): Promise<readonly JsonObject[]> {
+    if (objects.length === 0) return [];
+    const shown = ['--dry-run=server', '--output=json', '--show-managed-fields'];
+    // With its built-in types, kubectl computes the same patches, and does not read the API server's whole schema for each object, which takes 0.1 s
+    // each.
+    if (command === 'apply') shown.push('--openapi-patch=false');
+    // Only `kubectl apply` refuses unknown fields; other tools send them to the API server, which drops them.
+    else shown.push('--validate=warn');
+    const list = canonicalText({ apiVersion: 'v1', kind: 'List', items: objects });
+    return objectsIn(await this.run([command, ...shown, ...flags, '--filename=-'], list));
+  }
+
+  /**
+   * The objects as they are in the files; with `selector`, only those with these labels. The API server may not know their kinds, and is asked for
+   * nothing without `selector`.
+   */
+  async read(files: readonly string[], stdin?: string, selector?: string): Promise<readonly JsonObject[]> {
+    const read = ['patch', '--local', '--type=merge', '--patch={}', '--output=json', ...files];
+    try {
+      const objects = objectsIn(await this.run(read, stdin));
+      return selector === undefined ? objects : await this.#selected(objects, selector);
+    } catch (error) {
+      if (!isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes('no objects passed')) throw error;
+      const file = files.map((flag) => flag.replace(/^--filename=/, '')).join(' ');
+      const which = selector === undefined ? 'object' : `object with the labels ${selector}`;
+      throw new ChainError('CLI_FILE', { file, reason: `the file contains no ${which}` }, { cause: error });
+    }
+  }
+
+  /** kubectl itself selects, but only among kinds that the API server has: it gets ConfigMaps with the same labels. */
+  async #selected(objects: readonly JsonObject[], selector: string): Promise<readonly JsonObject[]> {
+    const items = objects.map(({ metadata }, i) => ({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: String(i), labels: (metadata as JsonObject | undefined)?.['labels'] ?? {} },
+    }));
+    const select = ['create', '--dry-run=client', '--validate=false', '--output=name', `--selector=${selector}`];
+    const list = canonicalText({ apiVersion: 'v1', kind: 'List', items });
+    const names = utf8Decode(await this.run([...select, '--filename=-'], list)).split('\n');
+    return objects.filter((_, i) => names.includes(`configmap/${i}`));
+  }
+
+  /** The current user, according to the API server. */
+  async whoAmI(): Promise<UserInfo> {
+    const answer = parseJson(await this.run(['auth', 'whoami', '--output=json'])) as {
+      status?: { userInfo?: { username?: string; groups?: string[] } };
+    };
+    const { username = '', groups = [] } = answer.status?.userInfo ?? {};
+    return { username, groups };
+  }
+
+  /** The resource of a kind; undefined if the API server does not serve it. */
+  async resourceOf(apiVersion: string, kind: string): Promise<ServedResource | undefined> {
+    return (await this.#resources(apiVersion)).find((resource) => resource.kind === kind);
+  }
+
+  /** The resource with this plural, in the group's preferred version, or in another one if only that has it. Throws CLI_OBJECT. */
+  async servedResource(group: string, resource: string): Promise<ServedResource> {
+    const info = group === '' ? undefined : await this.get(`/apis/${group}`);
+    const { preferredVersion = {}, versions = [] } = (info ?? {}) as { preferredVersion?: Json; versions?: Json[] };
+    const known = [preferredVersion, ...versions].map((version) => textAt(version, 'groupVersion'));
+    for (const apiVersion of group === '' ? ['v1'] : new Set(known.filter((version) => version !== ''))) {
+      const found = (await this.#resources(apiVersion)).find((served) => served.resource === resource);
+      if (found !== undefined) return found;
+    }
+    throw new ChainError('CLI_OBJECT', {
+      object: group === '' ? resource : `${resource}.${group}`,
+      reason: 'the API server does not serve it',
+    });
+  }
+
+  /** Those of all its versions. */
+  async resourcesOfGroup(group: string): Promise<readonly ServedResource[]> {
+    const versions = ((await this.get(`/apis/${group}`))?.['versions'] ?? []) as readonly Json[];
+    return (await Promise.all(versions.map((version) => this.#resources(textAt(version, 'groupVersion'))))).flat();
+  }
+
+  #resources(apiVersion: string): Promise<readonly ServedResource[]> {
+    let known = this.#served.get(apiVersion);
+    if (known === undefined) {
+      known = this.#discover(apiVersion);
+      this.#served.set(apiVersion, known);
+    }
+    return known;
+  }
+
+  async #discover(apiVersion: string): Promise<readonly ServedResource[]> {
+    const [group = '', version = ''] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
+    const list = await this.get(group === '' ? `/api/${version}` : `/apis/${apiVersion}`);
+    return ((list?.['resources'] ?? []) as JsonObject[]).flatMap((entry) => {
+      const resource = textAt(entry, 'name');
+      if (resource.includes('/')) return [];
+      return [{ group, version, resource, kind: textAt(entry, 'kind'), isNamespaced: entry['namespaced'] === true }];
+    });
+  }
+}
+
+/** Without the warnings: a dry run of a release has one for each object, and the reason may be anywhere among them. */
+function refusalIn(stderr: string): string {
+  const lines = stderr.trim().split('\n');
+  const others = lines.filter((line) => !/^(Warning: |W\d{4} )/.test(line));
+  return (others.length > 0 ? others : lines).join('\n');
+}
+
+/** kubectl prints one indented object after the other, or a list of them. */
+export function objectsIn(output: Uint8Array): readonly JsonObject[] {
+  const documents = utf8Decode(output).split(/(?<=^\}\n)/m);
+  return documents
+    .map((one) => parseJson(utf8Encode(one), answerMax) as JsonObject)
+    .flatMap((one) => (one['kind'] === 'List' && one['apiVersion'] === 'v1' ? (one['items'] as JsonObject[]) : [one]));
+}
+
+/** The options that kubectl itself has, in kubectl's format. */
+export function flagsOf(options: KubectlOptions): readonly string[] {
+  return passedOn.flatMap((name) => {
+    const values = [options[name] ?? []].flat();
+    return values.map((value) => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}=${value}`);
+  });
+}

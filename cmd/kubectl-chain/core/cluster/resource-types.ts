@@ -1,0 +1,94 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { BUILTIN_RESOURCES } from '../../../../src/client/builtin-resources.ts';
+import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+
+export interface ResourceType {
+  readonly group: string;
+  readonly resource: string;
+  readonly isNamespaced: boolean;
+  /** The type is in no table, so it is assumed to be namespaced. */
+  readonly isCustom?: true;
+}
+
+/**
+ * `deploy`, `deployment`, `deployments`, `deployments.apps`, `deployments.v1.apps`. Any other text with a dot is a plural with its group, and counts
+ * as namespaced unless an empty namespace is given. Throws CLI_RESOURCE_TYPE.
+ */
+export function resourceType(text: string): ResourceType {
+  const [first = '', ...rest] = text.toLowerCase().split('.');
+  const isVersion = /^v\d+((alpha|beta)\d+)?$/.test(rest[0] ?? '') && rest.length > 1;
+  const group = (isVersion ? rest.slice(1) : rest).join('.');
+  for (const [plural, singular, short, knownGroup, isNamespaced] of BUILTIN_RESOURCES) {
+    const isName = first === plural || first === singular || short.split(' ').includes(first);
+    if (isName && first !== '' && (group === '' || group === knownGroup))
+      return { group: knownGroup, resource: plural, isNamespaced };
+  }
+  if (first === '' || group === '') throw new ChainError('CLI_RESOURCE_TYPE', { type: text });
+  return { group, resource: first, isNamespaced: true, isCustom: true };
+}
+
+/** The resource of a kind from an ownerReference: exact for built-in kinds; for others by the rule that nearly all follow. */
+export function resourceOfKind(group: string, kind: string): ResourceType {
+  const singular = kind.toLowerCase();
+  const known = BUILTIN_RESOURCES.find(([, name, , knownGroup]) => name === singular && knownGroup === group);
+  if (known !== undefined) return { group, resource: known[0], isNamespaced: known[4] };
+  const plural = /(?:s|x|ch|sh)$/.test(singular)
+    ? `${singular}es`
+    : /[^aeiou]y$/.test(singular)
+      ? `${singular.slice(0, -1)}ies`
+      : `${singular}s`;
+  return { group, resource: plural, isNamespaced: true, isCustom: true };
+}
+
+/** The resource type with its scope. A type that is in no table is cluster-scoped if the log has an object of this name without a namespace. */
+export async function withScope(
+  reader: Pick<ChainReader, 'state'>,
+  cluster: string,
+  type: ResourceType,
+  name: string,
+): Promise<ResourceType> {
+  if (type.isCustom !== true) return type;
+  const object = { cluster, group: type.group, resource: type.resource, namespace: '', name };
+  const key = objectKey(nativeBackend.sha256, object as ChangeAttributes);
+  const { values } = await reader.state([key]);
+  return values.get(key) === undefined ? type : { ...type, isNamespaced: false };
+}
+
+/** Throws CLI_USAGE for a text that no namespace can be called: it would match nothing. */
+export function checkNamespace(text: string | undefined, isPattern = false): void {
+  if (text === undefined) return;
+  if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(isPattern ? text.replaceAll('*', 'x') : text)) return;
+  const why =
+    !isPattern && /[*?,]/.test(text)
+      ? 'name one namespace; patterns and lists are not supported'
+      : 'a namespace has only lowercase letters, digits and dashes';
+  throw new ChainError('CLI_USAGE', { problem: `--namespace ${text}: ${why}` });
+}
+
+/** `TYPE`, `TYPE/NAME`, or `TYPE NAME`. */
+export function typeAndName(words: readonly string[]): { readonly type: string; readonly name: string | null } {
+  const [first = '', second, ...more] = words;
+  const slash = first.indexOf('/');
+  if (more.length > 0 || (slash >= 0 && second !== undefined))
+    throw new ChainError('CLI_USAGE', { problem: 'specify only one TYPE/NAME' });
+  if (slash < 0) return { type: first, name: second ?? null };
+  const name = first.slice(slash + 1);
+  if (name === '') throw new ChainError('CLI_USAGE', { problem: `${first}: the name is missing` });
+  return { type: first.slice(0, slash), name };
+}
+
+/** `TYPE/NAME...`, or `TYPE NAME...`. */
+export function typesAndNames(words: readonly string[]): readonly { readonly type: string; readonly name: string }[] {
+  const [first = '', ...names] = words;
+  const pairs = first.includes('/') ? words.map((word) => [word]) : names.map((name) => [first, name]);
+  if (pairs.length === 0 && words.length > 0)
+    throw new ChainError('CLI_USAGE', { problem: `${first}: specify the object as TYPE/NAME` });
+  return pairs.map((pair) => {
+    const { type, name } = typeAndName(pair);
+    if (name === null) throw new ChainError('CLI_USAGE', { problem: `${type}: specify the object as TYPE/NAME` });
+    return { type, name };
+  });
+}

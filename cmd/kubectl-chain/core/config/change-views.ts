@@ -1,0 +1,91 @@
+import { versionActivatedBy } from '../../../../src/client/upgrade-marks.ts';
+import { configChangeSchema } from '../../../../src/ledger/payload-schemas.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { reviewAmendment, reviewErasure } from '../../audit/history/review-erasure.ts';
+import type { Session } from '../chain/session.ts';
+import { reviewBinding, reviewCluster } from '../../configuration/cluster-records/review-cluster.ts';
+import { reviewMember, reviewVotesRequired } from '../../configuration/committee/review-member.ts';
+import { reviewJoin, reviewRemoval, reviewReplacement } from '../../configuration/committee/review-validator.ts';
+import { yamlDiff, type ChangeOf, type ChangeReview, type PartialReview } from './change-review.ts';
+import { ReviewContext } from './review-context.ts';
+import { reviewBrake, reviewBreakGlass, reviewTickets } from '../../emergency/review-emergency.ts';
+import { reviewEngine } from '../../optional/engine/review-engine.ts';
+import { reviewFinding } from '../../audit/findings/review-finding.ts';
+import { reviewExemption } from '../../configuration/exemptions/review-exemption.ts';
+import { reviewHook } from '../../installation/gate/review-hook.ts';
+import { reviewCorrection, reviewTariff } from '../../optional/metering/review-tariff.ts';
+import { reviewConfigPolicy, reviewParams } from '../../configuration/parameters/review-params.ts';
+import { reviewUpgrade } from '../../configuration/parameters/review-upgrade.ts';
+import { reviewPolicyWithHoles } from '../../configuration/policies/review-coverage.ts';
+import { reviewStore } from '../../optional/store/review-store.ts';
+import { reviewAccess } from '../../emergency/review-access.ts';
+import { reviewTeam } from '../../configuration/teams/review-team.ts';
+
+/** Undefined if it cannot be decoded. `all`: the changes of the same proposal. */
+type ChangeView<C> = (
+  context: ReviewContext,
+  change: C,
+  all: readonly ConfigChange[],
+) => PartialReview | Promise<PartialReview | undefined>;
+
+/** How voters see each kind of configuration change. There is no default: a new kind does not compile without its line. */
+const CHANGE_VIEWS: { readonly [T in ConfigChange['type']]: ChangeView<ChangeOf<T>> } = {
+  'policy-put': reviewPolicyWithHoles,
+  'policy-delete': reviewPolicyWithHoles,
+  'exemption-put': reviewExemption,
+  'cluster-put': reviewCluster,
+  'binding-put': reviewBinding,
+  'binding-delete': reviewBinding,
+  'guard-put': reviewHook,
+  'member-put': reviewMember,
+  'member-delete': reviewMember,
+  'votes-required-put': reviewVotesRequired,
+  'team-put': reviewTeam,
+  'team-delete': reviewTeam,
+  'params-put': reviewParams,
+  'config-policy-put': reviewConfigPolicy,
+  'validator-join': reviewJoin,
+  'validator-replace': reviewReplacement,
+  'validator-remove': reviewRemoval,
+  // An upgrade is signed as the erasure of a reserved hash.
+  tombstone: (context, change, all) => {
+    const version = versionActivatedBy(change.body);
+    return version === undefined ? reviewErasure(context, change.body) : reviewUpgrade(change, version, all);
+  },
+  'finding-ratify': reviewFinding,
+  'amendment-put': reviewAmendment,
+  'tariff-put': reviewTariff,
+  'correction-put': reviewCorrection,
+  'store-put': (_context, change) => reviewStore(change),
+  'engine-set': reviewEngine,
+  'access-grant': reviewAccess,
+  'brake-set': reviewBrake,
+  'breakglass-ratify': reviewBreakGlass,
+  'tickets-put': (_context, change) => reviewTickets(change),
+};
+
+/** One review for each change. Without a proposal, they are about to be proposed. */
+export async function reviewConfig(
+  session: Session,
+  identity: ReviewContext['identity'],
+  changes: readonly ConfigChange[],
+  proposal?: Proposal,
+): Promise<readonly ChangeReview[]> {
+  const context = new ReviewContext(session, identity, proposal);
+  const reviews: ChangeReview[] = [];
+  for (const change of changes) {
+    const view = CHANGE_VIEWS[change.type] as ChangeView<ConfigChange>;
+    // A later version may have added a kind or a field, which must not be dropped.
+    const described = configChangeSchema.safeParse(change).success ? await view(context, change, changes) : undefined;
+    const { title, ...parts } = described ?? undecoded(change);
+    reviews.push({ title, weakenings: [], warnings: [], notes: [], diff: [], records: [], ...parts });
+  }
+  return reviews;
+}
+
+const undecoded = (change: ConfigChange): PartialReview => ({
+  title: change.type,
+  warnings: ['this release of kubectl chain cannot read this change, so it is shown as it is signed'],
+  diff: yamlDiff(undefined, change),
+});

@@ -1,0 +1,121 @@
+import * as z from 'zod';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { versionHash } from '../../../../src/ledger/version-hash.ts';
+import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import { freshNonce, identityOf, signAndSubmit, type Identity } from '../chain/identity.ts';
+import { withSession, type Session } from '../chain/session.ts';
+import { reviewConfig } from './change-views.ts';
+import { configText } from './review-text.ts';
+import { widen, wideningsOf } from '../installed-gate/widen.ts';
+import type { SigningOptions } from '../output/options.ts';
+import { printOutcome } from '../output/outcome.ts';
+import { printPaged, type PagerOptions } from '../output/pager.ts';
+import { apiVersion } from '../output/print.ts';
+import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
+import { confirm } from '../terminal/confirm.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+const { sha256 } = nativeBackend;
+
+export interface FileOptions extends SigningOptions {
+  readonly filename?: readonly string[];
+}
+
+export const metadata = z.strictObject({ name: z.string().min(1) });
+export const documentHeader = { apiVersion: z.literal(apiVersion), metadata: metadata.optional() };
+
+interface ConfigOptions extends FileOptions, PagerOptions {
+  readonly full?: boolean;
+  /** False if the command has steps that must come before the deciding vote. */
+  readonly offersVote?: false;
+}
+
+/** All changes of one proposal are executed together or not at all. */
+export async function proposeConfig(
+  terminal: Terminal,
+  options: ConfigOptions,
+  build: (session: Session, identity: Identity) => Promise<readonly ConfigChange[]>,
+): Promise<void> {
+  await withSession(terminal, options, async (session) => {
+    const identity = await identityOf(session, options);
+    await submitConfig(session, identity, await build(session, identity), options);
+  });
+}
+
+/** Shows the proposal, asks for confirmation, and signs. `also` ends the question. Returns its id, except in a dry run. */
+export async function submitConfig(
+  session: Session,
+  identity: Identity,
+  config: readonly ConfigChange[],
+  options: ConfigOptions,
+  also = '',
+): Promise<number | undefined> {
+  const { terminal } = session;
+  if (config.length === 0) throw new ChainError('CLI_NOTHING', { what: 'the chain already has this configuration' });
+  const reviews = await reviewConfig(session, () => Promise.resolve(identity), config);
+  const { text, note } = configText(terminal, reviews, options.full === true);
+  await printPaged(terminal, options, 'stderr', text);
+  terminal.stderr(note);
+  const { org, member } = identity;
+  const what = `${config.length} configuration change${config.length === 1 ? '' : 's'}`;
+  if (options.dryRun === true) {
+    await printOutcome(
+      terminal,
+      options,
+      'proposal',
+      `for ${what} would be created as ${org}/${member.name} (dry run)`,
+    );
+    return undefined;
+  }
+  const widenings = await wideningsOf(session, config);
+  const widens = widenings.length > 0 && config.some(({ type }) => type === 'policy-put');
+  const question = `propose ${what} as ${org}/${member.name}${also}${widens ? ', and widen the closed zone' : ''}`;
+  const offersVote = options.offersVote !== false;
+  if (!offersVote) await confirm(terminal, options, question);
+  const votesNow = offersVote && (await confirmWithVote(terminal, options, identity, question));
+  const { index, result } = await signAndSubmit(
+    session,
+    identity,
+    configProposal(config, freshNonce(), options.reason),
+  );
+  await printOutcome(terminal, options, `proposal/${result.proposal ?? ''}`, 'proposed', {
+    proposal: result.proposal,
+    org,
+    member: member.name,
+    record: index,
+  });
+  for (const widening of widenings) await widen(session, widening, config);
+  if (votesNow) await addAuthorVote(session, identity, [result.proposal ?? 0]);
+  return result.proposal ?? undefined;
+}
+
+export async function stateOf(
+  { reader }: Session,
+  keys: readonly string[],
+): Promise<{ readonly values: ReadonlyMap<string, Uint8Array | undefined> }> {
+  return keys.length === 0 ? { values: new Map() } : reader.state([...new Set(keys)]);
+}
+
+/** The change with the version that it replaces; nothing if the current version is the same. */
+export function putIfChanged<T extends Parameters<typeof versionHash>[1]>(
+  before: T | undefined,
+  after: T,
+  change: (replaces: Hash | null) => ConfigChange,
+): ConfigChange[] {
+  const replaces = before === undefined ? null : versionHash(sha256, before);
+  return replaces === versionHash(sha256, after) ? [] : [change(replaces)];
+}
+
+export function requireVersion(replaces: Hash | null, what: string): Hash {
+  if (replaces === null) throw new ChainError('CLI_NOT_FOUND', { what });
+  return replaces;
+}
+
+/** The files of -f. Throws CLI_USAGE if there are none. */
+export function requiredFiles({ filename = [] }: FileOptions): readonly string[] {
+  if (filename.length === 0) throw new ChainError('CLI_USAGE', { problem: 'give -f FILE' });
+  return filename;
+}

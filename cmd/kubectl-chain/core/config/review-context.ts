@@ -1,0 +1,81 @@
+import type { VerifiedRecord } from '../../../../src/client/answer.ts';
+import type { RecordQuery } from '../../../../src/client/history.ts';
+import type { RecordList } from '../../../../src/client/log-reader.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { isLive } from '../../../../src/governance/transitions.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { ConfigChange } from '../../../../src/types/config-change.ts';
+import type { Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { documentOf } from '../chain/state-documents.ts';
+
+/** A node answers for 500 records a second, so a search ends after this many. */
+const SEARCHED_MAX = 2_000;
+const RECORDS_PER_PAGE = 200;
+
+/** What the review of one proposal reads. Everything is proven. */
+export class ReviewContext {
+  readonly session: Session;
+  /** What earlier changes of the same proposal made of their subjects: they are executed in order. */
+  readonly changed = new Map<string, unknown>();
+  /** Exempt users of whom the review has said who can act as them. */
+  readonly describedUsers = new Set<string>();
+  /** Asks for the user's key, so it is called only to read contents. */
+  readonly identity: () => Promise<Identity | undefined>;
+  /** Undefined while it is not proposed yet. */
+  readonly proposal: Proposal | undefined;
+  readonly #pages = new Map<string, Promise<RecordList | undefined>>();
+
+  constructor(session: Session, identity: () => Promise<Identity | undefined>, proposal: Proposal | undefined) {
+    let asked: Promise<Identity | undefined> | undefined;
+    this.session = session;
+    this.identity = () => (asked ??= identity());
+    this.proposal = proposal;
+  }
+
+  /** False once the proposal has ended: the present state then says nothing about its effect. */
+  get isPending(): boolean {
+    return this.proposal === undefined || isLive(this.proposal);
+  }
+
+  async document<T>(key: string): Promise<T | undefined> {
+    return documentOf<T>((await this.session.reader.state([key])).values, key);
+  }
+
+  /** Records from before the proposal, newest first. A node could leave some out, so they serve only to find what a hash names. */
+  async *earlierRecords(query: RecordQuery): AsyncGenerator<VerifiedRecord> {
+    let before: number | null | undefined = this.proposal?.openedLeaf;
+    for (let read = 0; before !== null && read < SEARCHED_MAX; read += RECORDS_PER_PAGE) {
+      const page: RecordList | undefined = await this.#page(query, before);
+      yield* page?.records ?? [];
+      before = page?.next ?? null;
+    }
+  }
+
+  /** Undefined if no node answers: a search that finds nothing must not keep anybody from voting. */
+  #page(query: RecordQuery, before: number | undefined): Promise<RecordList | undefined> {
+    const paged = {
+      ...query,
+      limit: String(RECORDS_PER_PAGE),
+      ...(before !== undefined && { before: String(before) }),
+    };
+    const key = JSON.stringify(paged);
+    const page =
+      this.#pages.get(key) ??
+      this.session.reader.records(paged).catch((error: unknown) => {
+        if (!isChainError(error)) throw error;
+        return undefined;
+      });
+    this.#pages.set(key, page);
+    return page;
+  }
+
+  /** The changes that earlier proposals asked for, whatever became of them. */
+  async *earlierChanges(): AsyncGenerator<readonly [change: ConfigChange, proposal: number]> {
+    for await (const { transaction, leaf } of this.earlierRecords({ kind: 'proposal' })) {
+      const { payload } = transaction;
+      if (payload.kind !== 'proposal' || leaf.result.proposal === null) continue;
+      for (const change of payload.config) yield [change, leaf.result.proposal];
+    }
+  }
+}

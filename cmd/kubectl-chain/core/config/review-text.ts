@@ -1,0 +1,58 @@
+import { isLive } from '../../../../src/governance/transitions.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { counted, when, type ChangeReview } from './change-review.ts';
+import { COLUMNS, foldDiffs } from '../proposals/fold.ts';
+import { changeReview } from '../proposals/proposal-review.ts';
+import { printable } from '../terminal/printable.ts';
+import { paintDiff, type Terminal } from '../terminal/terminal.ts';
+
+/**
+ * The reviews for a terminal: the weakenings of all changes, then each change. The configuration itself is never folded. `note` belongs on the
+ * screen with the question.
+ */
+export function configText(
+  terminal: Terminal,
+  reviews: readonly ChangeReview[],
+  isFull: boolean,
+  proposal?: Proposal,
+): { readonly text: string; readonly note: string } {
+  const records = reviews.flatMap((review) => review.records);
+  const folded = foldDiffs(
+    records.map(({ diff }) => diff),
+    isFull,
+  );
+  const paint = (lines: readonly string[]): string => paintDiff(terminal, lines.map(printable));
+  const weakenings = reviews.flatMap((review) => review.weakenings);
+  const sections = reviews.flatMap((review) => [
+    `\n${printable(review.title)}\n`,
+    paint([...review.warnings.map((one) => `! warning: ${one}`), ...review.notes.map((one) => `note: ${one}`)]),
+    paintDiff(terminal, review.diff),
+    ...review.records.map((one) => changeReview(terminal, one.title, folded.diffs[records.indexOf(one)] ?? [])),
+  ]);
+  const text = [
+    reviews.length === 0 ? '' : outcomeOf(proposal),
+    weakenings.length === 0 ? '' : `\nWeakenings:\n${paint(reviews.flatMap(weakeningLines))}`,
+    ...sections,
+  ].join('');
+  const warnings = reviews.flatMap((review) => review.warnings);
+  const above = [
+    ...when(weakenings.length > 0, counted(weakenings.length, 'weakening')),
+    ...when(warnings.length > 0, counted(warnings.length, 'warning')),
+  ];
+  const isOffScreen = above.length > 0 && text.split('\n').length > terminal.rows;
+  const reminder = isOffScreen ? `note: the review above has ${above.join(' and ')}, marked with !\n` : '';
+  return { text, note: folded.note + reminder };
+}
+
+function weakeningLines({ title, weakenings }: ChangeReview): readonly string[] {
+  const line = `! ${title}: ${weakenings.join('; ')}`;
+  if (weakenings.length === 0) return [];
+  return line.length <= COLUMNS ? [line] : [`! ${title}:`, ...weakenings.map((one) => `!   ${one}`)];
+}
+
+function outcomeOf(proposal: Proposal | undefined): string {
+  if (proposal === undefined || isLive(proposal)) return '';
+  return proposal.state === 'EXECUTED'
+    ? '\nThis was executed. Differences are to the configuration of that time; later votes may have changed it again.\n'
+    : `\nThis ended as ${proposal.state} and changed nothing. Differences are to the configuration that it was proposed for.\n`;
+}

@@ -1,0 +1,39 @@
+import { at, textAt } from '../../../../src/change/json.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+import { listOf } from '../cluster/list-of.ts';
+
+export const nameOf = (object: JsonObject): string => textAt(object, 'metadata', 'name');
+export const namespaceOf = (object: JsonObject): string => textAt(object, 'metadata', 'namespace');
+export const objectsAt = (value: Json | undefined, ...keys: readonly string[]): readonly JsonObject[] =>
+  (at(value, ...keys) ?? []) as JsonObject[];
+
+/** The objects in some namespaces or patterns, with one request; undefined if they cannot be listed. */
+export async function listedIn(
+  kube: KubeApi,
+  api: string,
+  resource: string,
+  namespaces: readonly string[],
+): Promise<readonly JsonObject[] | undefined> {
+  const [only = '*'] = namespaces.length === 1 ? namespaces : [];
+  const objects = await listOf(kube, `${api}${/^[-a-z0-9]+$/.test(only) ? `/namespaces/${only}` : ''}/${resource}`);
+  return objects?.filter((object) => matchesAnyGlob(namespaces, namespaceOf(object)));
+}
+
+export async function workloadsIn(
+  kube: KubeApi,
+  namespaces: readonly string[],
+): Promise<readonly JsonObject[] | undefined> {
+  const lists = await Promise.all(
+    ['deployments', 'statefulsets'].map((resource) => listedIn(kube, '/apis/apps/v1', resource, namespaces)),
+  );
+  return lists.includes(undefined) ? undefined : lists.flatMap((objects) => objects ?? []);
+}
+
+const NAMED_MAX = 5;
+
+export function someOf(given: readonly string[], max = NAMED_MAX): string {
+  const names = [...new Set(given)];
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
+}

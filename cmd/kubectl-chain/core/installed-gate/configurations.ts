@@ -1,0 +1,43 @@
+/** Finds the gate among the webhook configurations of a cluster. */
+import { hookEntryName, textAt } from '../../../../src/change/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+
+export const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
+export const CONFIGURATIONS = `${ADMISSION}/validatingwebhookconfigurations`;
+export const DEFAULT_GATE_NAME = 'kubectl-chain';
+
+export const nameOf = (object: JsonObject): string => textAt(object, 'metadata', 'name');
+
+export const itemsOf = (list: JsonObject | undefined): readonly JsonObject[] => (list?.['items'] ?? []) as JsonObject[];
+
+export const entriesOf = (configuration: JsonObject | undefined): readonly JsonObject[] =>
+  (configuration?.['webhooks'] ?? []) as JsonObject[];
+
+/** With two zones, the closed entry. */
+export const entryOf = (configuration: JsonObject | undefined, hook: string): JsonObject | undefined =>
+  entriesOf(configuration).find((entry) => entry['name'] === hookEntryName(hook));
+
+export const isGate = (configuration: JsonObject): boolean =>
+  entriesOf(configuration).some((entry) => textAt(entry, 'name').endsWith(hookEntryName('')));
+
+export const webhookConfigurations = async (kube: KubeApi): Promise<readonly JsonObject[]> =>
+  itemsOf(await kube.get(CONFIGURATIONS));
+
+/** Names of the webhook configurations with the gate. Empty without permission to list them. */
+export async function installedGates(kube: KubeApi): Promise<readonly string[]> {
+  return (await webhookConfigurations(kube).catch(() => [])).filter(isGate).map(nameOf);
+}
+
+/** The configuration with this name; without a name, the one with the default name or the only gate. Throws CLI_USAGE. */
+export function chooseGate(configurations: readonly JsonObject[], name?: string): JsonObject | undefined {
+  const named = configurations.find((configuration) => nameOf(configuration) === (name ?? DEFAULT_GATE_NAME));
+  if (named !== undefined || name !== undefined) return named;
+  const gates = configurations.filter(isGate);
+  if (gates.length > 1)
+    throw new ChainError('CLI_USAGE', {
+      problem: `the cluster has the gates ${gates.map(nameOf).join(' and ')}: choose one with install --name`,
+    });
+  return gates[0];
+}

@@ -1,0 +1,71 @@
+/** Writes to the cluster as data, so that a command can try all of them before it makes the first. */
+import { stringify } from 'yaml';
+import { utf8Decode } from '../../../../src/codec/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+import { poll } from '../terminal/poll.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+export const FIELD_MANAGER = 'kubectl-chain';
+/** A client-side apply would store the whole object in an annotation, which is too small. */
+export const APPLY = ['apply', '--server-side', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`];
+const RETRY_MS = 1_000;
+const ATTEMPTS_MAX = 15;
+
+export interface Write {
+  readonly args: readonly string[];
+  readonly stdin?: string;
+}
+
+/** kubectl and the API server read YAML 1.1, in which a namespace `no` without quotes is a boolean. */
+export const documents = (manifests: readonly object[]): string =>
+  manifests.map((manifest) => stringify(manifest, { compat: 'yaml-1.1', aliasDuplicateObjects: false })).join('---\n');
+
+export const applying = (...manifests: readonly object[]): Write => ({
+  args: [...APPLY, '--filename=-'],
+  stdin: documents(manifests),
+});
+
+export const deleting = (...args: readonly string[]): Write => ({
+  args: ['delete', '--timeout=60s', '--ignore-not-found', ...args],
+});
+
+/** Returns the output of kubectl. Throws CLI_KUBECTL. */
+export const write = async (kube: KubeApi, { args, stdin }: Write): Promise<string> =>
+  utf8Decode(await kube.run(args, stdin));
+
+/** The message of kubectl if the write fails. */
+export function refusalOf(attempt: Promise<unknown>): Promise<string | undefined> {
+  return attempt.then(
+    () => undefined,
+    (error: unknown) => {
+      if (isChainError(error, 'CLI_KUBECTL')) return error.payload.reason;
+      throw error;
+    },
+  );
+}
+
+/** What the chain would do with a write, by a dry run. `held`: it needs votes, or a brake stops it. Other obstacles appear when it is made. */
+export async function gateVerdict(kube: KubeApi, { args, stdin }: Write): Promise<'free' | 'held' | 'hook-down'> {
+  try {
+    const warnings = await kube.warnings([...args, '--dry-run=server'], stdin);
+    return warnings.some((line) => /kubectl-chain: .* (needs \d+ approvals? \(|is stopped: )/.test(line))
+      ? 'held'
+      : 'free';
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    return /failed calling webhook "[^"]*\.gate\.kubectl-chain\.dev"/.test(error.message) ? 'hook-down' : 'free';
+  }
+}
+
+/** The API server still enforces a deleted or replaced policy or webhook for a moment, and has its name in the refusal. */
+export async function writeOnceLifted(terminal: Terminal, kube: KubeApi, name: string, what: Write): Promise<string> {
+  return poll(terminal, RETRY_MS, async ({ attempt }) => {
+    try {
+      return await write(kube, what);
+    } catch (error) {
+      if (attempt === ATTEMPTS_MAX || !(error as Error).message.includes(name)) throw error;
+      return undefined;
+    }
+  });
+}

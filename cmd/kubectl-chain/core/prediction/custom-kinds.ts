@@ -1,0 +1,94 @@
+import { at, isList, isObject, member, newObject, textAt, without } from '../../../../src/change/json.ts';
+import { parseJson, utf8Encode } from '../../../../src/codec/index.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import type { ServedResource } from '../cluster/kube-api.ts';
+import { applyMergePatch } from './helm-merge.ts';
+
+/** A kind that a CustomResourceDefinition defines. */
+export interface CustomKind {
+  readonly resource: ServedResource;
+  /** openAPIV3Schema of its version. */
+  readonly schema: Json | undefined;
+}
+
+/** The kinds that the CustomResourceDefinitions among the objects define, by `apiVersion kind`. */
+export function customKinds(source: readonly JsonObject[]): ReadonlyMap<string, CustomKind> {
+  const kinds = new Map<string, CustomKind>();
+  for (const definition of source) {
+    if (textAt(definition, 'kind') !== 'CustomResourceDefinition') continue;
+    const group = textAt(definition, 'spec', 'group');
+    const [resource, kind] = [
+      textAt(definition, 'spec', 'names', 'plural'),
+      textAt(definition, 'spec', 'names', 'kind'),
+    ];
+    const isNamespaced = textAt(definition, 'spec', 'scope') === 'Namespaced';
+    const versions = at(definition, 'spec', 'versions');
+    for (const served of isList(versions) ? versions : []) {
+      const version = textAt(served, 'name');
+      const schema = at(served, 'schema', 'openAPIV3Schema');
+      kinds.set(`${group}/${version} ${kind}`, { resource: { group, version, resource, kind, isNamespaced }, schema });
+    }
+  }
+  return kinds;
+}
+
+/** An object whose schema is not served yet, as the API server will store it: with its defaults, and without unknown fields. */
+export function withDefaults(object: JsonObject, { schema }: CustomKind): JsonObject {
+  const metadata = object['metadata'] as JsonObject;
+  // The API server removes empty maps from metadata.
+  const empty = Object.keys(metadata).filter((key) => {
+    const value = metadata[key];
+    return value === null || (isObject(value) && Object.keys(value).length === 0);
+  });
+  return { ...(defaulted(object, schema, true) as JsonObject), metadata: without(metadata, empty) };
+}
+
+/**
+ * `Default` of k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting, and its handling of a null that is not
+ * allowed, and `Prune` of its package pruning.
+ */
+function defaulted(value: Json, schema: Json | undefined, isRoot = false): Json {
+  if (isList(value)) return value.map((one) => defaulted(one, member(schema, 'items')));
+  if (!isObject(value)) return value;
+  const properties = member(schema, 'properties');
+  const schemaOf = (key: string): Json | undefined => member(properties, key) ?? member(schema, 'additionalProperties');
+  const keepsUnknown = !isObject(schema) || schema['x-kubernetes-preserve-unknown-fields'] === true;
+  const isResource = isRoot || member(schema, 'x-kubernetes-embedded-resource') === true;
+  const result = newObject();
+  for (const key of new Set([...Object.keys(value), ...Object.keys(properties ?? {})])) {
+    const isMeta = isResource && ['apiVersion', 'kind', 'metadata'].includes(key);
+    const own = isMeta ? undefined : schemaOf(key);
+    if (own === undefined && !keepsUnknown && !isMeta) continue;
+    const given = member(value, key);
+    const isNone = given === undefined || (given === null && own !== undefined && member(own, 'nullable') !== true);
+    const kept = isNone ? member(own, 'default') : given;
+    if (kept !== undefined) result[key] = defaulted(kept, own);
+  }
+  return result;
+}
+
+/** A custom resource after `kubectl apply` with these flags: fields that the tool set last time, and sets no longer, are removed. */
+export function appliedLocally(object: JsonObject, old: JsonObject, flags: readonly string[]): JsonObject {
+  const manager = flags.find((flag) => flag.startsWith('--field-manager='))?.split('=')[1] ?? 'kubectl';
+  const entries = at(old, 'metadata', 'managedFields');
+  const own = (isList(entries) ? entries : []).find(
+    (entry) => textAt(entry, 'manager') === manager && textAt(entry, 'operation') === 'Apply',
+  );
+  const last = textAt(old, 'metadata', 'annotations', 'kubectl.kubernetes.io/last-applied-configuration') || '{}';
+  const former =
+    flags.includes('--server-side') && own !== undefined
+      ? owned(old, member(own, 'fieldsV1'))
+      : (parseJson(utf8Encode(last)) as JsonObject);
+  return applyMergePatch({}, object, applyMergePatch(former, object, old));
+}
+
+/** The part of an object that a set of managed fields names. A list counts as one value. */
+function owned(object: JsonObject, fields: Json | undefined): JsonObject {
+  const result = newObject();
+  for (const [key, value] of Object.entries(object)) {
+    const inner = member(fields, `f:${key}`);
+    if (inner !== undefined)
+      result[key] = isObject(value) && Object.keys(inner ?? {}).length > 0 ? owned(value, inner) : value;
+  }
+  return result;
+}

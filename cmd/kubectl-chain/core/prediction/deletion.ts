@@ -1,0 +1,92 @@
+import { textAt } from '../../../../src/change/json.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { DeleteOptions } from '../../../../src/kube/objects.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import type { PredictedRequest } from './canonical.ts';
+
+/** The options of `kubectl delete`. */
+export interface DeletionOptions {
+  readonly cascade?: string;
+  readonly gracePeriod?: string;
+}
+
+/** The options of `propose change` for objects that are deleted and created again. */
+export interface RecreationOptions {
+  /** As TYPE/NAME; besides those that the API server refuses to update. */
+  readonly recreate?: readonly string[];
+  readonly cascade?: string;
+}
+
+/** The request to delete an existing object. Throws CLI_USAGE. */
+export function deletionRequest(
+  user: UserInfo,
+  { resource, namespace }: { readonly resource: ServedResource; readonly namespace: string },
+  old: JsonObject,
+  options: DeletionOptions = {},
+): PredictedRequest {
+  const name = textAt(old, 'metadata', 'name');
+  return {
+    operation: 'DELETE',
+    resource,
+    namespace,
+    name,
+    user,
+    old,
+    object: null,
+    options: deleteOptions(options, old),
+  };
+}
+
+/**
+ * The options as kubectl sends them and the API server completes them: it sets the grace period of a Pod before it calls the webhooks. That is 0 if no
+ * container can run (`CheckGracefulDelete` of pkg/registry/core/pod).
+ */
+function deleteOptions({ cascade = 'background', gracePeriod }: DeletionOptions, old: JsonObject): JsonObject {
+  const policies: Readonly<Record<string, string>> = {
+    background: 'Background',
+    foreground: 'Foreground',
+    orphan: 'Orphan',
+  };
+  const propagationPolicy = policies[cascade];
+  if (propagationPolicy === undefined)
+    throw new ChainError('CLI_USAGE', { problem: `--cascade=${cascade}: must be background, foreground or orphan` });
+  if (gracePeriod !== undefined && !/^\d{1,9}$/.test(gracePeriod))
+    throw new ChainError('CLI_USAGE', { problem: `--grace-period=${gracePeriod}: must be a number of seconds` });
+  const spec = (old['kind'] === 'Pod' && old['apiVersion'] === 'v1' ? old['spec'] : undefined) as
+    JsonObject | undefined;
+  const requested = gracePeriod === undefined ? spec?.['terminationGracePeriodSeconds'] : Number(gracePeriod);
+  const gracePeriodSeconds = hasNoContainers(old) ? 0 : requested;
+  return {
+    kind: 'DeleteOptions',
+    apiVersion: 'meta.k8s.io/v1',
+    ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
+    propagationPolicy,
+  };
+}
+
+/** The DeleteOptions for an approved deletion. `old`: the object of the approval. */
+export function optionsApproved({ uid, options }: ChangeAttributes, old: JsonObject | null): DeleteOptions {
+  const approved = JSON.parse(options) as { readonly gracePeriodSeconds?: number };
+  // The API server adds the 0 of a Pod without containers itself. Meanwhile the Pod may run, and must not be killed.
+  const { gracePeriodSeconds: _seconds, ...others } = approved;
+  return {
+    kind: 'DeleteOptions',
+    apiVersion: 'v1',
+    ...(old !== null && hasNoContainers(old) ? others : approved),
+    // Another object may have its name by now. Preconditions are not part of the digest.
+    ...(uid !== '' && { preconditions: { uid } }),
+  };
+}
+
+export const isTerminating = (object: JsonObject | null | undefined): boolean =>
+  textAt(object ?? undefined, 'metadata', 'deletionTimestamp') !== '';
+
+/** A Pod that has no node yet, or whose containers have ended. */
+function hasNoContainers(object: JsonObject): boolean {
+  if (object['kind'] !== 'Pod' || object['apiVersion'] !== 'v1') return false;
+  return (
+    textAt(object, 'spec', 'nodeName') === '' || ['Succeeded', 'Failed'].includes(textAt(object, 'status', 'phase'))
+  );
+}

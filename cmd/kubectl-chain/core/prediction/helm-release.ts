@@ -1,0 +1,286 @@
+import { gunzipSync } from 'node:zlib';
+import { parse } from 'yaml';
+import { jsonEqual, member, textAt } from '../../../../src/change/json.ts';
+import { fromBase64, parseJson, utf8Decode } from '../../../../src/codec/index.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Namespace } from '../../../../src/kube/objects.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+import { asAppliedBy, type HelmRelease } from './applied-by.ts';
+import type { PredictedRequest } from './canonical.ts';
+import { withDefaults } from './custom-kinds.ts';
+import { applyMergePatch, threeWayMerge } from './helm-merge.ts';
+import { keyOf, predictHooks, predictRemovals } from './hooks-and-removals.ts';
+import { underNewSchemas } from './new-schema.ts';
+import {
+  locateObjects,
+  missingNamespaces,
+  predictRequests,
+  withLive,
+  withoutManagedFields,
+  writeRequest,
+  type ApplyContext,
+  type LocatedObject,
+  type ObjectWithLive,
+} from './predict-request.ts';
+import { withRecreations } from './recreation.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+/** The objects of a release before an upgrade; null if the release does not exist, undefined if they are unknown. */
+export type PreviousManifest = readonly JsonObject[] | null | undefined;
+
+/** What a prediction needs besides the rendered objects. */
+export interface Chart {
+  readonly former: PreviousManifest;
+  /** See `definitionsIn`. */
+  readonly definitions: ReadonlySet<string>;
+  /** Helm's --timeout, --no-hooks and --cleanup-on-fail, if its command is known. */
+  readonly timeoutMs?: number | undefined;
+  readonly skipsHooks?: boolean;
+  readonly cleansUp?: boolean;
+}
+
+/** Groups of client-go's scheme, and apiextensions: Helm 3 merges these by their types, all others as plain JSON. */
+const TYPED =
+  /^(apps|autoscaling|batch|extensions|policy|(admissionregistration|apiextensions|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io)?$/;
+/** Helm keeps a release in a Secret of 1 MiB at most, compressed. */
+const RELEASE_BYTES_MAX = 64 * 1024 * 1024;
+
+/**
+ * The requests of `helm upgrade --install` (pkg/kube/client.go and pkg/action of Helm 3; with --server-side of Helm 4): it merges objects with the cluster and the former
+ * manifest, deletes objects that are no longer in the release, and recreates hooks.
+ */
+export async function predictHelmUpgrade(
+  how: Omit<ApplyContext, 'missing'>,
+  release: string,
+  source: readonly JsonObject[],
+  { former, definitions, skipsHooks = false, cleansUp = false }: Chart,
+): Promise<readonly PredictedRequest[]> {
+  const { kube, namespace } = how;
+  const isDefinition = (object: JsonObject): boolean =>
+    textAt(object, 'kind') === 'CustomResourceDefinition' && definitions.has(textAt(object, 'metadata', 'name'));
+  // The namespace that `--create-namespace` creates.
+  const own: Namespace = {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace, labels: { name: namespace } },
+  };
+  const inSource = await missingNamespaces(kube, source);
+  const created =
+    former === null && !inSource.has(namespace) ? await missingNamespaces(kube, [own]) : new Set<string>();
+  const context = { ...how, missing: inSource.union(created) };
+  const labelled = await locateObjects(kube, namespace, [
+    ...(created.size > 0 ? [own] : []),
+    ...source.filter(isDefinition),
+    ...asAppliedBy(
+      `helm/${release}`,
+      source.filter((object) => !isDefinition(object)),
+      namespace,
+    ),
+  ]);
+  const live = await withLive(
+    kube,
+    labelled.filter(({ object }) => hookEvents(object).length === 0),
+  );
+  // Only the first release creates the definitions in the directory `crds`; later ones never change them.
+  const objects = await underNewSchemas(
+    kube,
+    live.filter(({ object, old }) => !isDefinition(object) || (old === null && !former)),
+  );
+  const before = await locateObjects(kube, namespace, former ?? []);
+  const isPatched = ({ old }: ObjectWithLive): boolean => old !== null && !context.flags.includes('--server-side');
+  const requests = await withRecreations(context, objects, async (those) => [
+    ...(await predictRequests(
+      context,
+      those.filter((one) => !isPatched(one)),
+    )),
+    ...(await patched(context, those.filter(isPatched), before)),
+  ]);
+  const run = former === undefined ? /-(install|upgrade)$/ : former === null ? /-install$/ : /-upgrade$/;
+  const hooks = labelled.filter(({ object }) => hookEvents(object).some((event) => run.test(event)));
+  const isKept = ({ old, object, resource, name }: PredictedRequest): boolean => {
+    if (old !== null || object === null) return false;
+    if (isDefinition(object) || (resource.kind === 'Namespace' && created.has(name))) return true;
+    // The cleanup of an upgrade ignores the resource policy.
+    return isKeptByHelm(object) && !(cleansUp && former !== null);
+  };
+  return [
+    ...requests.map((one) => (isKept(one) ? { ...one, isKept: true as const } : one)),
+    ...(await predictRemovals(context, objects, before, isKeptByHelm)),
+    ...(await predictHooks(context, skipsHooks ? [] : hooks)),
+  ];
+}
+
+export const isKeptByHelm = (object: JsonObject): boolean =>
+  textAt(object, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep';
+
+/** The requests of `helm uninstall`. Throws CLI_NOT_FOUND, CLI_KUBECTL. */
+export async function predictHelmUninstall(
+  how: Pick<ApplyContext, 'kube' | 'user' | 'namespace'>,
+  { release, storage }: HelmRelease,
+): Promise<readonly PredictedRequest[]> {
+  const { kube, namespace } = how;
+  const stored = await storedRelease(kube, release, storage);
+  if (stored === undefined)
+    throw new ChainError('CLI_NOT_FOUND', { what: `the Helm release ${release} in ${storage}` });
+  const context: ApplyContext = { ...how, missing: new Set(), flags: [], creates: 'create', recreation: {} };
+  const objectsOf = async (text: string): Promise<readonly LocatedObject[]> =>
+    locateObjects(kube, namespace, await objectsIn(kube, text));
+  const hooks = (await objectsOf(yamlStream(hookManifests(stored)))).filter(({ object }) =>
+    hookEvents(object).some((event) => event.endsWith('-delete')),
+  );
+  const objects = await objectsOf(textAt(stored, 'manifest'));
+  return [...(await predictHooks(context, hooks)), ...(await predictRemovals(context, [], objects, isKeptByHelm))];
+}
+
+/**
+ * Definitions in the `crds` directory of a chart, found by the comments that `helm template --include-crds` writes. Helm
+ * installs them unchanged.
+ */
+export function crdDocuments(rendered: string): readonly string[] {
+  let isOfFolder = false;
+  return rendered.split(/^---.*$/m).filter((text) => {
+    const [, source] = /^# Source: (\S+)/m.exec(text) ?? [];
+    // A file may contain several definitions with only one comment.
+    if (source !== undefined) isOfFolder = source.includes('/crds/') && !source.includes('/templates/');
+    return isOfFolder;
+  });
+}
+
+/** The names of these definitions. */
+export function definitionsIn(rendered: string): ReadonlySet<string> {
+  const documents = crdDocuments(rendered).map((text) => parse(text) as Json);
+  return new Set(documents.flatMap((one) => (one === null ? [] : [textAt(one, 'metadata', 'name')])));
+}
+
+/** kubectl reads a text that begins with a brace as JSON, which has no separators. */
+export const yamlStream = (documents: readonly string[]): string => documents.map((text) => `---\n${text}\n`).join('');
+
+export const hookManifests = (revision: Json): readonly string[] =>
+  ((member(revision, 'hooks') ?? []) as readonly Json[]).map((hook) => textAt(hook, 'manifest'));
+
+export function hookEvents(object: JsonObject): readonly string[] {
+  const events = textAt(object, 'metadata', 'annotations', 'helm.sh/hook');
+  return events === '' ? [] : events.split(',').map((event) => event.trim());
+}
+
+export const mergeFor = ({ resource }: Pick<LocatedObject, 'resource'>) =>
+  TYPED.test(resource.group) ? threeWayMerge : applyMergePatch;
+
+/** Existing objects, after the patches of Helm 3. */
+async function patched(
+  { kube, user }: ApplyContext,
+  objects: readonly ObjectWithLive[],
+  before: readonly LocatedObject[],
+): Promise<readonly PredictedRequest[]> {
+  const formerOf = new Map(before.map((one) => [keyOf(one), one.object]));
+  const wanted = objects.map(({ object, old, ...place }) => {
+    const former = formerOf.get(keyOf({ ...place, object })) ?? object;
+    const result = mergeFor(place)(former, object, old as JsonObject);
+    return place.kind === undefined ? result : withDefaults(result, place.kind);
+  });
+  // Helm sends no request if nothing differs.
+  const changed = wanted.filter(
+    (object, i) => objects[i]?.kind === undefined && !jsonEqual(object, objects[i]?.old ?? null),
+  );
+  const results = await kube.dryRun('replace', changed.map(withoutManagedFields));
+  return objects.map((one, i) => {
+    const at = changed.indexOf(wanted[i] as JsonObject);
+    return writeRequest(user, one, (at < 0 ? wanted[i] : results[at]) as JsonObject);
+  });
+}
+
+/** The current manifest of the release. */
+export async function previousManifest(
+  terminal: Terminal,
+  kube: KubeApi,
+  { release, storage }: HelmRelease,
+): Promise<PreviousManifest> {
+  let stored: Json | undefined;
+  try {
+    stored = await storedRelease(kube, release, storage);
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    terminal.stderr(
+      `cannot read the current manifest of the release, so deletions are not proposed; use --previous: ${printable(error.payload.reason)}\n`,
+    );
+    return undefined;
+  }
+  return stored === undefined ? null : objectsIn(kube, textAt(stored, 'manifest'));
+}
+
+/** A chart with only hooks has no objects, which is an error for kubectl. */
+export const objectsIn = async (kube: KubeApi, manifest: string): Promise<readonly JsonObject[]> =>
+  /^[^#\n]*kind/m.test(manifest) ? kube.read(['--filename=-'], manifest) : [];
+
+/** From the Secrets of Helm: the last deployed revision, or else the last attempt. */
+export async function storedRelease(kube: KubeApi, release: string, namespace: string): Promise<Json | undefined> {
+  for (const status of ['status=deployed', 'status in (failed,superseded,uninstalling)']) {
+    const last = (await revisionSecrets(kube, { release, storage: namespace }, status)).at(-1);
+    if (last !== undefined) return revisionIn(last);
+  }
+  return undefined;
+}
+
+/** The revision to which Helm returns if a release fails. */
+export interface RollbackTarget {
+  /** Empty if it uninstalls; undefined if it cannot go back, or if they are unknown. */
+  readonly objects: readonly JsonObject[] | undefined;
+  readonly hooks: readonly JsonObject[];
+  /** No failed revision has changed the objects since. */
+  readonly isLast: boolean;
+  /** What could not be read. */
+  readonly unknown?: string;
+}
+
+/** It is the newest revision that is deployed or superseded. */
+export async function rollbackTarget(
+  kube: KubeApi,
+  release: HelmRelease,
+  former: PreviousManifest,
+): Promise<RollbackTarget> {
+  if (former === null) return { objects: [], hooks: [], isLast: true };
+  try {
+    const deployed = (await revisionSecrets(kube, release, 'status=deployed')).at(-1);
+    const later = await revisionSecrets(kube, release, `version>${deployed === undefined ? 0 : versionOf(deployed)}`);
+    const secret = later.findLast((one) => textAt(one, 'metadata', 'labels', 'status') === 'superseded') ?? deployed;
+    if (secret === undefined) return { objects: undefined, hooks: [], isLast: false };
+    const revision = revisionIn(secret);
+    const hooks = hookManifests(revision).filter((text) => /test|rollback/.test(text));
+    return {
+      objects: secret === deployed ? former : await objectsIn(kube, textAt(revision, 'manifest')),
+      hooks: await objectsIn(kube, yamlStream(hooks)),
+      isLast: later.length === 0,
+    };
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    return {
+      objects: former,
+      hooks: [],
+      isLast: true,
+      unknown: 'the earlier revisions and their hooks cannot be read',
+    };
+  }
+}
+
+const versionOf = (secret: JsonObject): number => Number(textAt(secret, 'metadata', 'labels', 'version'));
+
+/** Oldest first. */
+async function revisionSecrets(
+  kube: KubeApi,
+  { release, storage }: HelmRelease,
+  labels: string,
+): Promise<readonly JsonObject[]> {
+  const secrets = pathOf({ group: '', version: 'v1', resource: 'secrets' }, storage, '');
+  const selector = encodeURIComponent(`owner=helm,name=${release},${labels}`);
+  const found = ((await kube.get(`${secrets}?labelSelector=${selector}`))?.['items'] ?? []) as readonly JsonObject[];
+  return found.toSorted((a, b) => versionOf(a) - versionOf(b));
+}
+
+function revisionIn(secret: JsonObject): Json {
+  // The Secret encodes the base64 text of Helm, which contains gzip, in base64 again.
+  const packed = fromBase64(utf8Decode(fromBase64(textAt(secret, 'data', 'release'))));
+  return parseJson(gunzipSync(packed, { maxOutputLength: RELEASE_BYTES_MAX }), { bytesMax: RELEASE_BYTES_MAX });
+}

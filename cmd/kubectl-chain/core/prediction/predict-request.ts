@@ -1,0 +1,306 @@
+import { randomBytes } from 'node:crypto';
+import { isList, isObject, newObject, textAt, without } from '../../../../src/change/json.ts';
+import { pathOf } from '../../../../src/codec/object-path.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { mapConcurrently } from '../chain/concurrency.ts';
+import type { KubeApi, ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import {
+  bindsNewRole,
+  dryRunSubstitute,
+  isMutatedByPlugins,
+  withBindingDefaults,
+  type EarlierObject,
+} from './admission-plugins.ts';
+import type { PredictedRequest } from './canonical.ts';
+import { appliedLocally, customKinds, withDefaults, type CustomKind } from './custom-kinds.ts';
+import type { RecreationOptions } from './deletion.ts';
+
+/** How a source is applied, and by which user. */
+export interface ApplyContext {
+  readonly kube: KubeApi;
+  readonly user: UserInfo;
+  /** For objects that do not set one. */
+  readonly namespace: string;
+  /** Namespaces that the source creates. */
+  readonly missing: ReadonlySet<string>;
+  /** Flags of `kubectl apply`: --server-side, --force-conflicts, --field-manager. */
+  readonly flags: readonly string[];
+  /** `create` for a tool without a last-applied-configuration, which objects of more than 256 KiB cannot have. */
+  readonly creates: 'apply' | 'create';
+  readonly recreation: RecreationOptions;
+  readonly counter?: ChangeCounter;
+}
+
+/** Enforces the limit of changes in one proposal while a large source is predicted. */
+export interface ChangeCounter {
+  /** How many more changes are certain to fit. */
+  readonly room: () => number;
+  /** Throws CLI_USAGE once they are too many. An object counts only once. */
+  readonly add: (requests: readonly PredictedRequest[]) => Promise<void>;
+}
+
+/** An object of a source, with its resource and namespace. */
+export interface LocatedObject {
+  readonly object: JsonObject;
+  readonly resource: ServedResource;
+  readonly namespace: string;
+  /** Set if the source defines its kind, and the API server does not serve this definition yet. */
+  readonly kind: CustomKind | undefined;
+}
+
+/** Also with the current object in the cluster. */
+export type ObjectWithLive = LocatedObject & { readonly old: JsonObject | null };
+
+/** A namespace that every cluster has. */
+export const ANY_NAMESPACE = 'default';
+/** With this many objects of one resource and namespace, one list replaces the single requests: each request starts a kubectl. */
+const LISTED_FROM = 5;
+const requestsAtOnceMax = 8;
+const createOptions: JsonObject = { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' };
+const updateOptions: JsonObject = { kind: 'UpdateOptions', apiVersion: 'meta.k8s.io/v1' };
+
+export async function missingNamespaces(kube: KubeApi, source: readonly JsonObject[]): Promise<ReadonlySet<string>> {
+  const missing = new Set<string>();
+  for (const object of source) {
+    if (textAt(object, 'apiVersion') !== 'v1' || textAt(object, 'kind') !== 'Namespace') continue;
+    const name = textAt(object, 'metadata', 'name');
+    if ((await kube.get(`/api/v1/namespaces/${encodeURIComponent(name)}`)) === undefined) missing.add(name);
+  }
+  return missing;
+}
+
+/** `own` is the namespace of objects that do not set one. Throws CLI_OBJECT for a kind that neither the API server nor the source has. */
+export async function locateObjects(
+  kube: KubeApi,
+  own: string,
+  source: readonly JsonObject[],
+): Promise<readonly LocatedObject[]> {
+  const earlier = customKinds(source);
+  const found: LocatedObject[] = [];
+  for (const object of source) {
+    const [apiVersion, name] = [textAt(object, 'apiVersion'), textAt(object, 'kind')];
+    const served = await kube.resourceOf(apiVersion, name);
+    const kind = served === undefined ? earlier.get(`${apiVersion} ${name}`) : undefined;
+    const resource = served ?? kind?.resource;
+    if (resource === undefined)
+      throw new ChainError('CLI_OBJECT', {
+        object: `${apiVersion} ${name}`,
+        reason: 'the API server does not know this kind, and the files contain no CustomResourceDefinition for it',
+      });
+    const namespace = resource.isNamespaced ? textAt(object, 'metadata', 'namespace') || own : '';
+    found.push({ object: inNamespace(object, namespace), resource, namespace, kind });
+  }
+  return found;
+}
+
+export async function withLive(kube: KubeApi, objects: readonly LocatedObject[]): Promise<readonly ObjectWithLive[]> {
+  const folderOf = ({ resource, namespace }: LocatedObject): string => pathOf(resource, namespace, '');
+  const folders = Map.groupBy(objects, folderOf);
+  const lists = new Map<string, Promise<ReadonlyMap<string, JsonObject>>>();
+  return mapConcurrently(objects, requestsAtOnceMax, async (one) => {
+    const { resource, namespace, kind } = one;
+    const [name, folder] = [textAt(one.object, 'metadata', 'name'), folderOf(one)];
+    if (kind !== undefined || name === '') return { ...one, old: null };
+    if ((folders.get(folder)?.length ?? 0) < LISTED_FROM)
+      return { ...one, old: (await kube.get(pathOf(resource, namespace, name))) ?? null };
+    const list = lists.get(folder) ?? kube.list(resource, namespace);
+    lists.set(folder, list);
+    return { ...one, old: (await list).get(name) ?? null };
+  });
+}
+
+/** The requests to the API server when the objects are applied, each with the resulting object. `created`: what will exist by then. */
+export async function predictRequests(
+  context: ApplyContext,
+  objects: readonly ObjectWithLive[],
+  created: readonly EarlierObject[] = [],
+): Promise<readonly PredictedRequest[]> {
+  const made = new Map<ObjectWithLive, JsonObject>();
+  const isLate = ({ resource, old }: ObjectWithLive): boolean => old === null && isMutatedByPlugins(resource);
+  const first = objects.filter((one) => !isLate(one));
+  (await results(context, first, [])).forEach((object, i) => made.set(first[i] as ObjectWithLive, object));
+  const earlier = first.flatMap((one) => (one.old === null ? [{ ...one, object: made.get(one) as JsonObject }] : []));
+  const late = objects.filter(isLate);
+  (await results(context, late, [...created, ...earlier])).forEach((object, i) =>
+    made.set(late[i] as ObjectWithLive, object),
+  );
+  return objects.map((one) => ({
+    ...writeRequest(context.user, one, made.get(one) as JsonObject),
+    manifest: manifestOf(context, one),
+  }));
+}
+
+/** With the patches of `KubeApi.dryRun`. */
+export function manifestOf(
+  { flags }: ApplyContext,
+  { object }: LocatedObject,
+): NonNullable<PredictedRequest['manifest']> {
+  return { command: ['apply', '--openapi-patch=false', ...flags], object };
+}
+
+/** Each object as the API server would store it, after the earlier objects of the source. */
+async function results(
+  context: ApplyContext,
+  objects: readonly ObjectWithLive[],
+  earlier: readonly EarlierObject[],
+): Promise<readonly JsonObject[]> {
+  const { flags, creates, missing } = context;
+  const made = new Map<ObjectWithLive, JsonObject>();
+  /** For all other objects. */
+  const make = async (
+    isFor: (one: ObjectWithLive) => boolean,
+    how: (those: readonly ObjectWithLive[]) => Promise<readonly JsonObject[]>,
+  ): Promise<void> => {
+    const those = objects.filter((one) => !made.has(one) && isFor(one));
+    (await how(those)).forEach((object, i) => made.set(those[i] as ObjectWithLive, object));
+  };
+  await make(
+    ({ kind }) => kind !== undefined,
+    async (those) =>
+      those.map(({ object, old, kind }) =>
+        withDefaults(old === null ? object : appliedLocally(object, old, flags), kind as CustomKind),
+      ),
+  );
+  await make(
+    (one) => one.old === null && bindsNewRole(one, objects),
+    async (those) => those.map(({ object }) => withBindingDefaults(object)),
+  );
+  await make(
+    ({ namespace }) => missing.has(namespace),
+    (those) => dryRunAsNew(context, those, earlier),
+  );
+  await make(
+    ({ old, object }) => old !== null || (creates === 'apply' && !isUnnamed(object)),
+    (those) => dryRun(context, 'apply', those, earlier, flags),
+  );
+  await make(
+    () => true,
+    (those) => dryRun(context, 'create', those, earlier),
+  );
+  return objects.map((one) => made.get(one) as JsonObject);
+}
+
+/** It only has `generateName`: `kubectl create` accepts this, `kubectl apply` does not. */
+const isUnnamed = (object: JsonObject): boolean => textAt(object, 'metadata', 'name') === '';
+
+async function dryRun(
+  { kube }: ApplyContext,
+  command: 'apply' | 'create',
+  objects: readonly LocatedObject[],
+  earlier: readonly EarlierObject[],
+  flags: readonly string[] = [],
+): Promise<readonly JsonObject[]> {
+  const those = objects.map(({ object, resource, namespace }) =>
+    dryRunSubstitute(object, resource, namespace, earlier),
+  );
+  const answers = await kube.dryRun(
+    command,
+    those.map(({ request }) => request),
+    flags,
+  );
+  return answers.map((answer, i) => (those[i] as (typeof those)[number]).complete(answer));
+}
+
+const CHANGED = 'the object changed in the meantime; run the command again';
+const ATTEMPTS_MAX = 5;
+
+/** Controllers write to the objects of a release for some time after each change. If one does while they are read, they are read again. */
+export async function retryOnConflict<T>(kube: KubeApi, read: () => Promise<T>, attempt = 1): Promise<T> {
+  try {
+    return await read();
+  } catch (error) {
+    const isChanged =
+      (isChainError(error, 'CLI_OBJECT') && error.payload.reason === CHANGED) ||
+      (isChainError(error, 'CLI_KUBECTL') && error.payload.reason.includes('(Conflict): error when replacing'));
+    if (!isChanged || attempt === ATTEMPTS_MAX) throw error;
+    kube.readOnce();
+    return retryOnConflict(kube, read, attempt + 1);
+  }
+}
+
+/** The change from the current object to `object`. Throws CLI_OBJECT. */
+export function writeRequest(
+  user: UserInfo,
+  {
+    resource,
+    namespace,
+    old,
+    kind,
+  }: Pick<ObjectWithLive, 'resource' | 'namespace' | 'old'> & Partial<Pick<ObjectWithLive, 'kind'>>,
+  object: JsonObject,
+): PredictedRequest {
+  const name = textAt(object, 'metadata', 'name');
+  const base = textAt(old ?? undefined, 'metadata', 'resourceVersion');
+  if (old !== null && textAt(object, 'metadata', 'resourceVersion') !== base)
+    throw new ChainError('CLI_OBJECT', { object: `${resource.resource}/${name}`, reason: CHANGED });
+  const operation = old === null ? 'CREATE' : 'UPDATE';
+  const options = old === null ? createOptions : updateOptions;
+  return { operation, resource, namespace, name, user, old, object, options, ...(kind && { isComputed: true }) };
+}
+
+/**
+ * Dry runs of objects for which a normal one is impossible, because their namespace does not exist, or because an object with their name is deleted
+ * first. The dry run uses another name, in an existing namespace.
+ */
+export async function dryRunAsNew(
+  context: ApplyContext,
+  objects: readonly LocatedObject[],
+  earlier: readonly EarlierObject[] = [],
+): Promise<readonly JsonObject[]> {
+  const { flags, creates, missing } = context;
+  const aliases = objects.map(() => `proposed-${randomBytes(6).toString('hex')}`);
+  const renamed = objects.map((one, i) => {
+    const metadata = { ...(one.object['metadata'] as JsonObject), name: aliases[i] as string };
+    const place = missing.has(one.namespace) ? ANY_NAMESPACE : one.namespace;
+    return { ...one, object: inNamespace({ ...one.object, metadata }, place) };
+  });
+  const answers = await dryRun(context, creates, renamed, earlier, creates === 'apply' ? flags : []).catch(
+    (error: unknown) => {
+      throw isChainError(error, 'CLI_KUBECTL') ? withRealNames(error, objects, aliases) : error;
+    },
+  );
+  return answers.map((answer, i) => {
+    const { object, namespace } = objects[i] as LocatedObject;
+    // The labels of a Job also contain its name.
+    return inNamespace(replaced(answer, aliases[i] as string, nameFor(object)), namespace);
+  });
+}
+
+/** The form of the name that the API server generates. */
+function nameFor(object: JsonObject): string {
+  if (!isUnnamed(object)) return textAt(object, 'metadata', 'name');
+  return `${textAt(object, 'metadata', 'generateName')}xxxxx`;
+}
+
+/** An error of the API server, with the real names instead of the temporary ones. */
+function withRealNames(
+  { payload: { command, reason } }: ChainError<'CLI_KUBECTL'>,
+  objects: readonly LocatedObject[],
+  aliases: readonly string[],
+): ChainError {
+  const own = aliases.reduce(
+    (text, alias, i) => text.replaceAll(alias, nameFor((objects[i] as LocatedObject).object)),
+    reason,
+  );
+  return new ChainError('CLI_KUBECTL', { command, reason: own });
+}
+
+export const withoutManagedFields = (object: JsonObject): JsonObject => ({
+  ...object,
+  metadata: without(object['metadata'] as JsonObject, ['managedFields']),
+});
+
+function inNamespace(object: JsonObject, namespace: string): JsonObject {
+  return namespace === '' ? object : { ...object, metadata: { ...(object['metadata'] as JsonObject), namespace } };
+}
+
+function replaced<T extends Json>(value: T, text: string, by: string): T;
+function replaced(value: Json, text: string, by: string): Json {
+  if (value === text) return by;
+  if (isList(value)) return value.map((one) => replaced(one, text, by));
+  if (!isObject(value)) return value;
+  const result = newObject();
+  for (const key of Object.keys(value)) result[key] = replaced(value[key] as Json, text, by);
+  return result;
+}

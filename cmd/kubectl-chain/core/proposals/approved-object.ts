@@ -1,0 +1,36 @@
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
+import { changesOf } from '../../../../src/modules/proposals/details.ts';
+import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { loadProposals } from './proposal.ts';
+import { fetchBody } from '../records/bodies.ts';
+
+/** Reads approved results as their voters saw them. Undefined for a deletion, and if the content has expired or was erased. */
+export function approvedObjects(
+  session: Session,
+  identity: Identity,
+): (result: ApprovedResult) => Promise<JsonObject | undefined> {
+  const proposals = new Map<number, Promise<readonly ProposedChange[]>>();
+  return async ({ proposal, object }) => {
+    const changes = proposals.get(proposal) ?? changesIn(session, proposal);
+    proposals.set(proposal, changes);
+    try {
+      const change = (await changes).find(({ commitment }) => commitment.result === object);
+      return (change && (await fetchBody(session, identity, change)).whole.new) ?? undefined;
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      return undefined;
+    }
+  };
+}
+
+async function changesIn({ reader }: Session, id: number): Promise<readonly ProposedChange[]> {
+  const [loaded] = await loadProposals(reader, [id], false);
+  const hash = loaded?.proposal.details ?? '';
+  const details = hash === '' ? undefined : await reader.details(hash);
+  return details === undefined ? [] : changesOf(details, nativeBackend.sha256);
+}

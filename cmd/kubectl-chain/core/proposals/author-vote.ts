@@ -1,0 +1,47 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { idOf } from '../../../../src/governance/teams/roster.ts';
+import { signAndSubmit, type Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import type { SigningOptions } from '../output/options.ts';
+import { confirm } from '../terminal/confirm.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+import { ballotOf, isTooLate } from './ballot.ts';
+import { describeProposal } from './proposal-json.ts';
+import { checkedTerms, loadProposal } from './proposal.ts';
+
+/** Asks once whether to propose, and to vote too. True if the author wants to vote, which --yes never implies. Throws as `confirm` does. */
+export async function confirmWithVote(
+  terminal: Terminal,
+  options: SigningOptions,
+  { member }: Identity,
+  what: string,
+): Promise<boolean> {
+  if (options.yes === true || !terminal.isInteractive || !member.roles.includes('member')) {
+    await confirm(terminal, options, what);
+    return false;
+  }
+  const reply = await terminal.ask(`${what}, and add your vote where it counts? (p: only propose) [y/N] `, false);
+  if (!/^(y|yes|p)$/i.test(reply.trim())) throw new ChainError('CLI_DECLINED', { what });
+  return /^y/i.test(reply.trim());
+}
+
+/** Approves the proposals that this run has shown and created, if they wait for their author's vote. Standard output stays that of the proposal. */
+export async function addAuthorVote(session: Session, identity: Identity, ids: readonly number[]): Promise<void> {
+  const { terminal, reader, chain } = session;
+  const me = idOf({ org: identity.org, member: identity.member.name });
+  for (const id of ids) {
+    const loaded = await loadProposal(reader, id);
+    const { proposal, details } = loaded;
+    if (describeProposal(loaded).missing.people.includes(me)) {
+      const termsHash = checkedTerms(chain.genesisHash, proposal, details);
+      const ballot = ballotOf(session, identity, { proposal, termsHash }, 'approve', '');
+      await signAndSubmit(session, identity, ballot).catch((error: unknown) => {
+        // Colleagues were faster.
+        if (!isTooLate(error)) throw error;
+      });
+    }
+    const { progress } = describeProposal(await loadProposal(reader, id, false));
+    terminal.stderr(`proposal/${id}: ${printable(progress)}\n`);
+  }
+}

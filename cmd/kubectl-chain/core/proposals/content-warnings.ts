@@ -1,0 +1,73 @@
+import { isRedacted, referencesOf, TOKEN_ACCOUNT, type VerifiedBody } from '../../../../src/change/index.ts';
+import { at, isList, isObject, textAt } from '../../../../src/change/json.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { printable } from '../terminal/printable.ts';
+
+/** The name alone, or as a part of a flag or of `namespace/name`. */
+const HELM_SECRET = /sh\.helm\.release\.v1\.[a-z0-9.-]{1,234}/g;
+
+/** What decides the effect of a change, although its diff cannot show it. */
+export function contentWarnings({ whole: { old, new: object } }: VerifiedBody): readonly string[] {
+  if (object === null) return [];
+  const isSecret = object['apiVersion'] === 'v1' && object['kind'] === 'Secret';
+  const title = `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`;
+  return [...(isSecret ? secretWarnings(old, object) : helmWarnings(object)), ...ownerWarnings(old, object)].map(
+    (text) => `warning: ${title} ${text}`,
+  );
+}
+
+/** For the screen with the question. `bodies`: undefined for those that cannot be read. */
+export function contentWarningText(bodies: readonly (VerifiedBody | undefined)[]): string {
+  return bodies
+    .flatMap((body) => (body === undefined ? [] : contentWarnings(body)))
+    .map((line) => `${printable(line)}\n`)
+    .join('');
+}
+
+function helmWarnings(object: JsonObject): readonly string[] {
+  return [...new Set(textsIn(object).flatMap((text) => text.match(HELM_SECRET) ?? []))].map(
+    (name) =>
+      `uses the Secret ${name}, which has the name of a Helm release: in a governed namespace, deployers may write it without votes, and under an older policy every editor`,
+  );
+}
+
+/** Also for the loss of an owner, which may have been the only one that needs votes. */
+function ownerWarnings(old: JsonObject | null, object: JsonObject): readonly string[] {
+  const owners = referencesOf(object);
+  const [before, after] = [referencesOf(old), owners].map((all) =>
+    all
+      .map((one) => JSON.stringify(one))
+      .toSorted()
+      .join(),
+  );
+  if (owners.length === 0 || before === after) return [];
+  const names = owners.map(({ kind, name }) => `${kind} ${name}`).join(' and ');
+  return [
+    `sets its owners: whoever may delete ${names} can have it deleted by the garbage collector, without a vote on it. If no owner exists, it is deleted at once`,
+  ];
+}
+
+function textsIn(value: Json): readonly string[] {
+  if (typeof value === 'string') return [value];
+  return isList(value) || isObject(value) ? Object.values(value).flatMap(textsIn) : [];
+}
+
+function secretWarnings(old: JsonObject | null, secret: JsonObject): readonly string[] {
+  const annotation = (of: JsonObject | null, key: string): string => textAt(of, 'metadata', 'annotations', key);
+  const warnings: string[] = [];
+  const account = annotation(secret, TOKEN_ACCOUNT);
+  if (secret['type'] === 'kubernetes.io/service-account-token')
+    warnings.push(
+      `lets its readers act as ${isRedacted(account) ? 'a ServiceAccount whose name is hidden' : `the ServiceAccount ${account}`}`,
+    );
+  if (secret['type'] === 'bootstrap.kubernetes.io/token')
+    warnings.push('lets its author log in to the cluster, with groups that are hidden in its values');
+  const hidden = Object.keys(at(secret, 'metadata', 'annotations') ?? {}).filter(
+    (key) => isRedacted(annotation(secret, key)) && annotation(secret, key) !== annotation(old, key),
+  );
+  if (hidden.length > 0)
+    warnings.push(
+      `sets annotations that are hidden because they may repeat its values, and controllers may act on them: ${hidden.join(', ')}`,
+    );
+  return warnings;
+}

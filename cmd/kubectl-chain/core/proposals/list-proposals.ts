@@ -1,0 +1,155 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { identityOf, type Identity } from '../chain/identity.ts';
+import { tolerantReader } from '../chain/tolerant-reader.ts';
+import { clusterNameOf, withReadSession, type Session } from '../chain/session.ts';
+import type { KeyOptions, ListOptions } from '../output/options.ts';
+import { isTable, printList, printOne } from '../output/print.ts';
+import { describeProposal } from './proposal-json.ts';
+import { proposalView } from './proposal-view.ts';
+import {
+  awaitsVoteOf,
+  isExecuted,
+  loadProposal,
+  loadProposals,
+  proposalIds,
+  proposalNumber,
+  terminalStates,
+  type LoadedProposal,
+} from './proposal.ts';
+import { poll } from '../terminal/poll.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+export interface ProposalsOptions extends ListOptions, KeyOptions {
+  readonly state?: string;
+  readonly mine?: boolean;
+  readonly awaitingMe?: boolean;
+  readonly limit?: string;
+}
+
+const LIMIT_DEFAULT = 50;
+const WATCH_EVERY_MS = 2_000;
+
+export async function proposals(
+  terminal: Terminal,
+  words: readonly string[],
+  options: ProposalsOptions,
+): Promise<void> {
+  await withReadSession(terminal, options, async (session) => {
+    const [word] = words;
+    if (options.clusterName !== undefined) await clusterNameOf(session);
+    // A table needs neither bodies nor the use of each change.
+    const inFull = !isTable(options);
+    if (word !== undefined) {
+      const id = Number(proposalNumber(word));
+      await printOne(terminal, options, proposalView, describeProposal(await loadProposal(session.reader, id)));
+      if (options.watch === true) await watch(session, options, () => loadProposals(session.reader, [id], inFull));
+      return;
+    }
+    const limit = limitOf(options.limit);
+    const fits = await filterOf(session, options);
+    const load = (): Promise<Found> => find(session, limit, inFull, options.awaitingMe === true, fits);
+    const { found, truncated, unavailable } = await load();
+    await printList(terminal, options, proposalView, found.map(describeProposal), { truncated, unavailable });
+    if (truncated) terminal.stderr(`note: only the newest ${limit} proposals are shown; use --limit to show more\n`);
+    if (unavailable.length > 0)
+      terminal.stderr(
+        `warning: this list lacks ended proposals that no answering node has in its archive: ${unavailable.join(', ')}\n`,
+      );
+    if (options.watch === true) await watch(session, options, async () => (await load()).found);
+  });
+}
+
+interface Found {
+  readonly found: readonly LoadedProposal[];
+  /** Older proposals match too. */
+  readonly truncated: boolean;
+  /** Proposals that exist, and could not be read. */
+  readonly unavailable: readonly number[];
+}
+
+/**
+ * Newest first. The state proves the last id, and for each id whether the proposal is still in the state. Those that left it after their end come
+ * from the nodes' archives. `isLive`: only those that can still change, which the state lists; the others are not read.
+ */
+async function find(
+  { reader }: Session,
+  limit: number,
+  inFull: boolean,
+  isLive: boolean,
+  fits: (loaded: LoadedProposal) => boolean,
+): Promise<Found> {
+  const { last, live } = await proposalIds(reader);
+  const ids = isLive ? live.toReversed() : Array.from({ length: last }, (_, i) => last - i);
+  const fitting: LoadedProposal[] = [];
+  const unavailable: number[] = [];
+  for (let at = 0; at < ids.length && fitting.length <= limit; at += LIMIT_DEFAULT) {
+    const asked = ids.slice(at, at + LIMIT_DEFAULT);
+    const loaded = await loadProposals(reader, asked, false);
+    unavailable.push(...asked.filter((id) => !loaded.some(({ proposal }) => proposal.id === id)));
+    fitting.push(...loaded.filter(fits));
+  }
+  const shown = fitting.slice(0, limit);
+  const found: LoadedProposal[] = [];
+  for (let at = 0; at < shown.length; at += LIMIT_DEFAULT) {
+    const page = shown.slice(at, at + LIMIT_DEFAULT);
+    found.push(
+      ...(inFull
+        ? await loadProposals(
+            reader,
+            page.map(({ proposal }) => proposal.id),
+            true,
+          )
+        : page),
+    );
+  }
+  return { found, truncated: fitting.length > limit, unavailable };
+}
+
+async function filterOf(session: Session, options: ProposalsOptions): Promise<(loaded: LoadedProposal) => boolean> {
+  const states = options.state?.toUpperCase().split(/ *, */);
+  const unknown = states?.find((state) => state !== 'OPEN' && state !== 'APPROVED' && !terminalStates.has(state));
+  if (unknown !== undefined)
+    throw new ChainError('CLI_USAGE', {
+      problem: `--state ${unknown}: must be OPEN, APPROVED or one of ${[...terminalStates].join(', ')}`,
+    });
+  const me = options.mine === true || options.awaitingMe === true ? await identityOf(session, options) : undefined;
+  return ({ proposal }) =>
+    (states === undefined ||
+      states.includes(proposal.state) ||
+      (states.includes('EXECUTED') && isExecuted(proposal))) &&
+    (options.mine !== true || me === undefined || isMine(proposal, me)) &&
+    (options.awaitingMe !== true ||
+      me === undefined ||
+      (me.member.roles.includes('member') && awaitsVoteOf(proposal, { org: me.org, member: me.member.name })));
+}
+
+function isMine({ requester, claims }: LoadedProposal['proposal'], { org, member }: Identity): boolean {
+  const isMe = (person: { readonly org: string | null; readonly member: string | null }): boolean =>
+    person.org === org && person.member === member.name;
+  return isMe(requester) || claims.some(isMe);
+}
+
+async function watch(
+  session: Session,
+  options: ProposalsOptions,
+  load: () => Promise<readonly LoadedProposal[]>,
+): Promise<never> {
+  const shown = new Map<number, string>();
+  const tryRead = tolerantReader(session);
+  let isFirst = true;
+  return poll<never>(session.terminal, WATCH_EVERY_MS, async () => {
+    const loaded = await tryRead(load);
+    const changed = (loaded ?? []).map(describeProposal).filter((item) => shown.get(item.id) !== JSON.stringify(item));
+    for (const item of changed) shown.set(item.id, JSON.stringify(item));
+    if (!isFirst && changed.length > 0)
+      await printList(session.terminal, { ...options, isContinued: true }, proposalView, changed);
+    if (loaded !== undefined) isFirst = false;
+  });
+}
+
+function limitOf(text: string | undefined): number {
+  if (text === undefined) return LIMIT_DEFAULT;
+  if (!/^[1-9]\d{0,5}$/.test(text))
+    throw new ChainError('CLI_USAGE', { problem: `--limit ${text}: must be a whole number above 0` });
+  return Number(text);
+}

@@ -1,0 +1,35 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { isSamePerson } from '../../../../src/governance/author.ts';
+import { isUnusedApproval } from '../../../../src/governance/transitions.ts';
+import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Identity } from '../chain/identity.ts';
+import { documentOf } from '../chain/state-documents.ts';
+import { proposalIds } from './proposal.ts';
+
+/** Ended proposals only explain why there is no approval, so it does no harm to miss an older one. */
+const RECENT_MAX = 100;
+const PAGE_MAX = 50;
+
+export const isOwn = ({ origin, requester }: Proposal, { org, member }: Identity): boolean =>
+  origin === 'propose' && isSamePerson(requester, { org, member: member.name });
+
+export const isWithdrawable = (proposal: Proposal): boolean => proposal.state === 'OPEN' || isUnusedApproval(proposal);
+
+/** The live and the recent proposals of this member for a URL, newest first. Anybody can name any source, so those of others never count. */
+export async function proposalsOfSource(
+  reader: ChainReader,
+  identity: Identity,
+  url: string,
+): Promise<readonly Proposal[]> {
+  const { last, live } = await proposalIds(reader);
+  const recent = Array.from({ length: Math.min(last, RECENT_MAX) }, (_, i) => last - i);
+  const keys = [...new Set([...recent, ...live.toReversed()])].map(proposalKey);
+  const found: Proposal[] = [];
+  for (let at = 0; at < keys.length; at += PAGE_MAX) {
+    const page = keys.slice(at, at + PAGE_MAX);
+    const { values } = await reader.state(page);
+    found.push(...page.flatMap((key) => documentOf<Proposal>(values, key) ?? []));
+  }
+  return found.filter((one) => one.source?.url === url && isOwn(one, identity));
+}

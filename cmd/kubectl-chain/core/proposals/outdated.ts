@@ -1,0 +1,54 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isSuperseded, objectStateOf } from '../../../../src/modules/admission/results/reviewed-base.ts';
+import { changesOf } from '../../../../src/modules/proposals/details.ts';
+import type { DigestDocument } from '../../../../src/modules/proposals/proposals.ts';
+import { digestKey } from '../../../../src/modules/proposals/state-keys.ts';
+import { evaluateOnState } from '../chain/state-documents.ts';
+import type { LoadedProposal } from './proposal.ts';
+import type { CheckedBase } from './stated-base.ts';
+import { printable } from '../terminal/printable.ts';
+
+const { sha256 } = nativeBackend;
+
+interface Outdated {
+  readonly titles: readonly string[];
+  /** Nothing else is in the proposal. */
+  readonly isAll: boolean;
+}
+
+/** The changes of an open proposal whose object has changed since: an approval does not count for them. */
+export async function outdatedChanges(
+  reader: Pick<ChainReader, 'state'>,
+  { proposal, details }: Pick<LoadedProposal, 'proposal' | 'details'>,
+  bases: readonly CheckedBase[] = [],
+): Promise<Outdated> {
+  const all = details === undefined || proposal.state !== 'OPEN' ? [] : changesOf(details, sha256);
+  if (all.length === 0) return { titles: [], isAll: false };
+  const outdated = await evaluateOnState(reader, (docs) =>
+    all.filter(({ attributes, digest, binding }, index) => {
+      if (binding !== 'result' || digest.result === undefined) return false;
+      const latest = docs.get<DigestDocument>(digestKey(attributes.cluster, digest.result));
+      const held = { proposal, index, leaf: latest?.leaf ?? proposal.openedLeaf };
+      // A release gets the approvals of others for the same changes when it is approved.
+      const isTaken = latest !== undefined && latest.proposal !== proposal.id && proposal.release === undefined;
+      return (
+        isSuperseded(objectStateOf(docs, sha256, attributes), held, false) ||
+        isTaken ||
+        bases[index]?.isReplaced === true
+      );
+    }),
+  );
+  return {
+    titles: outdated.map(({ attributes }) => changeTitle(attributes)),
+    isAll: outdated.length === all.length,
+  };
+}
+
+/** A warning for voters; empty if there is none. */
+export const outdatedNote = ({ titles }: Outdated): string =>
+  titles.length === 0
+    ? ''
+    : printable(`warning: an approval does not count for ${titles.join(', ')}: the object has changed since`) +
+      '\npropose the change again, or run its command again: the refusal opens a new proposal\n';

@@ -1,0 +1,90 @@
+import { configTitle } from '../../../../src/client/config-title.ts';
+import { personOf } from '../../../../src/governance/teams/roster.ts';
+import { ageOf, humanDuration } from '../output/age.ts';
+import type { View } from '../output/print.ts';
+import type { ProposalJson } from './proposal-json.ts';
+
+/** More do not fit into a cell. */
+const PEOPLE_MAX = 5;
+
+function changesCell({ title, changeCount, config }: ProposalJson): string {
+  const count = changeCount + config.length;
+  const [first] = config;
+  const shown = first === undefined ? title : configTitle(first);
+  return count > 1 ? `${shown} (+${count - 1})` : shown;
+}
+
+/** Counts people where only one organisation votes. */
+function missingApprovals({ electors, missing, requirements }: ProposalJson): readonly string[] {
+  const count = Math.max(
+    0,
+    ...requirements.map(({ progress, approvers }) =>
+      approvers === undefined ? progress.needed - progress.given : progress.missing,
+    ),
+  );
+  const names = electors.length > 1 ? missing.notVoted : missing.people.map((id) => personOf(id).member);
+  const among = electors.length === 1 && names.length > PEOPLE_MAX ? `${names.length} members` : names.join(',');
+  return count > 0 ? [`${count} of ${among || 'nobody'}`] : [];
+}
+
+function missingCell(proposal: ProposalJson): string {
+  const { id, state, missing, release } = proposal;
+  if (state !== 'OPEN') return '';
+  const parts = [
+    ...(missing.claim ? ['author'] : []),
+    ...(missing.body ? ['body'] : []),
+    ...missingApprovals(proposal),
+    ...(missing.requiredOrgs.length > 0 ? [`required ${missing.requiredOrgs.join(',')}`] : []),
+  ];
+  // A release waits until the votes suffice in all its clusters.
+  const others = release.filter((other) => other !== id).map((other) => `proposal/${other}`);
+  return (parts.length > 0 ? parts : others).join('; ');
+}
+
+function executionCell({ state, execution, notBefore, applier }: ProposalJson, nowMs: number): string {
+  if (state !== 'APPROVED') return '';
+  const waitMs = notBefore === undefined ? 0 : Date.parse(notBefore) - nowMs;
+  const when = waitMs > 0 ? ` in ${humanDuration(waitMs)}` : '';
+  return (
+    execution.replace('READY', (ready) => ready + when) +
+    (applier !== undefined && execution.includes('READY') ? ` (only ${applier})` : '')
+  );
+}
+
+/** The next deadline: of the vote, or of the use of the approval. */
+function deadlineCell({ state, execution, deadlineVoting, deadlineExecution }: ProposalJson, nowMs: number): string {
+  const isUsable = state === 'APPROVED' && execution.includes('READY');
+  const deadline = state === 'OPEN' ? deadlineVoting : isUsable ? deadlineExecution : null;
+  if (deadline === null) return '';
+  const left = Date.parse(deadline) - nowMs;
+  return left < 0 ? 'over' : humanDuration(left);
+}
+
+/** A proposal as a line of a table. */
+export const proposalView: View<ProposalJson> = {
+  kind: 'Proposal',
+  name: ({ id }) => `proposal/${id}`,
+  columns: [
+    { header: 'ID', cell: ({ id }) => String(id) },
+    { header: 'STATE', cell: ({ state }) => state, watchWidth: 'UNAVAILABLE'.length },
+    { header: 'EXECUTION', cell: executionCell },
+    { header: 'AGE', cell: ({ opened }, nowMs) => ageOf(opened, nowMs) },
+    { header: 'AUTHOR', cell: ({ author }) => author },
+    { header: 'CHANGE', cell: changesCell },
+    { header: 'POLICY', cell: ({ policy }) => policy },
+    {
+      header: 'VOTES',
+      cell: ({ votes, electors }) =>
+        votes.map(({ org, member, choice }) => `${electors.length > 1 ? org : member}:${choice}`).join(','),
+      watchWidth: 44,
+    },
+    { header: 'MISSING', cell: missingCell },
+    { header: 'DEADLINE', cell: deadlineCell },
+    { header: 'COMMENTS', cell: ({ comments }) => String(comments.length), isWide: true },
+    { header: 'CLAIMED-BY', cell: ({ claimedBy }) => claimedBy.join(','), isWide: true },
+    { header: 'END-CODE', cell: ({ endCode }) => endCode, isWide: true },
+    { header: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: true },
+    { header: 'DIGEST', cell: ({ digest }) => digest.slice(0, 16), isWide: true },
+    { header: 'PROGRESS', cell: ({ progress }) => progress },
+  ],
+};

@@ -1,0 +1,37 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { printable } from '../terminal/printable.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+
+/** An earlier proposal that voters rejected. `votes` is empty if it was not read. */
+export interface RejectionJson {
+  readonly proposal: number;
+  readonly votes: readonly { readonly org: string; readonly member: string; readonly reason: string }[];
+}
+
+export function describeRejection({ id, votes }: Pick<Proposal, 'id' | 'votes'>): RejectionJson {
+  const against = votes.filter(({ choice, frozen }) => choice === 'reject' && frozen !== true);
+  return { proposal: id, votes: against.map(({ org, member, reason }) => ({ org, member, reason })) };
+}
+
+/** One line for each ballot. The words of the member come last, so that they cannot pass for ours. */
+export const rejectionLines = ({ proposal, votes }: RejectionJson): readonly string[] =>
+  votes.map(
+    ({ org, member, reason }) =>
+      `proposal/${proposal}, by ${org}/${member}: ${reason.trim() === '' ? 'no reason given' : `"${reason}"`}`,
+  );
+
+/** For an author who waits to apply a proposal that has ended. */
+export const endedError = (proposal: Proposal): ChainError =>
+  new ChainError('CLI_NOT_APPLIED', { reason: printable(whyEnded(proposal)) });
+
+export function whyEnded(proposal: Proposal): string {
+  const { id, state, unused, endCode } = proposal;
+  const against = rejectionLines(describeRejection(proposal));
+  if (endCode === 'GOVERNANCE_OBJECT_CHANGED') return `another change of the same object has overtaken proposal/${id}`;
+  if ((state === 'REJECTED' || unused === 'REVOKED') && against.length > 0) return `rejected in ${against.join('; ')}`;
+  if (state === 'EXPIRED' || endCode === 'GOVERNANCE_VOTING_OVER')
+    return `proposal/${id} expired before it had its votes`;
+  if (state === 'APPROVED' && (unused === 'READY' || unused === 'LAPSED'))
+    return `the approval of proposal/${id} expired unused`;
+  return `proposal/${id} is ${state === 'APPROVED' ? unused : state}${endCode === '' ? '' : ` (${endCode})`}`;
+}

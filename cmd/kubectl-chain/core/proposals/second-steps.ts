@@ -1,0 +1,36 @@
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { matchedPolicies } from '../../../../src/governance/match.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
+import { KEY, policyKey } from '../../../../src/execution/state-keys.ts';
+import { keepsSecondSteps, secondStepOf } from '../../../../src/modules/admission/recreation.ts';
+import { changesOf } from '../../../../src/modules/proposals/details.ts';
+import type { Proposal, ProposalDetails } from '../../../../src/modules/proposals/types.ts';
+import { evaluateOnState, listedDocuments } from '../chain/state-documents.ts';
+
+const { sha256 } = nativeBackend;
+
+/** Indexes of the CREATEs that the gate still admits after the other approvals have ended, because they complete a recreation. */
+export async function usableSecondSteps(
+  reader: ChainReader,
+  proposal: Proposal,
+  details: ProposalDetails | undefined,
+): Promise<readonly number[]> {
+  if (details === undefined || !keepsSecondSteps(proposal)) return [];
+  const policies = await listedDocuments<Policy>(reader, KEY.policies, policyKey);
+  const changes = changesOf(details, sha256);
+  return evaluateOnState(reader, (docs) => {
+    const timeMs = docs.get<{ readonly timeMs: number }>(KEY.meta)?.timeMs ?? 0;
+    return changes.flatMap((change) => {
+      const step = secondStepOf(
+        docs,
+        sha256,
+        matchedPolicies(policies, change.attributes),
+        change,
+        change.binding,
+        timeMs,
+      );
+      return step?.proposal.id === proposal.id ? [step.index] : [];
+    });
+  });
+}

@@ -1,0 +1,262 @@
+import {
+  isMutator,
+  isObservedOnly,
+  normalDifference,
+  pathsOfChanges,
+  renderDiff,
+  type Change,
+  type VerifiedBody,
+} from '../../../../src/change/index.ts';
+import { jsonEqual } from '../../../../src/change/json.ts';
+import { changeTitle } from '../../../../src/codec/change-title.ts';
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { newestVersionFirst } from '../../../../src/execution/resource-version.ts';
+import { storedResults } from '../../../../src/modules/admission/results/history.ts';
+import { objectStateOf, type ObjectState } from '../../../../src/modules/admission/results/reviewed-base.ts';
+import { isIncomparable, newestRequest } from '../../../../src/modules/admission/results/witnessed.ts';
+import { changesOf } from '../../../../src/modules/proposals/details.ts';
+import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import { mapConcurrently } from '../chain/concurrency.ts';
+import type { Identity } from '../chain/identity.ts';
+import { policiesInForce } from '../chain/policies-in-force.ts';
+import type { Session } from '../chain/session.ts';
+import { evaluateOnState } from '../chain/state-documents.ts';
+import { approvedObjects } from './approved-object.ts';
+import type { LoadedProposal } from './proposal.ts';
+import { otherRecreationStep } from './recreation-steps.ts';
+import { baselineLines } from './rollback-notes.ts';
+import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
+import { printable } from '../terminal/printable.ts';
+
+const { sha256 } = nativeBackend;
+const checkedAtOnceMax = 8;
+const NAMED_MAX = 5;
+
+/** The proposer states the old object of a change, so its diff alone may hide what an approval of the result admits. */
+export interface CheckedBase {
+  /** What else the approval admits, to show after the diff. */
+  readonly lines: readonly string[];
+  /** For the screen with the question; empty if there is none. */
+  readonly warning: string;
+  /** A stored change has replaced the old object. */
+  readonly isReplaced: boolean;
+  /** If the stated old object is not confirmed: the one that the chain knows, or null for none. */
+  readonly checkedOld?: JsonObject | null;
+}
+
+const CONFIRMED: CheckedBase = { lines: [], warning: '', isReplaced: false };
+
+interface ReviewedChange {
+  readonly change: ProposedChange;
+  readonly body: VerifiedBody;
+}
+
+/** For each change and follow-up of a proposal. Only approvals that may still be used are checked. `bodies`: undefined for those that cannot be read. */
+export async function checkedBases(
+  session: Session,
+  identity: Identity,
+  { proposal, details, uses }: LoadedProposal,
+  bodies: readonly (VerifiedBody | undefined)[],
+): Promise<readonly CheckedBase[]> {
+  const isWaiting = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.unused === 'READY');
+  const all = details === undefined || !isWaiting ? [] : changesOf(details, sha256);
+  const waiting = all.flatMap((change, index) => {
+    const body = bodies[index];
+    // The other approval scopes cover all that their diff shows, except the content of a deleted object.
+    const isStated = change.binding === 'result' || (change.binding === 'diff' && body?.whole.new === null);
+    if (body === undefined || uses[index] !== undefined || !isStated) return [];
+    // Observers attest such a deletion afterwards, whatever the object contained.
+    const isUnchecked = body.whole.new === null && isObservedOnly(change.attributes.group);
+    return [
+      { index, change, body, isLinked: change.binding === 'result' && proposal.reviews !== undefined && !isUnchecked },
+    ];
+  });
+  const linked = waiting.filter(({ isLinked, body }) => isLinked && body.whole.old !== null);
+  const states = await evaluateOnState(session.reader, (docs) =>
+    linked.map(({ change }) => objectStateOf(docs, sha256, change.attributes)),
+  );
+  const policies = linked.some(({ change }) => isMutator(change.attributes)) ? await policiesInForce(session) : [];
+  const approved = approvedObjects(session, identity);
+  const checked = new Map<number, CheckedBase>();
+  await mapConcurrently([...linked.entries()], checkedAtOnceMax, async ([i, one]) => {
+    const state = states[i] as ObjectState;
+    const found = await checkAgainstState(proposal, one, state, approved);
+    checked.set(one.index, {
+      ...found,
+      lines: [...found.lines, ...baselineLines(proposal, all, one.change, state.results, policies)],
+    });
+  });
+  const unlinked = waiting.filter(({ isLinked }) => !isLinked);
+  const recorded = unlinked.length === 0 ? undefined : await recordedObjects(session, identity, proposal.cluster);
+  await mapConcurrently(unlinked, checkedAtOnceMax, async (one) =>
+    checked.set(one.index, checkAgainstLog(proposal, one, await recorded?.(one.change.attributes))),
+  );
+  const steps = all.map(({ attributes }) => attributes);
+  for (const one of waiting) {
+    const deleted = bodies[otherRecreationStep(steps, one.change.attributes)]?.whole.old ?? null;
+    const found = deleted === null ? (checked.get(one.index) ?? CONFIRMED) : asRecreated(one, deleted);
+    checked.set(one.index, { ...found, lines: [...found.lines, ...wholeStatus(one)] });
+  }
+  return bodies.map((body, index) =>
+    index < proposal.changeCount ? (checked.get(index) ?? CONFIRMED) : ofFollowUp(body),
+  );
+}
+
+/** Its old object does not exist yet, so nobody can check it. */
+function ofFollowUp(body: VerifiedBody | undefined): CheckedBase {
+  if (body?.whole.operation !== 'UPDATE') return CONFIRMED;
+  return { ...CONFIRMED, lines: wholeResult({ body }, 'only the proposer states the old one'), checkedOld: null };
+}
+
+/** Controllers report a status all the time, so no base has one. A change of the status is approved as a whole, whatever the old one was. */
+function wholeStatus({ body: { whole } }: ReviewedChange): readonly string[] {
+  const [old, changed] = [whole.old?.['status'], whole.new?.['status']];
+  if (whole.old === null || changed === undefined || jsonEqual(old, changed)) return [];
+  return ['@@ also approved: the whole resulting status', ...asContext({ status: changed })];
+}
+
+/** The diffs of a DELETE and a CREATE are two whole objects, in which nobody finds the field that changes. */
+function asRecreated(shown: ReviewedChange, deleted: JsonObject): CheckedBase {
+  const { attributes, commitment } = shown.change;
+  const changes = normalDifference(attributes, deleted, shown.body.whole.new ?? {});
+  const update: ReviewedChange = { ...shown, body: { changes, whole: { ...shown.body.whole, operation: 'UPDATE' } } };
+  return {
+    ...CONFIRMED,
+    lines: section('how it differs from the deleted object', update, deleted, changes),
+    // That is usual for a hook of Helm or Argo CD.
+    warning: commitment.passing ? '' : 'follows the deletion of this object, which is missing in between',
+  };
+}
+
+/**
+ * From app version 7 on, an approval counts only if witnesses see the stated old object. But that one may contain what others added without votes, and
+ * the approved result keeps it: so the review shows all of the result that no vote has approved yet.
+ */
+async function checkAgainstState(
+  { id }: Proposal,
+  shown: ReviewedChange,
+  { results, witnessed }: ObjectState,
+  approved: ReturnType<typeof approvedObjects>,
+): Promise<CheckedBase> {
+  const { attributes, commitment } = shown.change;
+  // No voter has seen a baseline.
+  const lasting = storedResults(results).find(({ adopted }) => adopted === undefined);
+  const isApproved = lasting !== undefined && lasting.object === commitment.base;
+  const newest = newestRequest(witnessed);
+  const isSeen =
+    isApproved || witnessed.reviews.some((one) => one.proposal === id && one.base === commitment.base && one.seen >= 0);
+  const unvoted = witnessed.unvoted.filter((path) => path !== '');
+  const since = unvoted.length === 0 ? '' : ` (${named(unvoted)})`;
+  const updatesApproved = lasting !== undefined && attributes.operation === 'UPDATE';
+  const exception =
+    updatesApproved || storedResults(results)[0]?.adopted !== undefined
+      ? ', unless a write in another API version keeps them from comparing it'
+      : '';
+  const isUnconfirmed =
+    updatesApproved && witnessed.reviews.some((one) => one.proposal === id && isIncomparable(one, attributes.version));
+  const warning =
+    isUnconfirmed && !isSeen
+      ? `has changed without votes in another API version${since}, so the webhooks cannot confirm the old object; the approval also allows to undo that`
+      : newest === undefined || newest.result === commitment.base
+        ? ''
+        : isSeen
+          ? `has changed without votes since the old object${since}; the approval also allows to undo that`
+          : `has another old object than record ${newest.leaf} left; the approval counts only if the webhooks see the stated one${exception}`;
+  if (isApproved || shown.body.whole.new === null) return { ...CONFIRMED, warning };
+  const before = lasting && (await approved(lasting));
+  if (lasting === undefined || before === undefined)
+    return {
+      ...CONFIRMED,
+      warning,
+      checkedOld: null,
+      lines: wholeResult(shown, 'no earlier approval shows the rest of it'),
+    };
+  const reviewed = new Set(
+    normalDifference(attributes, shown.body.whole.old ?? {}, shown.body.whole.new).map((one) => canonicalText(one)),
+  );
+  const more = normalDifference(attributes, before, shown.body.whole.new).filter(
+    (one) => !reviewed.has(canonicalText(one)),
+  );
+  const title = `also approved: how the result differs from the object that proposal ${lasting.proposal} approved`;
+  return { ...CONFIRMED, warning, checkedOld: before, lines: section(title, shown, before, more) };
+}
+
+/** Before app version 7 the chain checks nothing of the old object, so it is compared with the log. */
+function checkAgainstLog(
+  { origin, openedLeaf }: Proposal,
+  shown: ReviewedChange,
+  recorded: RecordedObject | undefined,
+): CheckedBase {
+  const { attributes } = shown.change;
+  const { old, new: changed } = shown.body.whole;
+  // Its witnesses saw the old object. For a CREATE they did not see that there is none.
+  if (origin === 'refusal' && old !== null && (recorded?.record ?? -1) < openedLeaf) return CONFIRMED;
+  const unconfirmed: CheckedBase =
+    changed === null
+      ? { ...CONFIRMED, warning: 'shows content that only its proposer states' }
+      : {
+          ...CONFIRMED,
+          checkedOld: null,
+          lines: old === null ? [] : wholeResult(shown, 'the log does not confirm the old object'),
+        };
+  if (recorded?.object === undefined) return unconfirmed;
+  const { record, object, isStored } = recorded;
+  const differences = old === null || object === null ? [] : normalDifference(attributes, object, old);
+  if ((old === null) === (object === null) && differences.length === 0) return isStored ? CONFIRMED : unconfirmed;
+  const { uid, resourceVersion } = recorded.attributes;
+  const isReplaced =
+    isStored &&
+    uid === attributes.uid &&
+    resourceVersion !== '' &&
+    newestVersionFirst(resourceVersion, attributes.resourceVersion) <= 0;
+  const where = differences.length === 0 ? '' : ` (${named(pathsOfChanges(differences).paths)})`;
+  const warning = `has another old object than record ${record} left${where}`;
+  if (object === null) return { ...unconfirmed, warning, isReplaced };
+  const title = `also approved: the change from the object that record ${record} left`;
+  const real = changed === null ? [] : normalDifference(attributes, object, changed);
+  return {
+    lines: [...section(title, shown, object, real), ...(isStored ? [] : unconfirmed.lines)],
+    warning,
+    isReplaced,
+    checkedOld: isStored ? object : null,
+  };
+}
+
+function wholeResult({ body: { whole } }: Pick<ReviewedChange, 'body'>, why: string): readonly string[] {
+  return [`@@ also approved: the whole resulting object, because ${why}`, ...asContext(whole.new)];
+}
+
+/** As lines of a diff that neither add nor remove anything. */
+function asContext(object: JsonObject | null): readonly string[] {
+  const whole = { v: 1, operation: 'CREATE', options: '', old: null, new: object } as const;
+  return renderDiff({ whole, changes: [] }).map((line) => ` ${line.slice(1)}`);
+}
+
+/** Empty if there is no difference between `old` and the result, or the deleted object. */
+function section(
+  title: string,
+  { body: { whole } }: ReviewedChange,
+  old: JsonObject,
+  changes: readonly Change[],
+): readonly string[] {
+  if (whole.new !== null && changes.length === 0) return [];
+  const { operation, options } = whole;
+  return [`@@ ${title}`, ...renderDiff({ whole: { v: 1, operation, options, old, new: whole.new }, changes })];
+}
+
+const named = (paths: readonly string[]): string =>
+  paths.slice(0, NAMED_MAX).join(', ') + (paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : '');
+
+/** The warnings about the changes of a proposal, a line for each. */
+export function baseWarnings({ details }: LoadedProposal, checked: readonly CheckedBase[]): string {
+  return checked
+    .map(({ warning }, i) => {
+      const change = details?.changes[i];
+      return warning === '' || change === undefined
+        ? ''
+        : `${printable(`warning: ${changeTitle(change)} ${warning}`)}\n`;
+    })
+    .join('');
+}

@@ -1,0 +1,111 @@
+import { renderDiff, verifyBody, type Attested, type VerifiedBody } from '../../../../src/change/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
+import { proposalKey } from '../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import type { Hash } from '../../../../src/types/brand.ts';
+import { mapConcurrently } from '../chain/concurrency.ts';
+import { signedRequest, type Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { documentOf } from '../chain/state-documents.ts';
+import { hidesCommandLine, withCommandLine } from './exec-command.ts';
+
+/** Bodies that are requested at the same time. */
+const fetchedAtOnceMax = 8;
+
+/** Fetches a body with a member's signed request, and opens it only if it matches the record. */
+export function fetchBody(session: Session, identity: Identity, attested: Attested): Promise<VerifiedBody> {
+  return requestBody(session, identity, attested.bodyHash, (bytes) =>
+    verifyBody(bytes, attested, nativeBackend.sha256),
+  );
+}
+
+/** The same, as the bytes whose hash is in the record. */
+export function fetchBodyBytes(session: Session, identity: Identity, attested: Attested): Promise<Uint8Array> {
+  return requestBody(session, identity, attested.bodyHash, (bytes) => {
+    verifyBody(bytes, attested, nativeBackend.sha256);
+    return bytes;
+  });
+}
+
+/** `open` must verify the bytes: if it throws, the next node is asked. */
+export function requestBody<T>(
+  session: Session,
+  identity: Identity,
+  hash: Hash,
+  open: (bytes: Uint8Array) => T,
+): Promise<T> {
+  const request = { kind: 'body-request', hash } as const;
+  const sign = (audience: Hash): Promise<Uint8Array> => signedRequest(session, identity, request, audience);
+  return session.reader.signed('/v1/bodies', sign, open);
+}
+
+/**
+ * The diff of a recorded change, or why it cannot be shown: BODY_ERASED if a vote erased it, otherwise BODY_UNAVAILABLE. Voters of the proposal also
+ * see the command line in it.
+ */
+export async function diffOrReason(
+  session: Session,
+  identity: Identity | undefined,
+  attested: Attested,
+  proposal: number | null,
+): Promise<{ readonly diff: readonly string[] | null; readonly reason: string; readonly body?: VerifiedBody }> {
+  if (identity === undefined) return { diff: null, reason: 'BODY_UNAVAILABLE: only members may read it; use --key' };
+  try {
+    const body = await fetchBody(session, identity, attested);
+    return { diff: await readableDiff(session, identity, attested, proposal, body), reason: '', body };
+  } catch (error) {
+    if (!isChainError(error)) throw error;
+    return { diff: null, reason: (await whyMissing(session, attested, error)).join(': ') };
+  }
+}
+
+/** If the command line is unavailable, the rest is still shown. */
+async function readableDiff(
+  session: Session,
+  identity: Identity,
+  attested: Attested,
+  proposal: number | null,
+  body: VerifiedBody,
+): Promise<readonly string[]> {
+  if (proposal === null || !hidesCommandLine(attested, body)) return renderDiff(body);
+  const key = proposalKey(proposal);
+  const { kind } = documentOf<Proposal>((await session.reader.state([key])).values, key) ?? {};
+  if (kind !== 'change')
+    return [...renderDiff(body), '  (the command line is not kept: nodes have it only for a vote on that one command)'];
+  try {
+    return renderDiff(await withCommandLine(session, identity, proposal, attested, body));
+  } catch (error) {
+    if (!isChainError(error, 'CLI_COMMAND_LINE')) throw error;
+    return [...renderDiff(body), `  (${error.message})`];
+  }
+}
+
+/** Checked in the state of the chain, because a node could lie about a body that it does not return. */
+export async function whyMissing(
+  session: Session,
+  attested: Attested,
+  error: ChainError,
+): Promise<readonly [code: 'BODY_ERASED' | 'BODY_UNAVAILABLE', reason: string]> {
+  const key = tombstoneKey(attested.bodyHash);
+  const erased = (await session.reader.state([key])).values.get(key) !== undefined;
+  return erased ? ['BODY_ERASED', 'the committee voted to erase it'] : ['BODY_UNAVAILABLE', error.message];
+}
+
+/** The opened bodies of all changes of a proposal, in order. Throws CLI_BODY if one is unavailable: nobody should approve the proposal then. */
+export async function allBodies(
+  session: Session,
+  identity: Identity,
+  proposal: number,
+  changes: readonly (Attested & { readonly title: string })[],
+): Promise<readonly VerifiedBody[]> {
+  return mapConcurrently(changes, fetchedAtOnceMax, async (change) => {
+    try {
+      return await withCommandLine(session, identity, proposal, change, await fetchBody(session, identity, change));
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      throw new ChainError('CLI_BODY', { proposal, object: change.title, reason: error.message }, { cause: error });
+    }
+  });
+}

@@ -1,0 +1,60 @@
+import type { VerifiedRecord } from '../../../../src/client/answer.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { REPORTED_MS } from '../../../../src/modules/admission/results/history.ts';
+import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
+import { auditKey } from '../../../../src/schema/audit-keys.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { Identity } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { fetchBody } from './bodies.ts';
+import { latestChange } from './latest-change.ts';
+import { decisionRecords, isNeverStored, isSeenStored } from './record.ts';
+
+/** Beyond these, the object counts as unknown. */
+const RECORDS_MAX = 200;
+
+/** An object as its newest admitted change left it. */
+export interface RecordedObject {
+  readonly record: number;
+  readonly attributes: ChangeAttributes;
+  /** Null if it was deleted; undefined if its content cannot be read. */
+  readonly object: JsonObject | null | undefined;
+  /** False while observers may still report that the change was never stored. */
+  readonly isStored: boolean;
+}
+
+/** For each object; undefined if the log has no such change. */
+export async function recordedObjects(
+  session: Session,
+  identity: Identity,
+  cluster: string,
+): Promise<(object: ChangeAttributes) => Promise<RecordedObject | undefined>> {
+  const { reader, terminal } = session;
+  const { values } = await reader.state([KEY.validators, clusterKey(cluster)]);
+  const isSettled = ({ transaction: { payload } }: VerifiedRecord): boolean =>
+    'notAfterMs' in payload && payload.notAfterMs + REPORTED_MS < terminal.nowMs();
+  return async (object) => {
+    const key = objectKey(nativeBackend.sha256, object);
+    const { records } = await reader.history('object', auditKey.object(object), key, RECORDS_MAX);
+    const whole = decisionRecords(records).filter(
+      (record) => !isNeverStored(record, values) && !isOfSubresource(record),
+    );
+    const latest = latestChange(whole, object);
+    if (latest === undefined) return undefined;
+    const { record, attributes, attestation } = latest;
+    const found = { record: record.index, attributes, isStored: isSeenStored(record, values) || isSettled(record) };
+    if (attributes.operation === 'DELETE') return { ...found, object: null };
+    try {
+      return { ...found, object: attestation && (await fetchBody(session, identity, attestation)).whole.new };
+    } catch (error) {
+      if (!isChainError(error)) throw error;
+      return { ...found, object: undefined };
+    }
+  };
+}
+
+const isOfSubresource = ({ transaction: { payload } }: VerifiedRecord): boolean =>
+  payload.kind === 'mutation' && payload.attestation.attributes.subresource !== '';

@@ -1,0 +1,1 @@
+export { visibleText as printable } from '../../../../src/codec/visible-text.ts';

@@ -1,0 +1,229 @@
+/** The ways to change a namespace under one's own name. */
+import { MUTATOR_GROUP, MUTATOR_RESOURCES, reachesAny, matchOfWebhook } from '../../../../src/change/index.ts';
+import { at, jsonEqual, listAt, textAt } from '../../../../src/change/json.ts';
+import { isEnforcedIn } from '../../../../src/governance/match.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import { HELM_RELEASE } from '../../../../src/governance/rights.ts';
+import type { Operation } from '../../../../src/types/change.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { allows, MASTERS, subjectOf, VERBS, type Subject } from '../cluster/rbac.ts';
+import { ACTS, BUILT_IN_WORKLOADS, EFFECTS, ownActs } from '../coverage/acts.ts';
+import { HELM_SECRET_NAMES, isForHelm } from '../coverage/deployers.ts';
+import { isFreeInPart } from '../coverage/holes.ts';
+import { knownPowers, powersText } from '../coverage/powers.ts';
+import { ANY, enforcer, operatorEntries, requestOf, type Probe } from '../coverage/requests.ts';
+import { inGroup, isOutsideNamespaces, overlaps, resourceText } from '../coverage/selectors.ts';
+import { DEFAULT_GATE_NAME, entriesOf, nameOf } from '../installed-gate/configurations.ts';
+import { permissionFor, POD_CONTROL, POD_STARTS, type Abilities } from './abilities.ts';
+import type { Facts } from './facts.ts';
+import { escalators, KUBELET_API } from './stand-ins.ts';
+import type { Way } from './ways.ts';
+
+const requests = (operations: readonly Operation[], group: string, ...resources: readonly string[]): Probe[] =>
+  resources.flatMap((resource) => operations.map((operation) => ({ operation, group, resource })));
+
+/** Whoever can make one of these decides what a server in that namespace runs, or reads when it starts. */
+const SERVER_CONTROL = [...POD_CONTROL, ...requests(['UPDATE'], '', 'configmaps', 'secrets')];
+/** A Namespace keeps the labels that come through its subresources. */
+const RELABELLING = requests(['UPDATE'], '', 'namespaces', 'namespaces/status', 'namespaces/finalize').map((probe) => ({
+  ...probe,
+  paths: ['/metadata/labels/*'],
+}));
+
+const open = (way: Omit<Way, 'subject'>, subjects: readonly Subject[]): readonly Way[] =>
+  subjects.map((subject) => ({ ...way, subject }));
+
+export function directWays(facts: Facts, abilities: Abilities, namespace: string): readonly Way[] {
+  const { rbac, gate, chainNamespace } = facts;
+  const name = gate === undefined ? DEFAULT_GATE_NAME : nameOf(gate);
+  // The API server asks no webhook about these.
+  const removal = requests(['UPDATE', 'DELETE'], MUTATOR_GROUP, 'validatingwebhookconfigurations');
+  const mutation = requests(['CREATE', 'UPDATE'], MUTATOR_GROUP, ...MUTATOR_RESOURCES);
+  return [
+    ...open({ way: 'gate' }, [MASTERS, ...rbac.holders(removal.map((probe) => permissionFor({ ...probe, name })))]),
+    ...open({ way: 'escalation' }, escalators(abilities, '')),
+    ...open(
+      { way: 'chain-node' },
+      chainNamespace === undefined ? [] : controllersOf(abilities, SERVER_CONTROL, chainNamespace),
+    ),
+    ...policyHoles(facts, namespace),
+    ...exemptions(facts, namespace),
+    ...freeHelmSecrets(facts, namespace),
+    ...open({ way: 'mutator' }, rbac.holders(mutation.map(permissionFor))),
+    ...mutatorBackends(facts, abilities, namespace),
+    ...privilegedPods(facts, abilities, namespace),
+    ...open({ way: 'kubelet', needs: 'credential' }, rbac.holders([KUBELET_API])),
+    ...open({ way: 'break-glass', needs: null }, onCall(facts)),
+    ...open({ way: 'volumes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'persistentvolumes'))),
+    ...open({ way: 'nodes' }, abilities.who(requests(['UPDATE', 'DELETE'], '', 'nodes', 'nodes/status'))),
+    ...statusReports(facts, namespace),
+    ...forgedRequests(facts),
+  ];
+}
+
+const controllersOf = (abilities: Abilities, probes: readonly Probe[], namespace: string): readonly Subject[] => [
+  ...abilities.who(probes, namespace),
+  ...escalators(abilities, namespace),
+];
+
+function policyHoles({ rules, rbac }: Facts, namespace: string): readonly Way[] {
+  const acts = [...ACTS, ...BUILT_IN_WORKLOADS.flatMap((kind) => ownActs(kind, ANY))];
+  return acts.flatMap(({ effect, title, probes }) => {
+    const free = probes.filter(
+      (probe) => probe.group !== MUTATOR_GROUP && isFreeInPart(rules, requestOf(rules, namespace, probe)),
+    );
+    const how = `${EFFECTS[effect]}: no policy governs ${title}`;
+    return open({ way: 'policy-hole', how }, rbac.holders(free.map(permissionFor), namespace));
+  });
+}
+
+/** A policy of rules 8 leaves them to everybody with the permission. */
+function freeHelmSecrets({ rules, rbac }: Facts, namespace: string): readonly Way[] {
+  const secrets = requests(['CREATE', 'UPDATE'], '', 'secrets')
+    .map((probe) => ({ ...probe, name: HELM_SECRET_NAMES, secretType: HELM_RELEASE }))
+    .filter((probe) => enforcer(rules, requestOf(rules, namespace, probe)) === undefined);
+  return open({ way: 'helm-release' }, rbac.holders(secrets.map(permissionFor), namespace));
+}
+
+/** Whatever RBAC says: a permission can come from a group. */
+function exemptions({ rules }: Facts, namespace: string): readonly Way[] {
+  const isHere = (entry: Selector): boolean => overlaps(entry, { namespaces: [namespace] });
+  const entries = [
+    ...rules.policies
+      .filter(({ spec }) => isEnforcedIn(spec, rules.cluster.name) && spec.match.some(isHere))
+      .flatMap(({ spec }) => spec.exclude)
+      .filter((entry) => isHere(entry) || (isOutsideNamespaces(entry) && knownPowers([entry]).length > 0)),
+    // Most operators write only their own objects outside namespaces.
+    ...operatorEntries(rules.cluster).filter(
+      (entry) => isHere(entry) && (entry.namespaces ?? knownPowers([entry])).length > 0,
+    ),
+  ];
+  const held = entries.flatMap((entry) =>
+    (entry.users?.map(subjectOf) ?? entry.groups?.map((group) => `Group ${group}`) ?? []).map((subject) => ({
+      subject,
+      entry,
+    })),
+  );
+  return [...Map.groupBy(held, ({ subject }) => subject)].flatMap(([subject, own]) =>
+    [
+      ...Map.groupBy(
+        own.map(({ entry }) => entry),
+        isForHelm,
+      ),
+    ].map(([isDeployer, exempt]): Way => {
+      const needs = exempt.every(({ credentials }) => credentials) ? 'uid' : 'name';
+      if (isDeployer) return { subject, way: 'helm-release', needs };
+      return {
+        subject,
+        way: 'exemption',
+        how: `use its exemption: ${knownPowers(exempt)[0] ?? powersText(exempt)}`,
+        needs,
+      };
+    }),
+  );
+}
+
+/** The gate sees what a mutator did to any request but those of the control plane. */
+function mutatorBackends(
+  { mutatingWebhooks, namespaces }: Facts,
+  abilities: Abilities,
+  namespace: string,
+): readonly Way[] {
+  const pods = [{ namespaces: [namespace], resources: inGroup('', 'pods') }];
+  const homes = mutatingWebhooks
+    .filter((webhook) => listAt(webhook, 'rules').length > 0)
+    .filter((webhook) => reachesAny(pods, [matchOfWebhook(webhook)], (name) => namespaces.get(name)))
+    .flatMap((webhook) => textAt(webhook, 'clientConfig', 'service', 'namespace') || []);
+  return [...new Set(homes)].flatMap((home) =>
+    open(
+      { way: 'mutator-backend', how: `take over a mutator's server in ${home}` },
+      controllersOf(abilities, SERVER_CONTROL, home),
+    ),
+  );
+}
+
+/** Such a Pod is root on its Node, and so in every Pod there. */
+function privilegedPods({ namespaces }: Facts, abilities: Abilities, governed: string): readonly Way[] {
+  const founders = new Set(abilities.who(requests(['CREATE'], '', 'namespaces')));
+  const places = new Map<Subject, string>();
+  for (const [namespace, labels] of namespaces) {
+    if (namespace === governed) continue;
+    const isRestricted = !['', 'privileged'].includes(textAt(labels, 'pod-security.kubernetes.io/enforce'));
+    const relabellers = new Set(isRestricted ? controllersOf(abilities, RELABELLING, namespace) : []);
+    for (const subject of controllersOf(abilities, POD_STARTS, namespace))
+      if (!places.has(subject) && (!isRestricted || relabellers.has(subject)))
+        places.set(subject, isRestricted ? `${namespace}, after lifting Pod Security` : namespace);
+  }
+  for (const subject of abilities.who(POD_STARTS, ANY))
+    if (!places.has(subject) && founders.has(subject)) places.set(subject, 'a new namespace');
+  return [...places].map(([subject, place]) => ({
+    subject,
+    way: 'privileged-pod',
+    how: `run a privileged Pod in ${place}`,
+  }));
+}
+
+function onCall({ people: { orgs, bindings } }: Facts): readonly Subject[] {
+  return bindings.flatMap(({ user, org, member }) => {
+    const person = orgs.find(({ name }) => name === org)?.members.find(({ name }) => name === member);
+    return person?.roles.includes('emergency') === true && person.frozen !== true ? [subjectOf(user)] : [];
+  });
+}
+
+/** A false address redirects a Service, and through `status` a Pod's annotations can change too. */
+function statusReports({ rules, rbac, clusterScoped }: Facts, namespace: string): readonly Way[] {
+  const isFree = (group: string, resource: string): boolean =>
+    !isOutsideNamespaces({ resources: [{ group, resource }] }) &&
+    !clusterScoped.has(resourceText({ group, resource: resource.replace('/status', '') })) &&
+    enforcer(rules, requestOf(rules, namespace, { operation: 'UPDATE', group, resource, trait: 'status-report' })) ===
+      undefined;
+  return rbac.grantsIn(namespace).flatMap(({ subjects, rules: allowed }) => {
+    const reported = allowed
+      .flatMap(({ apiGroups = [], resources = [] }) =>
+        apiGroups.flatMap((group) => inGroup(group, ...resources.map((one) => (one === ANY ? '*/status' : one)))),
+      )
+      .filter(({ resource }) => resource.endsWith('/status'))
+      .find(
+        ({ group, resource }) =>
+          allows(allowed, { verbs: VERBS.UPDATE, group, resources: [resource] }) && isFree(group, resource),
+      );
+    return reported === undefined
+      ? []
+      : open({ way: 'status', how: `report a false ${resourceText(reported)}` }, subjects);
+  });
+}
+
+/** The secret path is in the error that every writer gets while no node answers. A forged request stores nothing in the cluster. */
+function forgedRequests({ gate, chainNamespace, networkPolicies, rbac, unread }: Facts): readonly Way[] {
+  if (gate === undefined && unread.includes('webhook configurations')) return [];
+  const [entry] = entriesOf(gate);
+  const [url, path] = [textAt(entry, 'clientConfig', 'url'), textAt(entry, 'clientConfig', 'service', 'path')];
+  const needsCertificate = (url + path).endsWith('/admit');
+  if (needsCertificate) return [];
+  // An admission request is a POST.
+  const posting = { verbs: VERBS.CREATE, group: '', resources: ['pods/proxy', 'services/proxy'] };
+  const proxied = chainNamespace === undefined ? [] : rbac.holders([posting], chainNamespace);
+  const isKnownOpen = url !== '' || !(unread.includes('networkpolicies') || isWebhookLimited(networkPolicies));
+  return [
+    ...open({ way: 'forged-request', needs: null }, isKnownOpen ? ['Network *'] : []),
+    ...open({ way: 'forged-request' }, proxied),
+  ];
+}
+
+const OTHER_PORTS = ['peer', 'api', 'metrics', 'cometbft', 'https'];
+
+/** The node's own policy names the port. Policies add up, so each rule that may include it must limit its sources. */
+function isWebhookLimited(policies: readonly JsonObject[]): boolean {
+  const portsOf = (rule: Json): readonly string[] => listAt(rule, 'ports').map((port) => textAt(port, 'port'));
+  const rules = policies
+    .flatMap((policy) => listAt(policy, 'spec', 'ingress'))
+    .filter((rule) => portsOf(rule).length === 0 || portsOf(rule).some((port) => !OTHER_PORTS.includes(port)));
+  return (
+    rules.some((rule) => portsOf(rule).includes('webhook')) &&
+    rules.every((rule) => listAt(rule, 'from').length > 0 && !listAt(rule, 'from').some(isAnybody))
+  );
+}
+
+/** Everybody can label their own Pods, so a Pod selector limits nothing. */
+const isAnybody = (peer: Json): boolean =>
+  jsonEqual(at(peer, 'namespaceSelector'), {}) || textAt(peer, 'ipBlock', 'cidr').endsWith('/0');

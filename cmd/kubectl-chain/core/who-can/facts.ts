@@ -1,0 +1,101 @@
+/** All that the analysis reads. The API server and the chain state it, never a proposer. */
+import { at, listAt, textAt } from '../../../../src/change/json.ts';
+import { utf8Decode } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
+import { TOKEN_SECRET } from '../../../../src/governance/rights.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { Member, UserBinding } from '../../../../src/types/chain.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { organisations } from '../chain/identity.ts';
+import type { Session } from '../chain/session.ts';
+import { listedDocuments } from '../chain/state-documents.ts';
+import type { KubeApi } from '../cluster/kube-api.ts';
+import { listerOf } from '../cluster/list-of.ts';
+import type { Survey } from '../cluster/survey.ts';
+import type { Rules } from '../coverage/requests.ts';
+import { ADMISSION, CONFIGURATIONS, entriesOf, isGate, nameOf } from '../installed-gate/configurations.ts';
+
+export interface People {
+  readonly orgs: readonly {
+    readonly name: string;
+    readonly members: readonly Pick<Member, 'name' | 'roles' | 'frozen'>[];
+  }[];
+  readonly bindings: readonly Pick<UserBinding, 'user' | 'org' | 'member'>[];
+}
+
+export interface Facts extends Survey {
+  readonly rules: Rules;
+  readonly people: People;
+  /** The labels of each namespace. */
+  readonly namespaces: ReadonlyMap<string, Json | undefined>;
+  /** Undefined before its installation. */
+  readonly gate: JsonObject | undefined;
+  /** Where the pods that answer the gate run. */
+  readonly chainNamespace: string | undefined;
+  /** Those of `chainNamespace`. */
+  readonly networkPolicies: readonly JsonObject[];
+  readonly mutatingWebhooks: readonly Json[];
+  /** The names of the Secrets that hold a token, by user. */
+  readonly tokenSecrets: ReadonlyMap<string, readonly string[]> | undefined;
+  /** The resources that the user may not list. */
+  readonly unread: readonly string[];
+}
+
+export async function peopleOf(session: Session, cluster: ClusterId): Promise<People> {
+  const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, cluster, user);
+  const bindings = await listedDocuments<UserBinding>(session.reader, userBindingsKey(cluster), keyOf);
+  return { orgs: await organisations(session), bindings };
+}
+
+export async function readFacts(
+  kube: KubeApi,
+  rules: Rules,
+  people: People,
+  { rbac, clusterScoped }: Survey,
+): Promise<Facts> {
+  const list = listerOf(kube);
+  const [namespaces, validating, mutating, secrets] = await Promise.all([
+    list('/api/v1/namespaces'),
+    list(CONFIGURATIONS),
+    list(`${ADMISSION}/mutatingwebhookconfigurations`),
+    tokenSecretsOf(kube),
+  ]);
+  const gate = validating?.find(isGate);
+  const chainNamespace =
+    textAt(entriesOf(gate)[0], 'clientConfig', 'service', 'namespace') || rules.cluster.chainNamespace;
+  const networkpolicies =
+    chainNamespace === undefined
+      ? []
+      : await list(`/apis/networking.k8s.io/v1/namespaces/${chainNamespace}/networkpolicies`);
+  const read = { namespaces, 'webhook configurations': validating && mutating, secrets, networkpolicies };
+  return {
+    rules,
+    people,
+    rbac,
+    clusterScoped,
+    namespaces: new Map(
+      namespaces?.map((one) => [nameOf(one), at(one, 'metadata', 'labels')]) ??
+        ['kube-system', ...rbac.namespaces].map((name) => [name, undefined]),
+    ),
+    gate,
+    chainNamespace,
+    networkPolicies: networkpolicies ?? [],
+    mutatingWebhooks: (mutating ?? []).flatMap((one) => listAt(one, 'webhooks')),
+    tokenSecrets: secrets,
+    unread: [...rbac.unread, ...Object.entries(read).flatMap(([name, found]) => (found === undefined ? [name] : []))],
+  };
+}
+
+/** kubectl prints only names, so no token reaches this process. */
+async function tokenSecretsOf(kube: KubeApi): Promise<Facts['tokenSecrets']> {
+  const account = String.raw`{.metadata.namespace}:{.metadata.annotations.kubernetes\.io/service-account\.name}`;
+  const { code, stdout } = await kube.attempt([
+    ...['get', 'secrets', '--all-namespaces', `--field-selector=type=${TOKEN_SECRET}`],
+    String.raw`--output=jsonpath={range .items[*]}${account} {.metadata.name}{"\n"}{end}`,
+  ]);
+  if (code !== 0) return undefined;
+  const rows = Map.groupBy(utf8Decode(stdout).matchAll(/^(\S+) (\S+)$/gm), ([, name]) => `${ACCOUNT_PREFIX}${name}`);
+  return new Map([...rows].map(([user, own]) => [user, own.map(([, , secret = '']) => secret)]));
+}

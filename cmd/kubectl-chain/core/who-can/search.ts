@@ -1,0 +1,78 @@
+/** A breadth-first search from those who can change a namespace themselves to those who can act as them. */
+import { ACCOUNT_PREFIX, shortUser } from '../../../../src/governance/accounts.ts';
+import { CONTROL_PLANE_USERS, subjectOf, userOf, type Subject } from '../cluster/rbac.ts';
+import { Abilities } from './abilities.ts';
+import { directWays } from './direct-ways.ts';
+import type { Facts } from './facts.ts';
+import { groupImpersonators, standInsOf, type StandIns } from './stand-ins.ts';
+import { WAYS, type Proof, type Way, type WayName } from './ways.ts';
+
+/** One subject with its shortest way; of equally short ones, the most dangerous. Fields may be added, never removed. */
+export interface Answer {
+  readonly subject: Subject;
+  readonly way: WayName;
+  readonly how: string;
+  readonly remedy: string;
+  readonly otherWays: readonly WayName[];
+}
+
+const ORDER = Object.keys(WAYS);
+const byDanger = (a: Pick<Way, 'way'>, b: Pick<Way, 'way'>): number => ORDER.indexOf(a.way) - ORDER.indexOf(b.way);
+
+/** The gate excludes their writes by name. The first one can start any Pod. */
+const BUILT_IN: readonly Way[] = [
+  ...[`${ACCOUNT_PREFIX}kube-system:replicaset-controller`, ...CONTROL_PLANE_USERS].map(subjectOf),
+  'Group system:nodes',
+].map((subject) => ({ subject, way: 'exemption' }));
+
+const STEPS: Readonly<Record<StandIns['way'], (name: string) => Omit<Way, 'subject'>>> = {
+  impersonation: (name) => ({ way: 'impersonation', how: `impersonate ${name}`, needs: 'credential' }),
+  tokens: (name) => ({ way: 'token', how: `request a token of ${name}` }),
+  Pods: (name) => ({ way: 'token', how: `run code in a Pod of ${name}` }),
+  Secrets: (name) => ({ way: 'token', how: `read a token of ${name} from a Secret` }),
+  roles: (name) => ({ way: 'token', how: `take a role that gets a token of ${name}` }),
+  kubelets: () => ({ way: 'kubelet', needs: 'credential' }),
+  certificates: () => ({ way: 'certificate' }),
+};
+
+const abilitiesOf = new WeakMap<Facts, Abilities>();
+
+export function whoCanChange(facts: Facts, namespace: string): readonly Answer[] {
+  const abilities = abilitiesOf.get(facts) ?? new Abilities(facts);
+  abilitiesOf.set(facts, abilities);
+  const found = new Map<Subject, Way[]>();
+  const queue = [...BUILT_IN];
+  const add = (subject: Subject, step: Omit<Way, 'subject'>): void => {
+    const own = found.get(subject) ?? [];
+    if (own.some(({ way }) => way === step.way)) return;
+    const way = { ...step, subject };
+    found.set(subject, [...own, way]);
+    if (!own.some(({ needs }) => needs === step.needs)) queue.push(way);
+  };
+  for (const way of directWays(facts, abilities, namespace).toSorted(byDanger)) add(way.subject, way);
+  // The loop also visits what it appends.
+  for (const { subject, needs = 'name' } of queue) {
+    const name = shortUser(userOf(subject) ?? subject.replace('Group', 'the group'));
+    for (const { way, subjects } of needs === null ? [] : standIns(abilities, subject, needs)) {
+      const step = STEPS[way](name);
+      for (const other of subjects) if (other !== subject) add(other, step);
+    }
+  }
+  return [...found.values()].map(answerOf).sort((a, b) => byDanger(a, b) || (a.subject < b.subject ? -1 : 1));
+}
+
+function standIns(abilities: Abilities, subject: Subject, needs: Proof): readonly StandIns[] {
+  const user = userOf(subject);
+  if (user !== undefined) return standInsOf(abilities, user, needs);
+  const group = subject.slice('Group '.length);
+  const [isOfAccounts, namespace = '*'] = /^system:serviceaccounts(?::(.+))?$/.exec(group) ?? [];
+  return [
+    { way: 'impersonation', subjects: needs === 'name' ? groupImpersonators(abilities.rbac, group) : [] },
+    ...(isOfAccounts === undefined ? [] : standInsOf(abilities, `${ACCOUNT_PREFIX}${namespace}:*`, needs)),
+  ];
+}
+
+function answerOf([first, ...others]: readonly Way[]): Answer {
+  const { subject, way, how = WAYS[way].title } = first as Way;
+  return { subject, way, how, remedy: WAYS[way].remedy, otherWays: others.map((other) => other.way) };
+}

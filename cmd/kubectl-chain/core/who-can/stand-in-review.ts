@@ -1,0 +1,120 @@
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { clusterNameOf, withClusterContext } from '../chain/session.ts';
+import { KubeApi } from '../cluster/kube-api.ts';
+import { listerOf } from '../cluster/list-of.ts';
+import { Rbac } from '../cluster/rbac.ts';
+import { exemptUsersIn } from '../coverage/deployers.ts';
+import { someOf } from '../coverage/listing.ts';
+import { didYouMean } from '../terminal/nearest.ts';
+import { when, type ChangeReview, type PartialReview } from '../config/change-review.ts';
+import type { ReviewContext } from '../config/review-context.ts';
+import { byRbacAlone, standInsOf } from './stand-ins.ts';
+import { SUBJECTS_MAX } from './summary.ts';
+
+type Remarks = Pick<ChangeReview, 'warnings' | 'notes'>;
+
+/** Adds who can act as the users that a change exempts in these clusters. Each voter asks the API server: the proposer states nothing of it. */
+export async function withStandIns(
+  context: ReviewContext,
+  review: PartialReview,
+  exempted: readonly Selector[],
+  clusters: readonly string[],
+): Promise<PartialReview> {
+  const users = exemptUsersIn(exempted).filter((user) => !context.describedUsers.has(user));
+  if (!context.isPending || users.length === 0) return review;
+  for (const user of users) context.describedUsers.add(user);
+  const session = withClusterContext(context.session);
+  const here = await clusterNameOf(session).catch(orUndefined);
+  const all = ((await context.document<readonly string[]>(KEY.clusters)) ?? []).filter((name) =>
+    matchesAnyGlob(clusters, name),
+  );
+  const others = all.filter((name) => name !== here);
+  const canAsk = others.length < all.length && (session.options.server ?? session.context.server) !== '';
+  const kube = canAsk ? new KubeApi(session.terminal, { requestTimeout: '10s', ...session.options }) : undefined;
+  const { warnings, notes } = await standInReview(kube, exempted, users);
+  const elsewhere = `the exemption holds in the clusters ${others.join(', ')}, whose RBAC was not read: choose one with --cluster-name`;
+  return {
+    ...review,
+    warnings: [...(review.warnings ?? []), ...warnings],
+    notes: [...(review.notes ?? []), ...notes, ...when(others.length > 0, elsewhere)],
+  };
+}
+
+export async function standInReview(
+  kube: KubeApi | undefined,
+  exempted: readonly Selector[],
+  users = exemptUsersIn(exempted),
+): Promise<Remarks> {
+  if (users.length === 0) return { warnings: [], notes: [] };
+  const read = kube && (await Rbac.read(listerOf(kube)).catch(orUndefined));
+  const rbac = read?.unread.length === 0 ? read : undefined;
+  const known = (rbac?.users ?? []).map(shortUser);
+  const warnings: string[] = [];
+  for (const user of users) {
+    const name = shortUser(user);
+    if (kube !== undefined && (await isMissing(kube, user)))
+      warnings.push(
+        `the ServiceAccount ${name} does not exist${didYouMean(
+          name,
+          known.filter((other) => other !== name),
+        )}: whoever creates it gets the exemption`,
+      );
+    if (rbac !== undefined && !accountOf(user) && !user.includes('*') && !rbac.users.includes(user))
+      warnings.push(
+        `no role binding names the user ${user}: check the spelling. A ServiceAccount is ${ACCOUNT_PREFIX}NAMESPACE:NAME`,
+      );
+    if (accountOf(user)?.name === 'default')
+      warnings.push(`every Pod of its namespace that names no ServiceAccount runs as ${name}`);
+    if (isDeployer(user))
+      warnings.push(`${name} looks like a deployer: whoever can change its repository or pipeline gets the exemption`);
+  }
+  const linesOf = (user: string): readonly string[] =>
+    standInLines(
+      rbac,
+      user,
+      exempted.every((entry) => entry.users?.includes(user) !== true || entry.credentials !== undefined),
+    );
+  // The same people can act as most controllers.
+  const notes = [...Map.groupBy(users, (user) => JSON.stringify(linesOf(user))).values()].flatMap((same) => {
+    const [first, ...others] = linesOf(same[0] as string);
+    return [`who can act as ${same.map(shortUser).join(', ')}: ${first}`, ...others];
+  });
+  return { warnings, notes };
+}
+
+/** False if the API server does not tell. */
+async function isMissing(kube: KubeApi, user: string): Promise<boolean> {
+  const account = accountOf(user);
+  if (account === undefined) return false;
+  const read = kube.get(`/api/v1/namespaces/${account.namespace}/serviceaccounts/${account.name}`);
+  return (await read.then((found) => found === undefined, orUndefined)) === true;
+}
+
+function standInLines(rbac: Rbac | undefined, user: string, needsToken: boolean): readonly string[] {
+  const isAccount = user.startsWith(ACCOUNT_PREFIX);
+  if (rbac === undefined)
+    return [
+      `whoever may impersonate it${needsToken ? ' with a uid' : ''}, or ${isAccount ? 'create tokens, Pods or Secrets in its namespace' : 'has its credentials'}. RBAC could not be read, so they are not listed`,
+    ];
+  const standIns = standInsOf(byRbacAlone(rbac), user, needsToken ? 'uid' : 'name');
+  const byWays = Map.groupBy(new Set(standIns.flatMap(({ subjects }) => subjects)), (subject) =>
+    standIns.flatMap(({ way, subjects }) => (subjects.includes(subject) ? [way] : [])).join(', '),
+  );
+  return [
+    `system:masters, the control plane, whoever has its credentials, and by RBAC${byWays.size === 0 ? ' nobody else' : ':'}`,
+    ...[...byWays].map(([ways, subjects]) => `  ${someOf(subjects.toSorted(), SUBJECTS_MAX)} (through ${ways})`),
+    ...when(
+      isAccount && byWays.size > 0,
+      '  new tokens, Pods and Secrets need votes only if a policy governs its namespace',
+    ),
+  ];
+}
+
+function orUndefined(error: unknown): undefined {
+  if (!isChainError(error)) throw error;
+  return undefined;
+}

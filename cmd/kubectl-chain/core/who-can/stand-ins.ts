@@ -1,0 +1,130 @@
+/** Who can act as somebody else. */
+import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
+import { matchesGlob } from '../../../../src/governance/pattern.ts';
+import { RBAC_GROUP, TOKEN_SECRET } from '../../../../src/governance/rights.ts';
+import { allows, type Permission, type PolicyRule, type Rbac, type Subject } from '../cluster/rbac.ts';
+import type { Probe } from '../coverage/requests.ts';
+import { Abilities, POD_CONTROL } from './abilities.ts';
+import type { Proof } from './ways.ts';
+
+export interface StandIns {
+  readonly way: 'impersonation' | 'tokens' | 'Pods' | 'Secrets' | 'roles' | 'kubelets' | 'certificates';
+  readonly subjects: readonly Subject[];
+}
+
+const exact = (name: string): string | undefined => (name.includes('*') ? undefined : name);
+const impersonate = (resource: string, name?: string, group = ''): Permission => ({
+  verbs: ['impersonate'],
+  group,
+  resources: [resource],
+  name,
+});
+
+const AUTHENTICATION = 'authentication.k8s.io';
+const CERTIFICATES = 'certificates.k8s.io';
+const NEW_TOKEN_SECRET: readonly Probe[] = [
+  { operation: 'CREATE', group: '', resource: 'secrets', secretType: TOKEN_SECRET },
+];
+const APPROVAL: readonly Probe[] = [
+  { operation: 'UPDATE', group: CERTIFICATES, resource: 'certificatesigningrequests/approval' },
+];
+const BINDING: readonly Probe[] = (['CREATE', 'UPDATE'] as const).flatMap((operation) =>
+  ['roles', 'rolebindings'].map((resource) => ({ operation, group: RBAC_GROUP, resource })),
+);
+const CLUSTER_BINDING = BINDING.map((probe) => ({ ...probe, resource: `cluster${probe.resource}` }));
+
+/** A kubelet asks RBAC itself, so the gate sees nothing. */
+export const KUBELET_API: Permission = { verbs: ['create', 'get'], group: '', resources: ['nodes/proxy'] };
+
+export const byRbacAlone = (rbac: Rbac): Abilities => new Abilities({ rbac });
+
+export function impersonating(user: string): Permission {
+  const [, name = '*'] = user.slice(ACCOUNT_PREFIX.length).split(':');
+  return user.startsWith(ACCOUNT_PREFIX)
+    ? impersonate('serviceaccounts', exact(name))
+    : impersonate('users', exact(user));
+}
+
+/** `user` may be a pattern. The control plane and `system:masters` are left out. */
+export function standInsOf(abilities: Abilities, user: string, needs: Proof): readonly StandIns[] {
+  const { rbac } = abilities;
+  const [pattern = '', name = '*'] = user.startsWith(ACCOUNT_PREFIX)
+    ? user.slice(ACCOUNT_PREFIX.length).split(':')
+    : [];
+  const namespaces = [
+    pattern,
+    ...(exact(pattern) === undefined ? rbac.namespaces : []).filter((one) => matchesGlob(pattern, one)),
+  ];
+  const inAny = (find: (namespace: string) => readonly Subject[]): readonly Subject[] => namespaces.flatMap(find);
+  const impersonators = inAny((namespace) => impersonatorsOf(rbac, user, namespace, needs));
+  const token: Probe = { operation: 'CREATE', group: '', resource: 'serviceaccounts/token', name };
+  const others: readonly StandIns[] =
+    pattern === ''
+      ? [{ way: 'certificates', subjects: certificateIssuers(abilities) }]
+      : [
+          { way: 'tokens', subjects: inAny((namespace) => abilities.who([token], namespace)) },
+          { way: 'Pods', subjects: inAny((namespace) => abilities.who(POD_CONTROL, namespace)) },
+          { way: 'Secrets', subjects: inAny((namespace) => secretReaders(abilities, user, namespace)) },
+          { way: 'roles', subjects: inAny((namespace) => escalators(abilities, namespace)) },
+          { way: 'kubelets', subjects: rbac.holders([KUBELET_API]) },
+        ];
+  return [{ way: 'impersonation' as const, subjects: impersonators }, ...others].filter(
+    ({ subjects }) => subjects.length > 0,
+  );
+}
+
+function impersonatorsOf(rbac: Rbac, user: string, namespace: string, needs: Proof): readonly Subject[] {
+  if (needs === 'credential') return [];
+  const plain = impersonating(user);
+  // Kubernetes 1.35 and later also have verbs that allow impersonation for chosen requests.
+  const constrained = {
+    ...plain,
+    group: AUTHENTICATION,
+    verbs: ['impersonate:serviceaccount', 'impersonate:user-info'],
+  };
+  const uids = impersonate('uids', undefined, AUTHENTICATION);
+  return rbac.holders([plain, constrained], namespace).filter((one) => needs === 'name' || rbac.may(one, uids));
+}
+
+/** A group can be added to any user or account that somebody may impersonate. */
+export const groupImpersonators = (rbac: Rbac, group: string): readonly Subject[] =>
+  rbac.holders([impersonate('groups', exact(group))]);
+
+/** Those who can read a token that a Secret holds, or have one put there. If the Secrets are unknown, every reader counts. */
+function secretReaders(abilities: Abilities, user: string, namespace: string): readonly Subject[] {
+  const { rbac, tokenSecrets } = abilities;
+  const stored = tokenSecrets === undefined || exact(user) === undefined ? [''] : (tokenSecrets.get(user) ?? []);
+  // The answer to an update contains the Secret too.
+  const seeing = { verbs: ['get', 'list', 'watch', 'update', 'patch'], group: '', resources: ['secrets'] };
+  return [
+    ...rbac.holders(
+      stored.map((name) => ({ ...seeing, name })),
+      namespace,
+    ),
+    ...abilities.who(NEW_TOKEN_SECRET, namespace).filter((subject) => rbac.may(subject, seeing, namespace)),
+  ];
+}
+
+/** Those who can give themselves a role that they do not have; for '', in the whole cluster. */
+export function escalators(abilities: Abilities, namespace: string): readonly Subject[] {
+  const resources = namespace === '' ? ['clusterroles'] : ['clusterroles', 'roles'];
+  const permission = { verbs: ['bind', 'escalate'], group: RBAC_GROUP, resources };
+  const isEscalating = (rule: PolicyRule): boolean => allows([rule], permission) && !bindsOnlyView(rule);
+  return abilities
+    .who(namespace === '' ? CLUSTER_BINDING : BINDING, namespace)
+    .filter((subject) => abilities.rbac.grantsTo(subject, namespace).some(({ rules }) => rules.some(isEscalating)));
+}
+
+/** The built-in role `view` opens no way. Any other named role counts, whatever it allows. */
+const bindsOnlyView = ({ verbs, resources, resourceNames }: PolicyRule): boolean =>
+  verbs?.join() === 'bind' && resources?.join() === 'clusterroles' && resourceNames?.join() === 'view';
+
+function certificateIssuers(abilities: Abilities): readonly Subject[] {
+  const signers = ['kube-apiserver-client', 'kube-apiserver-client-kubelet', '*'].map((signer) => ({
+    verbs: ['approve'],
+    group: CERTIFICATES,
+    resources: ['signers'],
+    name: `kubernetes.io/${signer}`,
+  }));
+  return abilities.who(APPROVAL).filter((subject) => signers.some((signer) => abilities.rbac.may(subject, signer)));
+}

@@ -1,0 +1,44 @@
+/** The answer in a few lines, for `init`, `propose govern` and `check`. */
+import { matchesGlob } from '../../../../src/governance/pattern.ts';
+import { when } from '../config/change-review.ts';
+import { someOf } from '../coverage/listing.ts';
+import type { Facts } from './facts.ts';
+import { whoCanChange } from './search.ts';
+import { WAYS } from './ways.ts';
+
+/** In one line. The command `who-can` lists all. */
+export const SUBJECTS_MAX = 25;
+
+export const NEVER_SEEN =
+  'the members of groups; other authorizers and admission webhooks; credentials and privileged Pods that exist already; who can instruct a listed controller or mutator; access to machines, etcd, the cloud account and image registries';
+
+export const unreadLines = ({ unread }: Facts): readonly string[] =>
+  when(unread.length > 0, `the answer is partial, because you cannot list ${unread.join(', ')}`);
+
+/** `patterns`: namespaces as policies name them. Those with the same answer share their lines. */
+export function summaryLines(facts: Facts, patterns: readonly string[]): readonly string[] {
+  const namespaces = new Set(
+    patterns.flatMap((pattern) => {
+      const bound = facts.rbac.namespaces.filter((name) => matchesGlob(pattern, name));
+      return bound.length > 0 && bound.length <= SUBJECTS_MAX ? bound : [pattern];
+    }),
+  );
+  const answers = [...namespaces].map((namespace) => {
+    const byWay = Map.groupBy(whoCanChange(facts, namespace), ({ way }) => way);
+    const lines = [...byWay].map(
+      ([way, rows]) =>
+        `  ${WAYS[way].title}: ${someOf(
+          rows.map(({ subject }) => subject),
+          SUBJECTS_MAX,
+        )}`,
+    );
+    return { namespace, lines };
+  });
+  return [
+    ...[...Map.groupBy(answers, ({ lines }) => lines.join('\n')).values()].flatMap((same) => [
+      `Who can change ${same.map(({ namespace }) => namespace).join(', ')} alone (kubectl chain who-can NAMESPACE has the remedies):`,
+      ...(same[0]?.lines ?? []),
+    ]),
+    ...unreadLines(facts).map((line) => `  ${line}`),
+  ];
+}

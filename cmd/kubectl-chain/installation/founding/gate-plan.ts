@@ -1,0 +1,139 @@
+/** Where the gate of a new chain fails closed, and what its creator must know about that before agreeing. */
+import { utf8Encode } from '../../../../src/codec/index.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { APP_VERSION_NEWEST, loadGenesis } from '../../../../src/ledger/index.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
+import type { ClusterRecord, FailClosed, Genesis } from '../../../../src/types/chain.ts';
+import { choosePlatform } from '../../configuration/cluster-records/choose-platform.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { blockedDrivers, describeDriver } from '../gate/driver-layer.ts';
+import { detectDrivers, type Driver } from '../gate/drivers.ts';
+import { listOf } from '../../core/cluster/list-of.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
+import { genesisFile, homeFolder, readHomeConfig, readIfExists } from '../../core/terminal/home.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { refuse } from './exchange.ts';
+import { namespaceOf } from './layout.ts';
+
+export interface GatePlanOptions extends GlobalOptions {
+  readonly name: string;
+  readonly protect?: readonly string[];
+  readonly govern?: readonly string[];
+  readonly onlyProtected?: boolean;
+  readonly failClosed?: FailClosed;
+}
+
+export const namedNamespaces = ({
+  protect = [],
+  govern = [],
+}: Pick<GatePlanOptions, 'protect' | 'govern'>): readonly string[] => [...new Set([...protect, ...govern])];
+
+type GateFields = Omit<ClusterRecord, 'name' | 'uid' | 'hooks' | 'observers'>;
+
+/** The parts of the genesis that follow from the cluster and from this release. */
+export interface GatePlan {
+  readonly appVersion: number;
+  readonly cluster: GateFields;
+}
+
+/** Where each node of the committee runs. */
+type Places = readonly ('pod' | 'host')[];
+
+/** Reads the cluster, and prints the choice with its consequences. */
+export async function planGate(terminal: Terminal, places: Places, options: GatePlanOptions): Promise<GatePlan> {
+  const { protect = [] } = options;
+  const covered = options.onlyProtected === true ? { namespaces: namedNamespaces(options) } : {};
+  const joined = joinedGenesis(terminal, options);
+  if (joined?.clusters[0] !== undefined)
+    return { appVersion: joined.appVersion, cluster: { ...keptFields(joined.clusters[0], options), ...covered } };
+
+  const [usual, reason] = defaultMode(places);
+  const { failClosed = usual } = options;
+  const chainNamespace = namespaceOf(options);
+  const kube = new KubeApi(terminal, options);
+  const drivers = await detectDrivers((path) => listOf(kube, path));
+  const driverNamespaces = namespacesOf(failClosed === 'governed' ? (drivers ?? []) : []).filter(
+    (namespace) =>
+      matchesAnyGlob(protect, namespace) && ![...protect, 'kube-system', chainNamespace].includes(namespace),
+  );
+  const cluster = {
+    operators: (await choosePlatform(terminal, options)).platform?.operators ?? [],
+    ...covered,
+    failClosed,
+    chainNamespace,
+    ...(driverNamespaces.length > 0 && { driverNamespaces }),
+  };
+  const lines = [
+    `--fail-closed ${failClosed}${options.failClosed === undefined ? `, because ${reason}` : ''}: ${describeMode(cluster)}.`,
+    ...(drivers === undefined
+      ? ['warning: you may not list workloads, so network and storage drivers were not checked']
+      : []),
+    ...(failClosed === 'all' ? lockWarnings(cluster, places, drivers ?? []) : recoveryNotes(cluster, protect)),
+  ];
+  terminal.stderr(lines.map((line) => `${printable(line)}\n`).join(''));
+  return { appVersion: APP_VERSION_NEWEST, cluster };
+}
+
+export function describeMode({ failClosed, namespaces }: GateFields): string {
+  return failClosed === 'governed'
+    ? 'while the chain is down, what a policy can reach is refused, and all other writes go on'
+    : `while the chain is down, nobody can change anything in ${namespaces?.join(', ') ?? 'the cluster'}`;
+}
+
+function defaultMode(places: Places): readonly [FailClosed, reason: string] {
+  if (places.includes('pod')) return ['governed', 'the chain runs in the cluster that it protects'];
+  if (faultyMax(places.length) === 0) return ['governed', 'one failed node halts this chain'];
+  return ['all', 'the nodes run outside the cluster and tolerate a fault'];
+}
+
+const namespacesOf = (drivers: readonly Driver[]): readonly string[] =>
+  [...new Set(drivers.flatMap(({ workload }) => workload?.namespace ?? []))].sort();
+
+export function joinedGenesis(terminal: Terminal, options: GatePlanOptions): Genesis | undefined {
+  const home = homeFolder(terminal.env);
+  const chain = readHomeConfig(home).chains.find(({ name }) => name === (options.chain ?? options.name));
+  const text = chain && readIfExists(genesisFile(home, chain.genesisHash));
+  return text === undefined ? undefined : loadGenesis(utf8Encode(text), nativeBackend).genesis;
+}
+
+/** A repeated `init` must make the same genesis, also with a newer plugin or with other drivers in the cluster. */
+function keptFields(record: ClusterRecord, options: GatePlanOptions): GateFields {
+  const { name: _name, uid: _uid, hooks: _hooks, observers: _observers, namespaces: _namespaces, ...kept } = record;
+  const { failClosed = 'all' } = kept;
+  if ((options.failClosed ?? failClosed) !== failClosed)
+    refuse(
+      `the chain ${options.name} was created with --fail-closed ${failClosed}`,
+      `Change it by a vote: \`kubectl chain propose cluster --fail-closed ${options.failClosed}\`.`,
+    );
+  return kept;
+}
+
+/** Even nodes on hosts are called through pods: those of the failovers. */
+function lockWarnings(cluster: GateFields, places: Places, drivers: readonly Driver[]): readonly string[] {
+  const pods = places.includes('pod') ? "the chain's pods" : 'the failover pods of a webhook';
+  const blocked = blockedDrivers(drivers, cluster, cluster.operators);
+  const warnings = [
+    ...(cluster.namespaces === undefined
+      ? [`warning: while ${pods} are down, \`kubectl uncordon\` and their own repair are refused too`]
+      : []),
+    ...blocked.map(
+      (driver) => `warning: ${describeDriver(driver)} can lock the cluster: ${pods} may need it in order to start`,
+    ),
+  ];
+  const remedy = 'The way out of a locked cluster is `kubectl chain uninstall`. --fail-closed governed avoids this.';
+  return warnings.length === 0 ? [] : [...warnings, remedy];
+}
+
+function recoveryNotes(
+  { chainNamespace = '', driverNamespaces = [] }: GateFields,
+  protect: readonly string[],
+): readonly string[] {
+  const reached = ['kube-system', chainNamespace, ...driverNamespaces].filter((one) => matchesAnyGlob(protect, one));
+  return reached.map((namespace) =>
+    protect.includes(namespace)
+      ? `warning: --protect names ${namespace}, so workloads there cannot be repaired while the chain is down`
+      : `note: ${namespace} has ${namespace === chainNamespace ? "the chain's pods" : 'drivers'}, so it stays open while no node answers, unless --protect names it without *`,
+  );
+}

@@ -1,0 +1,161 @@
+import { join } from 'node:path';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { FAIL_CLOSED_MODES } from '../../../../src/types/chain.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { kubeContext } from '../../core/cluster/kubeconfig.ts';
+import { writePlan } from '../../configuration/committee/write-plan.ts';
+import { install } from '../gate/install.ts';
+import { checkGovernable, warnOfMissing } from '../../configuration/govern/namespaces.ts';
+import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
+import { refuseNetworkStorage } from '../node/storage-class.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import { homeFolder, writePrivately } from '../../core/terminal/home.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { isOnHost, readInvitation, readRequest, type Invitation } from './exchange.ts';
+import { checkCluster, found, type FoundOptions } from './found.ts';
+import { namedNamespaces, planGate } from './gate-plan.ts';
+import { heartbeatUrlIn } from './heartbeat.ts';
+import { accept } from './join.ts';
+import { checkedLabel, foundingFolder, namespaceOf, writePublicly } from './layout.ts';
+import { choosePeople, type PeopleOptions } from './people.ts';
+import { planTerms } from './plan-terms.ts';
+import { kubelet, type PodRuntime } from './pod-node.ts';
+import { plannedFounder, prepareNode, requestOf, withoutOutput, type NodeOptions } from './prepare.ts';
+
+export interface InitOptions extends NodeOptions, PeopleOptions, GovernOptions, Omit<FoundOptions, 'name'> {
+  readonly request?: readonly string[];
+  readonly name?: string;
+  readonly heartbeatFile?: string;
+  readonly dir: string;
+}
+
+type Named = InitOptions & FoundOptions;
+
+const COMPANY_VOTES = 2;
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+export async function init(
+  terminal: Terminal,
+  orgs: readonly string[],
+  given: InitOptions,
+  runtime = kubelet,
+): Promise<void> {
+  const { request, protect, govern, me, member, role, address, storageClass, onlyProtected, image, name } = given;
+  if (given.failClosed !== undefined && !FAIL_CLOSED_MODES.includes(given.failClosed))
+    throw usage(`--fail-closed ${given.failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+  if (
+    govern === undefined &&
+    (given.deployer ?? given.mode ?? given.exempt ?? given.allow ?? given.cover) !== undefined
+  )
+    throw usage('--deployer, --allow, --mode, --exempt and --cover need --govern NAMESPACE');
+  const isAboutNode = [
+    me,
+    member,
+    role,
+    address,
+    storageClass,
+    given.onCall,
+    given.mayFreeze,
+    given.heartbeatFile,
+  ].some((flag) => flag !== undefined);
+  const isOnlyPlan =
+    !isAboutNode &&
+    [request, protect, govern, onlyProtected, image, name, given.kubeUser, given.mayRepair, given.direct].every(
+      (flag) => flag === undefined,
+    );
+  if (isOnlyPlan && orgs.length > 0) return writePlan(terminal, orgs, { ...given, chainNamespace: namespaceOf(given) });
+  const options = { ...given, name: checkedLabel('--name', name ?? 'production') };
+  for (const namespace of protect ?? [])
+    checkedLabel('--protect', onlyProtected === true ? namespace : namespace.replaceAll('*', 'x'));
+  checkGovernable(govern ?? [], [namespaceOf(options)]);
+  const hasPolicy = namedNamespaces(options).length > 0;
+  if (onlyProtected === true && !hasPolicy)
+    throw usage('--only-protected needs --govern NAMESPACE or --protect NAMESPACE');
+  if (options.direct === true && (request?.length !== 1 || !request.map(readRequest).every(isOnHost)))
+    throw usage('--direct is for one node on a host: give one --request, from `prepare --address`');
+  if (request !== undefined) {
+    if (orgs.length > 0 || isAboutNode)
+      throw usage('with --request, the requests name the organisations, their members and their nodes');
+    return initCommittee(terminal, request, options);
+  }
+  const [org] = orgs;
+  if (org === undefined || orgs.length > 1)
+    throw usage('give the name of one company, or --request with the file from `kubectl chain prepare` of each');
+  if (!hasPolicy) throw usage('give --govern NAMESPACE: the namespace in which changes need a second person');
+  return initCompany(terminal, org, options, runtime);
+}
+
+const describeIdentity = ({ genesis, hash, fingerprint }: Invitation): string =>
+  `chain ${genesis.chainName}, rules ${genesis.appVersion}, genesis ${hash}\nfingerprint: ${fingerprint}\n`;
+const invitationFile = ({ dir, name }: Named): string => join(dir, `${name}.invitation.json`);
+const contextText = (terminal: Terminal, options: Named): string =>
+  `the cluster of kube context ${kubeContext(terminal.env, options).name || '(none)'}`;
+
+async function initCommittee(terminal: Terminal, files: readonly string[], options: Named): Promise<void> {
+  const requests = files.map(readRequest);
+  await checkCluster(terminal, options);
+  const places = requests.map((request) => (isOnHost(request) ? 'host' : 'pod'));
+  const founders = requests.map(({ node }) => ({ ...node, name: node.org }));
+  const terms = await planTerms(terminal, founders, await planGate(terminal, places, options), options);
+  const orgs = requests.map(({ node }) => node.org).join(', ');
+  await confirm(terminal, options, `let ${orgs} read everything in ${contextText(terminal, options)}, Secrets too`);
+  const file = invitationFile(options);
+  writePublicly(file, await found(terminal, requests, terms, options));
+  terminal.stderr(describeIdentity(readInvitation(file)));
+  terminal.stdout(`${file}\n`);
+  if (options.direct === true)
+    return terminal.stderr(`
+Next, send ${file} to the host and to your colleagues. Each of them, and you, run:
+  kubectl chain join ${file}
+When the node has started, you run:
+  kubectl chain install
+`);
+  terminal.stderr(`
+Next, send ${file} to all organisations; each can read only its own secrets in it. Each of them, and you, run:
+  kubectl chain join ${file}
+When all nodes have started, you run:
+  kubectl chain install
+`);
+}
+
+/** All steps of a committee, for a committee of one. */
+async function initCompany(terminal: Terminal, org: string, given: Named, runtime: PodRuntime): Promise<void> {
+  const heartbeat = given.heartbeatFile === undefined ? {} : { heartbeatUrl: heartbeatUrlIn(given.heartbeatFile) };
+  await checkCluster(terminal, given);
+  await refuseNetworkStorage(new KubeApi(terminal, given), given.storageClass);
+  terminal.stderr(
+    `This starts one node as a pod in the namespace ${namespaceOf(given)}, lets the members' users port-forward there, and installs the gate.\n`,
+  );
+  const gatePlan = await planGate(terminal, ['pod'], given);
+  const options = {
+    ...given,
+    ...(await choosePeople(terminal, plannedFounder(terminal, org, COMPANY_VOTES, given), given)),
+  };
+  const terms = await planTerms(terminal, [plannedFounder(terminal, org, COMPANY_VOTES, options)], gatePlan, options);
+  await confirm(terminal, options, `guard ${contextText(terminal, options)}`);
+  const node = await prepareNode(
+    terminal,
+    org,
+    { ...options, pod: true, votesRequired: String(COMPANY_VOTES) },
+    runtime,
+  );
+  const requestFile = join(foundingFolder(homeFolder(terminal.env)), `${org}.request.json`);
+  writePrivately(requestFile, requestOf(node));
+  const file = invitationFile(options);
+  writePublicly(file, await found(terminal, [readRequest(requestFile)], terms, options));
+  const invitation = readInvitation(file);
+  terminal.stderr(describeIdentity(invitation));
+  await accept(terminal, invitation, { ...options, ...heartbeat }, runtime);
+  terminal.stderr('waiting for the node, then installing the gate\n');
+  const gate = { name: 'kubectl-chain', failurePolicy: 'Fail', profile: 'standard' };
+  await install(withoutOutput(terminal), { ...options, ...gate, chain: options.chain ?? options.name, yes: true });
+  terminal.stdout(`${file}\n`);
+  // Again, because the last lines are those that people read.
+  await warnOfMissing(terminal, new KubeApi(terminal, options), namedNamespaces(options));
+  terminal.stderr(`
+${options.mode === 'warn' ? 'The gate is installed, and only warns' : 'The cluster is guarded'}. Next, send ${file} to your colleagues. Each of them runs:
+  kubectl chain join ${file}
+Pipelines, auditors and the broker use the same file: see docs/install/one-company.md.
+`);
+}

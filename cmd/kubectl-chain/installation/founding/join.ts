@@ -1,0 +1,163 @@
+import { join as joinPath } from 'node:path';
+import { acceptedFile } from '../../core/chain/node-descriptors.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { kubeContext } from '../../core/cluster/kubeconfig.ts';
+import { addTrust } from '../../keys/trust.ts';
+import { ROLLBACK_NOTE } from '../node/gate-bypass.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import { homeFolder, readHomeConfig, writePrivately } from '../../core/terminal/home.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import {
+  invitationText,
+  isInsideCluster,
+  readInvitation,
+  refuse,
+  type Invitation,
+  type NodeSecrets,
+} from './exchange.ts';
+import { configureHost, hostSecrets } from './host-node.ts';
+import { laterMember, prepareKey } from './later-member.ts';
+import { foundingFolder, preparedNodes, rememberNode, type Duties, type PreparedNode } from './layout.ts';
+import { checkOwnMembership } from './own-membership.ts';
+import { kubelet, updateOnlyPod } from './pod-node.ts';
+import { withoutOutput } from './prepare.ts';
+import { describeInvitation } from './terms.ts';
+
+export interface JoinOptions extends GlobalOptions {
+  readonly image?: string;
+  readonly cometbft?: boolean;
+  /** Only from `init`. */
+  readonly heartbeatUrl?: string;
+  readonly yes?: boolean;
+  readonly me?: string;
+  readonly passphraseFile?: string;
+}
+
+export async function join(terminal: Terminal, file: string, options: JoinOptions): Promise<void> {
+  const invitation = readInvitation(file);
+  const name = options.chain ?? invitation.genesis.chainName;
+  const me = options.me === undefined ? undefined : laterMember(terminal, invitation, options.me);
+  terminal.stderr(describeInvitation(invitation));
+  if (me === undefined) await checkOwnMembership(terminal, invitation, options);
+  for (const { secrets } of nodesToConfigure(homeFolder(terminal.env), invitation))
+    if (secrets !== undefined)
+      terminal.stderr(
+        `note: your node will observe the API server at ${printable(secrets.server)}: check that it is the right one\n`,
+      );
+  if (options.yes !== true && (options.image ?? options.cometbft) !== undefined) terminal.stderr(ROLLBACK_NOTE);
+  await confirm(terminal, options, `join ${name}: have you compared the fingerprint with the others, by telephone`);
+  const ofKey = me === undefined ? [] : [await prepareKey(terminal, me, options)];
+  const steps = [...(await accept(terminal, invitation, options)), ...ofKey];
+  terminal.stdout(`chain/${name} joined\n`);
+  terminal.stderr(`\n${steps.length > 0 ? steps.join('') : 'Next, see who votes:\n  kubectl chain members\n'}`);
+}
+
+/** Trusts the chain, and configures the nodes that were prepared on this machine. Returns the next step for each. */
+export async function accept(
+  terminal: Terminal,
+  invitation: Invitation,
+  options: JoinOptions,
+  runtime = kubelet,
+): Promise<string[]> {
+  const home = homeFolder(terminal.env);
+  const { hash, content } = invitation;
+  const nodes = nodesToConfigure(home, invitation);
+  await trust(terminal, invitation, options);
+  writePrivately(acceptedFile(home, hash), invitationText({ ...content, secrets: {} }));
+  if (nodes.length === 0 && (options.image ?? options.cometbft) !== undefined)
+    await updateOnlyPod(terminal, new KubeApi(terminal, options), content, options);
+  const steps = [];
+  for (const { node, duties, secrets } of nodes) {
+    const settings: PreparedNode['settings'] = {
+      ...node.settings,
+      ...(options.cometbft === true && { hasCometbft: true }),
+    };
+    const then = duties.isJoining
+      ? 'The node becomes a validator when the committee has voted for it.'
+      : 'No node signs before all have started. Then whoever ran `init` runs `kubectl chain install`.';
+    if ('dir' in settings) {
+      const file = await configureHost(home, settings, duties, secrets);
+      const start = `  chain-node start --config ${file}\n`;
+      steps.push(
+        secrets?.enlisted === undefined
+          ? `Next, start the node, or let systemd do it:\n${start}${then}\n`
+          : `Next, restart the node, so that it observes and serves webhook ${secrets.enlisted.hook}:\n${start}`,
+      );
+    } else {
+      const context = options.context ?? settings.context;
+      const kube = new KubeApi(terminal, context === '' ? options : { ...options, context });
+      await runtime.configure(terminal, kube, settings, duties, options);
+      steps.push(`The pod of ${settings.org} starts. ${then} Next, watch it:\n  kubectl chain status\n`);
+    }
+    rememberNode(home, { ...node, settings, joined: hash });
+  }
+  return steps;
+}
+
+function nodesToConfigure(
+  home: string,
+  invitation: Invitation,
+): readonly { readonly node: PreparedNode; readonly duties: Duties; readonly secrets: NodeSecrets | undefined }[] {
+  return ownNodes(home, invitation).map((node) => {
+    const duties = dutiesOf(invitation, node.settings.org);
+    const secrets = 'dir' in node.settings ? hostSecrets(node.settings, invitation, duties) : undefined;
+    const enlisted = secrets?.enlisted && { ...secrets.enlisted, podsRewritten: invitation.content.podsRewritten };
+    return { node, duties: { ...duties, cluster: enlisted ?? duties.cluster }, secrets };
+  });
+}
+
+function ownNodes(home: string, { nodes, content, hash }: Invitation): readonly PreparedNode[] {
+  const prepared = preparedNodes(home).filter(({ joined = hash }) => joined === hash);
+  const own = prepared.filter(({ descriptor }) => content.descriptors.includes(descriptor));
+  const outdated = prepared.find((one) => !own.includes(one) && nodes.some(({ org }) => org === one.settings.org));
+  const left = outdated ?? (own.length === 0 ? prepared.find(({ joined }) => joined === undefined) : undefined);
+  if (left !== undefined)
+    refuse(
+      `the invitation does not have the node of ${left.settings.org} as you prepared it last`,
+      `Send ${left.settings.org}.request.json again, and ask for a new invitation. If you need this node no more, delete ${joinPath(foundingFolder(home), `${left.settings.org}.node.json`)}.`,
+    );
+  const taken = preparedNodes(home).find(
+    (one) => content.descriptors.includes(one.descriptor) && (one.joined ?? hash) !== hash,
+  );
+  if (taken !== undefined)
+    refuse(
+      `the node of ${taken.settings.org} has joined the chain with the genesis ${taken.joined}`,
+      'A node belongs to one chain. To begin again, remove it as in docs/install/manual.md#uninstall.',
+    );
+  return own;
+}
+
+function dutiesOf({ genesis, content }: Invitation, org: string): Duties {
+  const [cluster] = genesis.clusters.flatMap(({ name, hooks }) =>
+    hooks
+      .filter(({ orgs }) => orgs.some((other) => other === org))
+      .map((hook) => ({ name, hook: hook.name, podsRewritten: content.podsRewritten })),
+  );
+  const isJoining = !genesis.orgs.some(({ name }) => name === org);
+  return { genesis: content.genesis, isJoining, namespace: content.namespace, cluster };
+}
+
+/** A chain that is trusted already keeps its authorities, which may have been replaced since the invitation; only --context corrects its context. */
+async function trust(
+  terminal: Terminal,
+  { genesis, hash, content, nodes }: Invitation,
+  options: JoinOptions,
+): Promise<void> {
+  const home = homeFolder(terminal.env);
+  const name = options.chain ?? genesis.chainName;
+  const isTrusted = readHomeConfig(home).chains.some((chain) => chain.name === name && chain.genesisHash === hash);
+  if (isTrusted && options.context === undefined) return;
+  const [genesisFile, caBundle] = [`${hash}.json`, `${hash}.ca.pem`].map((file) =>
+    joinPath(foundingFolder(home), file),
+  ) as [string, string];
+  writePrivately(genesisFile, content.genesis);
+  writePrivately(caBundle, nodes.map(({ apiCa }) => `${apiCa.trimEnd()}\n`).join(''));
+  // Pods are reached through the API server of their cluster, whatever the current context is later.
+  const { name: context } = kubeContext(terminal.env, options);
+  const contexts = context !== '' && nodes.some(isInsideCluster) ? { kubeContext: [context] } : {};
+  await addTrust(withoutOutput(terminal), name, { genesis: genesisFile, ...(!isTrusted && { caBundle }), ...contexts });
+  if ('kubeContext' in contexts)
+    terminal.stderr(`note: its pods are reached through kube context ${context} (--context)\n`);
+}

@@ -1,0 +1,182 @@
+/**
+ * The chain creator states each member's Kubernetes user, and who may act alone. Both go into the genesis, so every member sees them in `join`, which
+ * compares the member's own user with the answer of the API server.
+ */
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { USER_MAX } from '../../../../src/schema/limits.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { ClusterRecord, MemberRole, UserBinding } from '../../../../src/types/chain.ts';
+import { chosenRecoveryUsers } from '../../configuration/cluster-records/recovery-users.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { when } from '../../core/config/change-review.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { refuse, type Founder, type Terms } from './exchange.ts';
+import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
+import { clusterName } from './layout.ts';
+
+export interface RoleOptions {
+  readonly onCall?: readonly string[];
+  readonly mayFreeze?: readonly string[];
+}
+
+export interface PeopleOptions extends RoleOptions {
+  readonly me?: string;
+  /** `MEMBER=USER` or `ORG/MEMBER=USER`. An empty user binds none. */
+  readonly kubeUser?: readonly string[];
+  readonly mayRepair?: readonly string[];
+  readonly yes?: boolean;
+}
+
+const GRANTS = [
+  {
+    option: 'mayFreeze',
+    flag: '--may-freeze',
+    role: 'operator',
+    question: "Who may freeze a colleague's lost key, alone?",
+  },
+  {
+    option: 'onCall',
+    flag: '--on-call',
+    role: 'emergency',
+    question: 'Who is on call, and may change objects alone, with a vote only afterwards?',
+  },
+] as const;
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+const holders = ({ members }: Pick<Founder, 'members'>, role: MemberRole): readonly string[] =>
+  members.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
+
+/** The roles that the flags add, by member. Throws CLI_USAGE. */
+export function grantedRoles(members: Founder['members'], options: RoleOptions): ReadonlyMap<string, MemberRole[]> {
+  const granted = new Map<string, MemberRole[]>();
+  for (const { option, flag, role } of GRANTS)
+    for (const name of new Set(options[option])) {
+      const member = members.find((one) => one.name === name);
+      if (member === undefined)
+        throw usage(`${flag} ${name}: must be one of the members ${members.map((one) => one.name).join(', ')}`);
+      if (!member.roles.includes(role)) granted.set(name, [...(granted.get(name) ?? []), role]);
+    }
+  return granted;
+}
+
+/** Completes the flags for one company, by questions if there is a terminal. The chain creator's user is that of the kube context; nobody gets a role by default. */
+export async function choosePeople(
+  terminal: Terminal,
+  company: Founder,
+  options: PeopleOptions & GatePlanOptions,
+): Promise<PeopleOptions> {
+  if (joinedGenesis(terminal, options) !== undefined) return {};
+  const ask = async (question: string): Promise<string> =>
+    terminal.isInteractive && options.yes !== true ? (await terminal.ask(printable(question), false)).trim() : '';
+  const kubeUser = [...(options.kubeUser ?? [])];
+  const stated = kubeUser.map((text) => bindingOf([company], text));
+  for (const { name } of company.members.filter((one) => !stated.some(({ member }) => member === one.name))) {
+    const usual = name === options.me ? (await new KubeApi(terminal, options).whoAmI()).username : '';
+    const user = await ask(`Kubernetes user of ${name}, as \`kubectl auth whoami\` shows it? [${usual || 'none'}] `);
+    kubeUser.push(`${name}=${user || usual}`);
+  }
+  const roles: Partial<Record<keyof RoleOptions, readonly string[]>> = {};
+  for (const { option, role, question } of GRANTS)
+    if (holders(company, role).length === 0)
+      roles[option] = (await ask(`${question} Names: [nobody] `)).match(/[^\s,]+/g) ?? [];
+  return { kubeUser, ...roles };
+}
+
+function bindingOf(orgs: readonly Founder[], text: string): UserBinding {
+  const [, who, user = ''] = /^([^=]+)=(\P{Cc}*)$/u.exec(text) ?? [];
+  if (who === undefined || user.length > USER_MAX || user !== user.trim())
+    throw usage(`--kube-user ${text}: must be MEMBER=USER, with the user name that \`kubectl auth whoami\` shows`);
+  const all = orgs.flatMap(({ name: org, members }) => members.map(({ name: member }) => ({ org, member })));
+  const [found, ...others] = all.filter(({ org, member }) => [member, `${org}/${member}`].includes(who));
+  if (found === undefined || others.length > 0)
+    throw usage(`--kube-user ${text}: must name one of ${all.map(({ org, member }) => `${org}/${member}`).join(', ')}`);
+  if (user === 'system:anonymous') throw usage(`--kube-user ${text}: that user is anybody without credentials`);
+  return { cluster: clusterName as ClusterId, user, ...found };
+}
+
+/** The user mappings of the genesis. Throws CLI_USAGE, CLI_FOUNDING. */
+export function planBindings(
+  terminal: Terminal,
+  orgs: readonly Founder[],
+  options: PeopleOptions & GatePlanOptions,
+): readonly UserBinding[] {
+  const stated = (options.kubeUser ?? []).map((text) => bindingOf(orgs, text)).filter(({ user }) => user !== '');
+  const twice = stated.find(({ user }, i) => stated.findIndex((other) => other.user === user) !== i);
+  if (twice !== undefined)
+    throw usage(`the Kubernetes user ${twice.user} is given twice: a user belongs to one member (--kube-user)`);
+  // A repeated `init` must make the same genesis.
+  const bindings = joinedGenesis(terminal, options)?.bindings ?? stated.toSorted((a, b) => (a.user < b.user ? -1 : 1));
+  for (const { user, org, member } of stated)
+    if (!bindings.some((kept) => kept.user === user && kept.org === org && kept.member === member))
+      refuse(
+        `the chain ${options.name} was created without this user of ${org}/${member}`,
+        `Add it by a vote: \`kubectl chain propose binding --kube-user ${user} --member ${org}/${member}\`.`,
+      );
+  const unbound = options.onCall?.find((name) => !bindings.some(({ member }) => member === name));
+  if (unbound !== undefined)
+    throw usage(`--on-call ${unbound}: break-glass is for one Kubernetes user, so add --kube-user ${unbound}=USER`);
+  return bindings;
+}
+
+/** The part of the cluster record that `--may-repair` chooses. Throws CLI_USAGE, CLI_FOUNDING. */
+export function planRecoveryUsers(
+  terminal: Terminal,
+  cluster: GatePlan['cluster'],
+  people: Pick<Terms, 'orgs' | 'bindings'>,
+  options: PeopleOptions & GatePlanOptions,
+): Pick<ClusterRecord, 'recoveryUsers'> {
+  const { mayRepair } = options;
+  if (mayRepair === undefined) return {};
+  const recoveryUsers = chosenRecoveryUsers(cluster, people, { mayRepair });
+  if (joinedGenesis(terminal, options) === undefined) return { recoveryUsers };
+  if (recoveryUsers.some((user) => cluster.recoveryUsers?.includes(user) !== true))
+    refuse(
+      `the chain ${options.name} was created without --may-repair ${mayRepair.join(' ')}`,
+      `Add it by a vote: \`kubectl chain propose cluster --may-repair ${mayRepair.join(' ')}\`.`,
+    );
+  return {};
+}
+
+/** What these people will not be able to do when they need it. */
+export function peopleWarnings({ orgs, bindings, clusters }: Terms): readonly string[] {
+  const unbound = (role: MemberRole): string =>
+    orgs
+      .flatMap((org) => holders(org, role).map((name) => `${org.name}/${name}`))
+      .filter((who) => !bindings.some(({ org, member }) => `${org}/${member}` === who))
+      .join(', ');
+  const [company, ...others] = orgs;
+  const isOnHost = company?.validator !== undefined && !company.validator.peerAddress.includes('.svc:');
+  return [
+    ...when(
+      orgs.every((org) => holders(org, 'emergency').length === 0),
+      `nobody has the role emergency, so nobody can open break-glass${others.length === 0 ? '' : ' or use a ticket'} (--on-call)`,
+    ),
+    ...when(
+      unbound('emergency') !== '',
+      `${unbound('emergency')} cannot open break-glass without a Kubernetes user (init --kube-user)`,
+    ),
+    ...(company === undefined || others.length > 0
+      ? []
+      : [
+          ...when(
+            unbound('member') !== '' && !isOnHost,
+            `without a Kubernetes user, ${unbound('member')} will get no access to the node's pod (init --kube-user)`,
+          ),
+          ...when(
+            holders(company, 'emergency').length > 0 && clusters.every(({ recoveryUsers }) => !recoveryUsers),
+            'while the node is down, break-glass does not work, and only a cluster-admin can repair production (--may-repair)',
+          ),
+          ...lostKeyWarnings(company),
+        ]),
+  ];
+}
+
+function lostKeyWarnings(company: Founder): readonly string[] {
+  if (holders(company, 'member').length === company.votesRequired)
+    return [
+      'if one key is lost, it cannot be frozen, and no vote can pass any more: add a member with `kubectl chain propose member`',
+    ];
+  const [first = 'a member', second] = holders(company, 'operator');
+  return when(second === undefined, `if ${first} loses a key, no colleague can freeze it (--may-freeze)`);
+}

@@ -1,0 +1,113 @@
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import type { ClusterRecord, HookGroup } from '../../../../src/types/chain.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
+import { standInReview } from '../../core/who-can/stand-in-review.ts';
+import { warnOfMissing } from '../../configuration/govern/namespaces.ts';
+import type { GovernOptions } from '../../configuration/govern/dialogue.ts';
+import { planPolicies } from '../../configuration/govern/plan-policies.ts';
+import { standardSpec } from '../../configuration/govern/standard-spec.ts';
+import { isOpenShift } from '../node/plan.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { refuse, type Founder, type Terms } from './exchange.ts';
+import { firstPolicy } from './first-policy.ts';
+import { joinedGenesis, type GatePlan, type GatePlanOptions } from './gate-plan.ts';
+import { clusterName, namespaceOf } from './layout.ts';
+import { planBindings, planRecoveryUsers, type PeopleOptions } from './people.ts';
+import { describeTerms } from './terms.ts';
+
+type Options = GatePlanOptions & GovernOptions & PeopleOptions;
+
+/** Decides and prints what `init` will write, before it asks or creates anything. */
+export async function planTerms(
+  terminal: Terminal,
+  founders: readonly Founder[],
+  gate: GatePlan,
+  options: Options,
+): Promise<Terms> {
+  const { protect = [], govern = [] } = options;
+  const kube = new KubeApi(terminal, options);
+  const orgs = founders.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const names = orgs.map(({ name }) => name);
+  const bindings = planBindings(terminal, orgs, options);
+  const cluster = {
+    name: clusterName as ClusterId,
+    uid: '',
+    hooks: hookGroups(names) as readonly HookGroup[],
+    observers: names,
+    ...gate.cluster,
+    ...planRecoveryUsers(terminal, gate.cluster, { orgs, bindings }, options),
+  };
+  const { name, spec } = firstPolicy(names, protect);
+  const protecting = protect.length === 0 ? [] : [{ name, spec: { ...spec, binding: 'result' } }];
+  if (protect.length > 0 && govern.includes(name))
+    refuse(`--govern ${name} and --protect both write the policy ${name}`, 'Give all namespaces to --govern.');
+  await warnOfMissing(terminal, kube, protect);
+  const terms = {
+    appVersion: gate.appVersion,
+    orgs,
+    clusters: [cluster],
+    bindings,
+    policies: [...protecting, ...(await governing(terminal, { orgs, bindings }, cluster, options))],
+    configPolicy: configPolicyDefault,
+    params: {
+      ...paramsOfNewChain(gate.appVersion),
+      ...(beginsWithReceipts(terminal, options) && { receipts: true as const }),
+    },
+    namespace: namespaceOf(options),
+    podsRewritten: await isOpenShift(kube),
+  };
+  terminal.stderr(`\nchain ${options.name}\n${describeTerms(terms)}`);
+  return terms;
+}
+
+/** A repeated `init` keeps its genesis. `--protect` alone stays as released, because receipts change the annotations that scripts read (P9). */
+function beginsWithReceipts(terminal: Terminal, options: Options): boolean {
+  const joined = joinedGenesis(terminal, options);
+  return joined === undefined ? options.govern !== undefined : joined.params.receipts === true;
+}
+
+async function governing(
+  terminal: Terminal,
+  people: Pick<Terms, 'orgs' | 'bindings'>,
+  cluster: ClusterRecord,
+  options: Options,
+): Promise<Terms['policies']> {
+  const { orgs } = people;
+  const namespaces = [...new Set(options.govern)];
+  if (namespaces.length === 0) return [];
+  const joined = joinedGenesis(terminal, options);
+  if (joined === undefined) {
+    if (orgs.flatMap(({ members }) => members).filter(({ roles }) => roles.includes('member')).length < 2)
+      refuse(
+        '--govern needs two voters',
+        'Add a colleague with `prepare --member`, or the request of another organisation.',
+      );
+    const drafts = namespaces.map((name) => ({ name, spec: standardSpec(name, orgs) }));
+    const policies = await planPolicies(terminal, options, {
+      drafts,
+      orgs,
+      cluster,
+      others: [],
+      people,
+      appVersion: APP_VERSION_NEWEST,
+    });
+    const exempt = policies.flatMap(({ spec }) => spec.exclude);
+    const { warnings, notes } = await standInReview(new KubeApi(terminal, options), exempt);
+    for (const line of [...warnings.map((one) => `warning: ${one}`), ...notes]) terminal.stderr(`${printable(line)}\n`);
+    return policies;
+  }
+  // A repeated `init` must make the same genesis, whatever runs in these namespaces by now.
+  const kept = joined.policies.filter(({ name }) => namespaces.includes(name));
+  const isSameMode = kept.every(
+    ({ spec }) => ((spec as GovernOptions).mode ?? 'enforce') === (options.mode ?? 'enforce'),
+  );
+  const command = `\`kubectl chain propose govern ${namespaces.join(' ')}\``;
+  if (kept.length < namespaces.length || !isSameMode)
+    refuse(`the chain ${options.name} was created with other policies`, `Change them by a vote: ${command}.`);
+  terminal.stderr(`note: the chain exists, so its policies stay as they are; ${command} changes them\n`);
+  return kept;
+}

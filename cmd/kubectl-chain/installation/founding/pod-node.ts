@@ -1,0 +1,161 @@
+/** The two steps in which `prepare` and `join` install a node as a pod. After the first, its settings are those in the cluster. */
+import { textAt } from '../../../../src/change/json.ts';
+import type { Pod } from '../../../../src/kube/objects.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { applyNode } from '../node/apply.ts';
+import { changeNode } from '../node/change.ts';
+import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
+import { imageOf, portsFrom } from '../node/objects/parts.ts';
+import { testImage } from '../node/preflight.ts';
+import { failureOf, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
+import { refuseNetworkStorage } from '../node/storage-class.ts';
+import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } from '../node/values.ts';
+import { pollUntil } from '../../core/terminal/poll.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { refuse } from './exchange.ts';
+import { withHeartbeat } from './heartbeat.ts';
+import { dutyValues, type Duties, type PodSettings } from './layout.ts';
+
+interface PodFlags {
+  readonly image?: string;
+  readonly cometbft?: boolean;
+  readonly heartbeatUrl?: string;
+}
+
+/** The steps that need a kubelet. The playground has none, and runs the node as a local process. */
+export interface PodRuntime {
+  readonly prepare: typeof preparePod;
+  readonly configure: typeof configurePod;
+}
+
+export const kubelet: PodRuntime = { prepare: preparePod, configure: configurePod };
+
+export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
+  const args = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
+  await kube.run(args, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+}
+
+export const namespaceManifest = (name: string): object => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name },
+});
+
+export function preparedValues(settings: PodSettings): object {
+  const { org, host, port, votesRequired, hasCometbft } = settings;
+  const ports = portsFrom(port);
+  return {
+    org,
+    image: imageValues(settings.image, hasCometbft),
+    members: Object.fromEntries(settings.members.entries()),
+    votesRequired,
+    peerAddress: `${host}:${port}`,
+    apiUrl: `https://${host}:${ports.api}`,
+    port,
+    webhookPort: settings.webhookPort ?? ports.webhook,
+    cluster: { name: '', podsRewritten: settings.isOpenShift },
+    engine: { cometbft: hasCometbft },
+    service: { type: host.endsWith('.svc') ? 'ClusterIP' : 'LoadBalancer', webhook: true },
+    storage: { storageClassName: settings.storageClass },
+  };
+}
+
+/** Starts the pod, which waits for its genesis, and returns its descriptor. */
+async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettings): Promise<string> {
+  const { org, namespace } = settings;
+  const classes = ((await kube.get('/apis/storage.k8s.io/v1/storageclasses'))?.['items'] ?? []) as JsonObject[];
+  checkStorageClass(classes, settings.storageClass);
+  await refuseNetworkStorage(kube, settings.storageClass);
+  const [installed] = await installedNodes(kube, namespace, org);
+  if (installed?.isHelmManaged === true)
+    refuse(
+      `Helm manages the node ${namespace}/${org}`,
+      'Continue as in docs/install/chart.md, or choose another --chain-namespace.',
+    );
+  const values = patched(installed?.values ?? DEFAULT_VALUES, { members: null }, preparedValues(settings));
+  const node = { name: org, namespace, values };
+  await applyNode(terminal, kube, node);
+  terminal.stderr(`waiting for pod ${namespace}/${org}-0 to create its keys\n`);
+  const isDone = async (): Promise<boolean> => hasKeys((await rolloutOf(kube, node))?.updated, settings);
+  if (!(await pollUntil(terminal, START_TIMEOUT_MS, isDone)))
+    refuse(
+      `pod ${namespace}/${org}-0 has not started within ${START_TIMEOUT_MS / 1000} s`,
+      `See why with \`kubectl describe pod ${org}-0 -n ${namespace}\`, and run this command again.`,
+    );
+  const log = await kube.run(['logs', `${org}-0`, '--container=keys', `--namespace=${namespace}`]);
+  return Buffer.from(log).toString('utf8').trim();
+}
+
+/** The class of a volume cannot be corrected afterwards. */
+function checkStorageClass(classes: readonly JsonObject[], wanted: string | undefined): void {
+  const names = classes.map((one) => textAt(one, 'metadata', 'name'));
+  const isDefault = (one: JsonObject): boolean =>
+    textAt(one, 'metadata', 'annotations', 'storageclass.kubernetes.io/is-default-class') === 'true';
+  if (wanted === undefined ? !classes.some(isDefault) : !names.includes(wanted))
+    refuse(
+      `the cluster has no ${wanted === undefined ? 'default StorageClass' : `StorageClass ${wanted}`}, and the node needs a volume`,
+      `Choose one with --storage-class; the cluster has: ${names.join(', ') || 'none'}.`,
+    );
+}
+
+function hasKeys(pod: Pod | undefined, { org, image }: PodSettings): boolean {
+  const failure = failureOf(pod);
+  if (failure === undefined)
+    return pod?.status?.initContainerStatuses?.find(({ name }) => name === 'keys')?.state?.terminated?.exitCode === 0;
+  if (/^\w*Image/.test(failure))
+    refuse(
+      `the cluster cannot pull the image ${image}: ${failure}`,
+      'Load it into the cluster or push it to your registry (docs/install/packages.md), and run this command again with --image.',
+    );
+  return refuse(
+    `the pod of ${org} cannot create its keys: ${failure}`,
+    'Correct this, and run the command again. The image must have the version of this plugin.',
+  );
+}
+
+function withFlags(values: NodeValues, { image, cometbft = values.engine.cometbft }: PodFlags): NodeValues {
+  return patched(values, { engine: { cometbft }, ...(image !== undefined && { image: imageValues(image, cometbft) }) });
+}
+
+/** Gives the pod its genesis. A pod that has it keeps its duties, which votes may have changed since. */
+async function configurePod(
+  terminal: Terminal,
+  kube: KubeApi,
+  settings: PodSettings,
+  duties: Duties,
+  flags: PodFlags,
+): Promise<void> {
+  const { org, namespace } = settings;
+  const [installed] = await installedNodes(kube, namespace, org);
+  if (installed?.values.genesis === duties.genesis) return updatePod(terminal, kube, installed, flags);
+  if (installed !== undefined && installed.values.genesis !== '')
+    refuse(`the node ${namespace}/${org} belongs to another chain`, 'Check the kube context (--context).');
+  const before = installed?.values ?? valuesWith(preparedValues(settings));
+  const node = { name: org, namespace, values: withFlags(patched(before, dutyValues(duties)), flags) };
+  if (imageOf(node.values) !== imageOf(before)) await testImage(terminal, kube, node, START_TIMEOUT_MS);
+  await applyNode(terminal, kube, { ...node, values: await withHeartbeat(kube, node, flags.heartbeatUrl) });
+}
+
+/** `join --image` or `--cometbft` on a machine that has not prepared the pod. */
+export async function updateOnlyPod(
+  terminal: Terminal,
+  kube: KubeApi,
+  { genesis, namespace }: Pick<Duties, 'genesis' | 'namespace'>,
+  flags: PodFlags,
+): Promise<void> {
+  const nodes = (await installedNodes(kube, namespace)).filter(({ values }) => values.genesis === genesis);
+  const [node] = nodes;
+  if (node === undefined || nodes.length > 1)
+    refuse(
+      `no node was changed: this machine has prepared none, and the chain has ${nodes.length} pods in the namespace ${namespace}`,
+      'Name yours: `kubectl chain node upgrade --node NAME --image IMAGE`, or `node set --node NAME engine.cometbft=true`.',
+    );
+  await updatePod(terminal, kube, node, flags);
+}
+
+/** A pod that is not ready may be waiting for the other organisations, so only a ready one is awaited. */
+async function updatePod(terminal: Terminal, kube: KubeApi, node: InstalledNode, flags: PodFlags): Promise<void> {
+  const values = withFlags(await withHeartbeat(kube, node, flags.heartbeatUrl), flags);
+  await changeNode(terminal, kube, node, values, { yes: true, wait: isReady(node) });
+}

@@ -1,0 +1,75 @@
+/** The policies of a genesis, measured against those that `init` writes. */
+import { isDeepStrictEqual } from 'node:util';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
+import type { PolicySpec } from '../../../../src/governance/policy.ts';
+import { when } from '../../core/config/change-review.ts';
+import { holeLines } from '../../core/coverage/hole-lines.ts';
+import { governsAll, standardSpec } from '../../configuration/govern/standard-spec.ts';
+import { votesText } from '../../configuration/govern/required-votes.ts';
+import { freeWrites } from '../../configuration/policies/namespace-policy.ts';
+import { policyWeakenings, selectorText } from '../../configuration/policies/policy-weakenings.ts';
+import { zoneNotes } from '../../configuration/policies/zone-notes.ts';
+import type { Terms } from './exchange.ts';
+import { firstPolicy } from './first-policy.ts';
+
+type Named = Terms['policies'][number];
+
+/** A policy that `init` cannot have written is shown as it is. */
+export function policyText(terms: Terms, { name, spec }: Named): string {
+  const parsed = parsePolicySpec(spec, terms.appVersion);
+  const votes = votesText(parsed.require, terms.orgs);
+  if (isFirstPolicy(terms, parsed)) return `in ${parsed.match[0]?.namespaces?.join(', ')}, requires ${votes}`;
+  if (!governsAll(parsed, name)) return `not the one that init writes: ${JSON.stringify(spec)}`;
+  const { match } = standardSpec(name, terms.orgs);
+  const added = parsed.match.filter((selector) => !match.some((one) => isDeepStrictEqual(one, selector)));
+  return [`everything in ${name} requires ${votes}`, ...added.map(selectorText)].join('; so do ');
+}
+
+/** What passes without votes, or with fewer than `--govern` asks for. */
+export function policyGaps(terms: Terms, { name, spec }: Named): readonly string[] {
+  const parsed = parsePolicySpec(spec, terms.appVersion);
+  if (isFirstPolicy(terms, parsed))
+    return [
+      'it leaves open all but workloads, also their ConfigMaps, Secrets and Services; --govern covers a whole namespace',
+    ];
+  const standard = standardSpec(name, terms.orgs, terms.appVersion);
+  const isWhole = governsAll(parsed, name);
+  const reference = isWhole ? standard : { ...standard, match: parsed.match, exclude: [] };
+  return [
+    ...(isWhole
+      ? [
+          `free are ${freeWrites(name, terms.appVersion)
+            .map(({ title }) => title)
+            .join('; ')}`,
+        ]
+      : [`everything is free, but for: ${parsed.match.map(selectorText).join('; ')}`]),
+    ...when(
+      parsed.baseline !== undefined,
+      'what exists when it is first enforced is adopted as the baseline, without a review: a first release may roll back to it',
+    ),
+    ...zoneNotes(terms.clusters, parsed).warnings,
+    ...policyWeakenings(reference, parsed),
+    ...when(
+      !terms.clusters.some((one) => matchesAnyGlob(parsed.clusters, one.name)),
+      'it applies to no cluster of this chain',
+    ),
+  ];
+}
+
+/** What one person can still do to the workloads that the policies cover together. */
+export function holesOf({ clusters, policies: named, appVersion }: Terms): readonly string[] {
+  const policies = named.map(({ name, spec }) => ({ name, spec: parsePolicySpec(spec, appVersion) }));
+  return clusters.flatMap((cluster) => {
+    const { warnings, notes } = holeLines({ cluster, policies });
+    return [...warnings, ...notes].map((line) => `cluster ${cluster.name}: ${line}`);
+  });
+}
+
+function isFirstPolicy({ orgs, appVersion }: Terms, spec: PolicySpec): boolean {
+  const usual = firstPolicy(
+    orgs.map(({ name }) => name),
+    spec.match[0]?.namespaces ?? ['*'],
+  );
+  return isDeepStrictEqual(spec, { ...parsePolicySpec(usual.spec, appVersion), binding: 'result' });
+}

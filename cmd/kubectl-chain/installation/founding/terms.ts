@@ -1,0 +1,80 @@
+/** What somebody agrees to by founding or joining a chain. The founder writes all of it, so no free text of the file is shown. */
+import { keyIdOf } from '../../../../src/crypto/index.ts';
+import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
+import { paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import type { ChainParams, ClusterRecord } from '../../../../src/types/chain.ts';
+import { dateOf, when } from '../../core/config/change-review.ts';
+import { exactDuration } from '../../core/output/age.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Founder, Invitation, Terms } from './exchange.ts';
+import { describeMode } from './gate-plan.ts';
+import { peopleWarnings } from './people.ts';
+import { policyText } from './policy-terms.ts';
+import { weakeningsOf } from './weakenings.ts';
+
+export function describeInvitation({ genesis, hash, nodes, content, fingerprint }: Invitation): string {
+  const all = nodes.map((node) => ({ ...node, name: node.org }));
+  const isFounder = (org: Founder): boolean => genesis.orgs.some(({ name }) => name === org.name);
+  const later = all.filter((org) => !isFounder(org));
+  return [
+    textOf([
+      `chain ${genesis.chainName}, rules ${genesis.appVersion}, genesis ${hash}`,
+      `  created ${dateOf(genesis.createdMs)}`,
+      ...later.flatMap((org) => [
+        ...orgLines(org),
+        `    ${org.name} is NOT an initial organisation: it has no vote until the others admit it`,
+      ]),
+    ]),
+    describeTerms({ ...content, ...genesis, orgs: all.filter(isFounder) }),
+    ...when(later.length > 0, 'note: this is how the chain began; votes may have changed it since\n'),
+    `fingerprint: ${fingerprint}\n`,
+  ].join('');
+}
+
+export function describeTerms(terms: Terms): string {
+  const { rule, delayMs, votingMs } = terms.configPolicy;
+  const defaults = paramsOfNewChain(terms.appVersion);
+  return textOf([
+    ...terms.orgs.flatMap(orgLines),
+    ...terms.clusters.flatMap(clusterLines),
+    ...terms.policies.map((policy) => `  policy ${policy.name}: ${policyText(terms, policy)}`),
+    ...Object.entries(terms.params)
+      .filter(([name, value]) => name in defaults && value !== defaults[name as keyof ChainParams])
+      .map(([name, value]) => `  parameter ${name}: ${value}, which is not the default`),
+    ...when(
+      terms.params.receipts === true,
+      '  receipts are on, permanently: a change that no policy matches is admitted once a quorum has stored it, before its block',
+    ),
+    `  changes of all this need the rule ${rule} within ${exactDuration(votingMs)}${delayMs === 0 ? '' : `, and take effect after ${exactDuration(delayMs)}`}`,
+    'Weakenings:',
+    ...weakeningsOf(terms).map((weakening) => `! ${weakening}`),
+    ...when(
+      [2, 3].includes(terms.orgs.length),
+      'warning: with fewer than four organisations, the chain halts while one node is down',
+    ),
+    ...peopleWarnings(terms).map((warning) => `warning: ${warning}`),
+  ]);
+}
+
+const textOf = (lines: readonly string[]): string => lines.map((line) => `${printable(line)}\n`).join('');
+
+function orgLines({ name: org, validator, members, votesRequired }: Founder): readonly string[] {
+  return [
+    `  organisation ${org}${validator === undefined ? '' : ` at ${validator.peerAddress}`}; its vote needs ${votesRequired} of:`,
+    ...members.map(
+      ({ name, key, roles }) =>
+        `    ${name}, ${key === undefined ? 'a new key' : `key ${keyIdOf(key).slice(0, 16)}`} (${roles.join(', ')})`,
+    ),
+  ];
+}
+
+function clusterLines(cluster: ClusterRecord): readonly string[] {
+  const { name, hooks, observers, namespaces, failClosed = 'all' } = cluster;
+  const recovery = ['Nodes', 'volumes', ...recoveryNamespaces(cluster)].join(', ');
+  return [
+    `  cluster ${name}${namespaces === undefined ? '' : `, only ${namespaces.join(', ')}`}; observers ${observers.join(', ')}`,
+    `    failClosed ${failClosed}: ${describeMode(cluster)}`,
+    ...when(failClosed === 'governed', `    open for repairs, unless a policy names them without *: ${recovery}`),
+    ...hooks.map((hook) => `    hook ${hook.name}: ${hook.orgs.join(', ')}`),
+  ];
+}

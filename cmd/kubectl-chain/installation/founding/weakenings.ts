@@ -1,0 +1,118 @@
+/** What a genesis and its invitation leave unprotected. Each table has one entry for each field, so that a new field does not compile without its words. */
+import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
+import { configPolicyDefault, paramsOfNewChain } from '../../../../src/operate/genesis-command.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { recoveryUserWeakening } from '../../configuration/cluster-records/recovery-users.ts';
+import { exemption } from '../../configuration/cluster-records/review-cluster.ts';
+import { hookGroups } from '../../configuration/committee/genesis-plan.ts';
+import { POWERS } from '../../configuration/committee/review-member.ts';
+import { counted, missingIn, when } from '../../core/config/change-review.ts';
+import { configPolicyWeakenings, paramsWeakenings } from '../../configuration/parameters/review-params.ts';
+import { ADDS } from '../../configuration/parameters/review-upgrade.ts';
+import { reviewStore } from '../../optional/store/review-store.ts';
+import type { Founder, Terms } from './exchange.ts';
+import { holesOf, policyGaps } from './policy-terms.ts';
+
+type Checks<T> = { readonly [Field in keyof T]-?: (value: T, terms: Terms) => readonly string[] };
+
+const checked = <T>(checks: Checks<T>, value: T, terms: Terms): readonly string[] =>
+  Object.values<Checks<T>[keyof T]>(checks).flatMap((check) => check(value, terms));
+
+const harmless = (): readonly string[] => [];
+const orgNames = ({ orgs }: Terms): readonly string[] => orgs.map(({ name }) => name);
+
+const ORGANISATION: Checks<Founder> = {
+  name: harmless,
+  validator: harmless,
+  // Members state their own roles, in their descriptors, and their organisation may add more.
+  members: ({ name: org, members }) =>
+    members.flatMap(({ name, roles }) =>
+      roles.filter((role) => role !== 'member').map((role) => `${org}/${name} has the role ${role}: ${POWERS[role]}`),
+    ),
+  votesRequired: ({ name, votesRequired }, { orgs }) =>
+    when(orgs.length === 1 && votesRequired === 1, `one member of ${name} alone can change policies and members`),
+};
+
+const openForRepairs = ({ failClosed }: ClusterRecord, namespaces: readonly string[]): readonly string[] =>
+  when(
+    failClosed === 'governed' && namespaces.length > 0,
+    `while the chain is down, writes in the namespace ${namespaces.join(', ')} need no votes, unless a policy names it without *`,
+  );
+
+const CLUSTER: Checks<ClusterRecord> = {
+  name: harmless,
+  uid: ({ uid }) =>
+    when(uid !== '', `the name refers only to the cluster whose kube-system has the uid ${JSON.stringify(uid)}`),
+  hooks: ({ hooks }, terms) => [
+    ...when(
+      hooks.length < hookGroups(orgNames(terms)).length,
+      `it has only ${counted(hooks.length, 'webhook')}: ${counted(hooks.length, 'dishonest node')} can admit a change without votes`,
+    ),
+    ...missingIn<string>(
+      hooks.flatMap(({ orgs }) => orgs),
+      orgNames(terms),
+    ).map((org) => `the node of ${org} serves no webhook, and is not set up to observe`),
+  ],
+  observers: ({ observers }, terms) => [
+    ...when(observers.length > 0, `the nodes of ${observers.join(', ')} read its objects, Secrets too`),
+    ...missingIn<string>(observers, orgNames(terms)).map((org) => `${org} does not observe it`),
+    ...when(observers.length <= faultyMax(terms.orgs.length), 'it has too few observers to confirm a bypass'),
+  ],
+  operators: ({ operators = [] }) => operators.map(exemption),
+  namespaces: ({ namespaces }) =>
+    when(namespaces !== undefined, `policies hold only in ${namespaces?.join(', ')}; other writes are not recorded`),
+  failClosed: ({ failClosed }) =>
+    when(
+      failClosed === 'governed',
+      'while the chain is down, writes that no policy can reach pass, perhaps without a record; so do writes to Nodes, volumes and kube-system, unless a policy names them',
+    ),
+  chainNamespace: (cluster) => openForRepairs(cluster, [cluster.chainNamespace ?? []].flat()),
+  driverNamespaces: (cluster) => openForRepairs(cluster, cluster.driverNamespaces ?? []),
+  recoveryUsers: ({ recoveryUsers = [] }) => recoveryUsers.map(recoveryUserWeakening),
+};
+
+const TERMS: Checks<Terms> = {
+  appVersion: ({ appVersion }) =>
+    Object.entries(ADDS).flatMap(([version, adds]) =>
+      when(
+        Number(version) > appVersion,
+        `the rules are version ${appVersion} of ${APP_VERSION_NEWEST}, without what version ${version} adds: ${adds}`,
+      ),
+    ),
+  orgs: (terms) => terms.orgs.flatMap((org) => checked(ORGANISATION, org, terms)),
+  clusters: (terms) => [
+    ...when(terms.clusters.length === 0, 'no cluster is protected'),
+    ...when(terms.clusters.length > 1, 'each node is set up only for the first cluster in which it serves a webhook'),
+    ...terms.clusters.flatMap((one) => checked(CLUSTER, one, terms).map((line) => `cluster ${one.name}: ${line}`)),
+  ],
+  bindings: ({ bindings }) =>
+    bindings.map(
+      ({ cluster, user, org, member }) =>
+        `cluster ${cluster}: user ${user} is ${member === null ? org : `${org}/${member}, also for break-glass and tickets`}: its changes count as those of ${org}, and all others may approve them`,
+    ),
+  policies: (terms) => [
+    ...when(terms.policies.length === 0, 'there is no policy: no change needs votes'),
+    ...terms.policies.flatMap((one) => policyGaps(terms, one).map((line) => `policy ${one.name}: ${line}`)),
+    ...holesOf(terms),
+  ],
+  configPolicy: ({ configPolicy }) =>
+    configPolicyWeakenings(configPolicyDefault, configPolicy).map((line) => `votes on the configuration: ${line}`),
+  params: ({ appVersion, params }) => paramsWeakenings(paramsOfNewChain(appVersion), params),
+  store: ({ store }) => {
+    if (store === undefined) return [];
+    const { title, weakenings = [], notes = [] } = reviewStore({ type: 'store-put', ...store });
+    const imported = when(store.importSha256 !== undefined, `the hash is ${store.importSha256}`);
+    return [`the nodes ${title}`, ...[...weakenings, ...notes, ...imported].map((line) => `store: ${line}`)];
+  },
+  namespace: ({ namespace }) => [
+    `whoever controls the namespace ${namespace} controls the Services of the webhooks, and the pods behind them`,
+  ],
+  podsRewritten: ({ podsRewritten }) =>
+    when(
+      podsRewritten,
+      'observers do not compare Pods with their templates, so they miss a swapped image; only OpenShift needs this',
+    ),
+};
+
+export const weakeningsOf = (terms: Terms): readonly string[] => checked(TERMS, terms, terms);

@@ -1,0 +1,100 @@
+/** Makes the writes of `install`: all of them, or none. */
+import { canaryNamespace, GUARD_NAME, guardManifests } from '../../../../src/change/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { isGate } from '../../core/installed-gate/configurations.ts';
+import { gateWrite, hasSameEntries, isConflict } from '../../core/installed-gate/gate-update.ts';
+import {
+  applying,
+  deleting,
+  gateVerdict,
+  refusalOf,
+  write,
+  writeOnceLifted,
+  type Write,
+} from '../../core/installed-gate/writes.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { accessChanges, roleIn, roleNamespaces, type AccessChange } from './access-changes.ts';
+import type { InstallPlan } from './install-plan.ts';
+import { unprovenHooks, withProbe } from './probe.ts';
+
+/** `report` gets the output of kubectl. Throws CLI_HOOK_UNREACHABLE, CLI_INSTALL, CLI_KUBECTL. */
+export async function applyPlan(
+  terminal: Terminal,
+  kube: KubeApi,
+  plan: InstallPlan,
+  report: (text: string) => void,
+): Promise<void> {
+  const { record, installed, unwantedMirrors } = plan;
+  const changes = await accessChanges(kube, record, plan.access);
+  const manifests = changes.map(({ manifest }) => manifest);
+  const guard = plan.guard === 'write' ? guardManifests() : [];
+  const gate = gateWrite(plan.gate, installed);
+  const removals = unwantedMirrors.map((name) => deleting(name));
+  const others = [...[...manifests, ...guard].map((manifest) => applying(manifest)), ...removals];
+  const isGated = plan.configurations.some(isGate);
+  const isHookDown = isGated && others.length > 0 && (await preflight(kube, [...others, gate])) === 'hook-down';
+  // Roles come first, so that observers can see the new gate; but they cannot pass a gate whose wrong address is being repaired.
+  const areRolesLast = isHookDown && unprovenHooks(plan).length > 0;
+  const apply = async (objects: readonly object[]): Promise<void> => {
+    if (objects.length > 0) report(await write(kube, applying(...objects)));
+  };
+  const change = async (): Promise<void> => {
+    try {
+      if (!areRolesLast) await apply(manifests);
+      // An installed guard must know the announcement before the gate changes.
+      if (installed !== undefined) await apply(guard);
+      report(await writeOnceLifted(terminal, kube, `'${GUARD_NAME}'`, gate));
+    } catch (error) {
+      // After a conflict the caller tries again, with the same roles.
+      if (!isConflict(error)) await undo(terminal, kube, plan, changes);
+      throw error;
+    }
+  };
+  await (hasSameEntries(installed, plan.gate) ? change() : withProbe(terminal, kube, plan, change));
+  if (areRolesLast) await apply(manifests);
+  if (installed === undefined) await apply(guard);
+  for (const removal of removals) report(await write(kube, removal));
+  if (record.chainNamespace !== undefined) await removeFormerRoles(kube, canaryNamespace(record));
+}
+
+/** Throws CLI_INSTALL if a write needs votes. Only those writes are sent, because their refusals open the proposals. */
+async function preflight(kube: KubeApi, writes: readonly Write[]): Promise<'free' | 'hook-down'> {
+  const verdicts = await Promise.all(writes.map((each) => gateVerdict(kube, each)));
+  const refusals: string[] = [];
+  for (const held of writes.filter((_, i) => verdicts[i] === 'held')) {
+    const refusal = await refusalOf(write(kube, held));
+    if (refusal !== undefined) refusals.push(refusal);
+  }
+  if (refusals.length > 0)
+    throw new ChainError('CLI_INSTALL', {
+      problem: `the chain holds back objects that the gate needs:\n${refusals.join('\n')}`,
+      remedy: 'Nothing was changed. When these changes have their votes, run this command again.',
+    });
+  return verdicts.includes('hook-down') ? 'hook-down' : 'free';
+}
+
+async function undo(
+  terminal: Terminal,
+  kube: KubeApi,
+  plan: InstallPlan,
+  changes: readonly AccessChange[],
+): Promise<void> {
+  const unmade = (await accessChanges(kube, plan.record, plan.access).catch(() => [])).map(({ manifest }) => manifest);
+  for (const change of changes.filter(({ manifest }) => !unmade.includes(manifest)).toReversed()) {
+    const { kind, metadata } = change.manifest;
+    const isHeld = (await gateVerdict(kube, change.undo)) === 'held';
+    const refusal = isHeld ? 'a policy governs it' : await refusalOf(write(kube, change.undo));
+    if (refusal !== undefined)
+      terminal.stderr(`warning: cannot restore ${kind} ${metadata.name}: ${printable(refusal)}\n`);
+  }
+}
+
+/** A Role in the former namespace of the canaries does no harm, so it stays if its deletion needs votes or is forbidden. */
+async function removeFormerRoles(kube: KubeApi, current: string): Promise<void> {
+  for (const namespace of (await roleNamespaces(kube)) ?? []) {
+    const removal = deleting(...roleIn(namespace));
+    if (namespace !== current && (await gateVerdict(kube, removal)) === 'free') await refusalOf(write(kube, removal));
+  }
+}

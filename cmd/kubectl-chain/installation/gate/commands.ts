@@ -1,0 +1,107 @@
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { collect, outputFlags, proposalFlags } from '../../core/terminal/flags.ts';
+
+export const gateCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'install',
+    description: "install or update the webhook configuration and the observers' RBAC",
+    examples: [
+      ['Bring the installed gate up to date; after `init --request`, wait for all nodes and install it', 'install'],
+      [
+        'Print the manifests for two webhooks',
+        'install --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca descriptors.json --dry-run',
+      ],
+      [
+        'Install the webhooks with the ValidatingAdmissionPolicy that protects them',
+        'install --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca descriptors.json --guard',
+      ],
+    ],
+    flags: (command) =>
+      outputFlags(command)
+        .option(
+          '--hook <name=url>',
+          'name and address of each webhook, https://NAME.NAMESPACE.svc/PATH for a Service (default: as installed, or as `init` made them)',
+          collect,
+        )
+        .option(
+          '--webhook-ca <file>',
+          'PEM file with the CA certificates of the webhooks, or the descriptors of all nodes in one file (default: as installed)',
+        )
+        .option('--name <name>', 'name of the webhook configuration (default: as installed, or kubectl-chain)')
+        .option(
+          '--node-agent <user>',
+          'user that acts for nodes, exempt from the gate like the kubelets; repeat for several (default: as installed)',
+          collect,
+        )
+        .option('--no-node-agent', 'remove the node agents')
+        .option(
+          '--failure-policy <policy>',
+          'failurePolicy of the gate: Fail or Ignore (default: Fail; without --hook, as installed)',
+        )
+        .option(
+          '--profile <profile>',
+          'standard: control plane writes continue while the record webhook is down; strict: they fail (default: as installed, or standard)',
+        )
+        .option(
+          '--record-hook <url>',
+          'address of the record webhook (default: as installed, or that of the first webhook, with /record instead of /admit)',
+        )
+        .option('--platform <name>', 'aks, eks, gke, k3s, kops, kubeadm, openshift or none (default: detected)')
+        .option('--mirrors', 'also show proposals and findings to `kubectl get`, k9s and Headlamp (default: unchanged)')
+        .option('--no-mirrors', 'remove the mirrors')
+        .option(
+          '--guard',
+          'also install the guard: a ValidatingAdmissionPolicy that protects the webhook configuration',
+        )
+        .option(
+          '--static-guard <file>',
+          'write the static webhook configuration that protects the guard itself (Kubernetes 1.37, or 1.36 with a feature gate)',
+        )
+        .option('--probe-timeout <duration>', 'timeout for the API server to reach a new address (default: 45s)')
+        .option('--dry-run', 'print the manifests without changing anything')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, _words, options) => (await import('./install.ts')).install(terminal, options),
+  },
+  {
+    usage: 'uninstall',
+    description: "remove the webhook configuration and the observers' RBAC",
+    examples: [
+      ['List what would be removed', 'uninstall --dry-run'],
+      ['Remove the gate from the cluster of another kube context', 'uninstall --context staging'],
+    ],
+    flags: (command) =>
+      outputFlags(command)
+        .option('--name <name>', 'name of the webhook configuration', 'kubectl-chain')
+        .option('--dry-run', 'list what would be removed without changing anything')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, _words, options) => (await import('./uninstall.ts')).uninstall(terminal, options),
+  },
+  {
+    usage: 'check [layer...]',
+    description: 'check what protects this cluster: all layers, or one layer in full',
+    examples: [
+      ['Check all layers', 'check'],
+      ['Show one layer, and what it does not cover', 'check observers'],
+      ['Show what one person can still do to the workloads that policies cover', 'check workloads'],
+    ],
+    flags: outputFlags,
+    run: async (terminal, words, options) => (await import('./check.ts')).check(terminal, words, options),
+  },
+  {
+    usage: 'propose authority',
+    description: "propose a webhook's new CA bundle or address, before you install it",
+    examples: [
+      [
+        'Announce a CA rotation: first the old and the new CA, then only the new one',
+        'propose authority --hook a=https://hook-a.example/admit/SECRET --hook b=https://hook-b.example/admit/SECRET --webhook-ca both.pem --webhook-ca new.pem',
+      ],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .requiredOption('--hook <name=url>', 'name and address of the webhook; repeat for several', collect)
+        .requiredOption('--webhook-ca <file>', 'CA bundle that will be installed; repeat for each later one', collect)
+        .option('--record-hook <url>', 'address of the record webhook, as in `kubectl chain install`'),
+    run: async (terminal, _words, options) =>
+      (await import('./propose-authority.ts')).proposeAuthority(terminal, options),
+  },
+];

@@ -1,0 +1,115 @@
+import { shortUser } from '../../../../src/governance/accounts.ts';
+import { freesReports } from '../../../../src/governance/free-writes.ts';
+import { isEnforcedIn, matchesWholeNamespaces } from '../../../../src/governance/match.ts';
+import type { Selector } from '../../../../src/governance/policy.ts';
+import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
+import { when } from '../../core/config/change-review.ts';
+import { exemptUsersIn } from '../../core/coverage/deployers.ts';
+import { someOf } from '../../core/coverage/listing.ts';
+import type { NamedSpec } from '../../core/coverage/requests.ts';
+import { merged, writesText } from '../../core/coverage/selectors.ts';
+import { candidatesIn } from '../../configuration/exemptions/candidates.ts';
+import { grantedRights, singleEntries } from '../../configuration/exemptions/copy-rbac.ts';
+import { copiesFor } from '../../configuration/exemptions/exemption.ts';
+import type { Survey } from '../../core/cluster/survey.ts';
+import { installedZone } from '../../core/installed-gate/planned-zone.ts';
+import { predatesAddOns } from '../../configuration/policies/namespace-policy.ts';
+import { uncovered } from '../../configuration/policies/policy-weakenings.ts';
+import type { Facts } from '../../core/who-can/facts.ts';
+import type { Layer } from './layer.ts';
+
+/** A policy that governs this namespace as a whole. */
+interface Governed extends NamedSpec {
+  readonly namespace: string;
+}
+
+/** Whether the controllers of the governed namespaces can do their work. No layer without such a namespace. */
+export function controllerLayers(facts: Facts): readonly Layer[] {
+  const { rules } = facts;
+  const governed = rules.policies
+    .filter(({ spec }) => isEnforcedIn(spec, rules.cluster.name))
+    .flatMap((policy) =>
+      policy.spec.match
+        .filter(matchesWholeNamespaces)
+        .flatMap(({ namespaces = [] }) => namespaces.map((namespace): Governed => ({ ...policy, namespace }))),
+    );
+  if (governed.length === 0) return [];
+  const warnings = [
+    ...governed.flatMap((one) => [...olderRules(one), ...outgrown(facts, one)]),
+    ...closedReports(facts, governed),
+  ];
+  const notes = governed.flatMap((one) => unexempt(facts, one));
+  const layer = {
+    layer: 'controllers',
+    required: false,
+    notCovered: 'permissions that come from a group, or from another authorizer than RBAC',
+    warnings,
+    notes,
+  };
+  const found = [...warnings, ...notes].join(' | ');
+  if (warnings.length > 0)
+    return [{ ...layer, state: 'missing', summary: 'some of their writes would be refused', found }];
+  if (facts.rbac.unread.length > 0) return [{ ...layer, state: 'unknown', found: 'RBAC cannot be read' }];
+  const summary = 'their exemptions cover their RBAC';
+  return [{ ...layer, state: 'ok', summary, found: [summary, ...notes].join(' | ') }];
+}
+
+const olderRules = ({ name, spec, namespace }: Governed): readonly string[] =>
+  when(
+    name === namespace && predatesAddOns(spec),
+    `policy ${name} asks for votes on status reports, without which some Pods never start, and impersonation gives its exemptions. On the newest rules (kubectl chain propose upgrade), run: kubectl chain propose govern ${name}`,
+  );
+
+function outgrown(survey: Survey, { spec, namespace }: Governed): readonly string[] {
+  const isFree = ({ resources = [] }: Selector): boolean =>
+    resources.every(({ resource }) => resource.endsWith('/status')) && freesReports(spec, [namespace]);
+  return exemptUsersIn(spec.exclude).flatMap((user) => {
+    const copies = copiesFor(spec.exclude, user, namespace);
+    const voted = copies.map(
+      ({ users: _users, namespaces: _namespaces, credentials: _credentials, ...entry }) => entry,
+    );
+    const gained = uncovered(singleEntries(survey, user, namespace, grantedRights(copies)), voted).filter(
+      (entry) => !isFree(entry),
+    );
+    const flag = `--${shortUser(user) === user ? 'actor' : 'serviceaccount'} ${shortUser(user)}`;
+    return when(
+      gained.length > 0,
+      `the RBAC of ${shortUser(user)} has grown since the vote, and these writes would be refused in ${namespace}: ${merged(gained).map(writesText).join('; ')}. To exempt them: kubectl chain propose exemption ${flag} -n ${namespace}`,
+    );
+  });
+}
+
+/** A note, because most controllers of a cluster have nothing to do in a given namespace. */
+function unexempt(survey: Survey, { spec, namespace }: Governed): readonly string[] {
+  const names = candidatesIn(survey, namespace)
+    .filter(({ user, sort }) => sort === 'controller' && !exemptUsersIn(spec.exclude).includes(user))
+    .map(({ user }) => shortUser(user));
+  return when(
+    names.length > 0,
+    `RBAC lets ${someOf(names)} write in ${namespace}, where they need votes: see kubectl chain propose govern ${namespace} --dry-run`,
+  );
+}
+
+/** Only `install` narrows a zone. */
+function closedReports({ gate, rules }: Facts, governed: readonly Governed[]): readonly string[] {
+  const installed = installedZone(gate);
+  const { zone } = requiredScope(rules.cluster, rules.policies);
+  const report = {
+    operation: 'UPDATE',
+    group: '',
+    resource: 'pods',
+    subresource: 'status',
+    name: '*',
+    trait: 'status-report',
+  } as const;
+  const closed = governed
+    .map(({ namespace }) => namespace)
+    .filter(
+      (namespace) =>
+        installed && isClosed(installed, { ...report, namespace }) && !isClosed(zone, { ...report, namespace }),
+    );
+  return when(
+    closed.length > 0,
+    `the installed gate refuses status reports in ${someOf(closed)} while the chain is down: run kubectl chain install`,
+  );
+}

@@ -1,0 +1,65 @@
+import { isGated } from '../../../../src/change/index.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
+import { isClosed, requiredScope } from '../../../../src/governance/zone.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { GateScope } from '../../../../src/types/zone.ts';
+import { detectDrivers, type Driver } from './drivers.ts';
+import type { List } from '../../core/cluster/list-of.ts';
+import type { Layer } from './layer.ts';
+
+/** So that the table fits a terminal. */
+const summaryCharsMax = 80;
+/** Network drivers keep addresses and identities in custom resources without a namespace. */
+const anyClusterObject = { group: '*', resource: '*', subresource: '', namespace: '', name: '*' };
+
+/** Whether the chain's pods could start again without the chain. Optional, because nodes outside the cluster need no driver. */
+export async function driverLayer(list: List, record: ClusterRecord, policies: readonly Policy[]): Promise<Layer> {
+  const layer = {
+    layer: 'drivers',
+    required: false,
+    notCovered: 'drivers with unusual names and images; whether an exemption lists every write of its driver',
+  };
+  const drivers = await detectDrivers(list);
+  if (drivers === undefined) return { ...layer, state: 'unknown', found: 'workloads and drivers cannot be read' };
+  const blocked = blockedDrivers(drivers, requiredScope(record, policies), record.operators);
+  if (blocked.length === 0)
+    return { ...layer, state: 'ok', found: `${drivers.length} found, none waits for the chain` };
+  const names = blocked.map(({ name }) => name).join(', ');
+  const remedy =
+    record.failClosed === 'governed'
+      ? 'Narrow the policy that reaches them, or exempt their writes. For those in their own namespace: kubectl chain propose cluster --driver-namespace NAMESPACE'
+      : 'Exempt them (docs/install/manual.md#network-and-storage-drivers), or: kubectl chain propose cluster --fail-closed governed';
+  return {
+    ...layer,
+    state: 'missing',
+    summary: `can lock the cluster: ${names.length > summaryCharsMax ? `${names.slice(0, summaryCharsMax)}...` : names}`,
+    found: `refused while the chain is down, which locks the cluster if nodes or failovers are its pods: ${blocked.map(describeDriver).join('; ')}. ${remedy}`,
+  };
+}
+
+/** The drivers whose write the gate refuses while the chain is down. */
+export function blockedDrivers(
+  drivers: readonly Driver[],
+  { namespaces, zone }: GateScope,
+  operators: ClusterRecord['operators'] = [],
+): readonly Driver[] {
+  const isRefused = (request: typeof anyClusterObject): boolean =>
+    isGated(namespaces, request) &&
+    (['CREATE', 'UPDATE'] as const).some((operation) => isClosed(zone, { ...request, operation }));
+  return drivers.filter(({ role, write, workload }) => {
+    const [resource = '', subresource = ''] = write.resource.split('/');
+    const namespace = write.isNamespaced ? (workload?.namespace ?? 'kube-system') : '';
+    const request = { group: write.group, resource, subresource, namespace, name: '*' };
+    const isExempt = operators.some(
+      ({ user, group, resources }) =>
+        (workload === undefined || user === workload.user) &&
+        (resource === '*' || (group === write.group && resources.includes(write.resource))),
+    );
+    return !isExempt && (isRefused(request) || (role === 'network driver' && isRefused(anyClusterObject)));
+  });
+}
+
+export function describeDriver({ role, name, write: { resource } }: Driver): string {
+  if (resource === 'serviceaccounts/token') return `${role} ${name} (requests a token, which no vote can exempt)`;
+  return resource === '*' ? `${role} ${name}` : `${role} ${name} (writes ${resource})`;
+}

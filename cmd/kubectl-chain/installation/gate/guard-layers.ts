@@ -1,0 +1,79 @@
+import { canaryName, staticGuardEntryName } from '../../../../src/change/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { listOf } from '../../core/cluster/list-of.ts';
+import { ADMISSION } from '../../core/installed-gate/configurations.ts';
+import { installedGuard } from '../../core/installed-gate/gate-update.ts';
+import type { Layer } from './layer.ts';
+
+/** The protection of the webhooks against removal. */
+export async function guardLayers(kube: KubeApi, record: ClusterRecord): Promise<readonly Layer[]> {
+  return Promise.all([guardPolicy(kube), staticGuard(kube, record)]);
+}
+
+async function guardPolicy(kube: KubeApi): Promise<Layer> {
+  const isInstalled = (await installedGuard(kube)) !== 'none';
+  const isUnread = !isInstalled && (await listOf(kube, `${ADMISSION}/validatingadmissionpolicies`)) === undefined;
+  const layer: Layer = {
+    layer: 'guard policy',
+    state: isInstalled ? 'ok' : 'missing',
+    required: false,
+    found: isInstalled
+      ? 'blocks accidental changes to the webhook configuration'
+      : 'not installed: kubectl chain install --guard',
+    notCovered:
+      "somebody who announces a change as install does, or removes the policy's binding first; the API server does not prevent this, but observers find it",
+  };
+  return isUnread ? { ...layer, state: 'unknown', found: 'admission policies cannot be read' } : layer;
+}
+
+/**
+ * The API does not list static webhooks, so each is asked: a dry run of a webhook configuration with the canary's name,
+ * which only its webhook refuses.
+ */
+async function staticGuard(kube: KubeApi, { hooks }: ClusterRecord): Promise<Layer> {
+  const answers = await Promise.all(hooks.map(({ name }) => askStatic(kube, name)));
+  const proven = answers.filter((answer) => answer === 'refused').length;
+  const layer = {
+    layer: 'static guard',
+    required: false,
+    notCovered:
+      'somebody who can write files on the hosts of the API servers; an API server that was started without it; other API servers than the one that answered',
+  };
+  if (answers.includes('unknown') && proven === 0)
+    return {
+      ...layer,
+      state: 'unknown',
+      summary: 'not allowed to ask',
+      found: 'these credentials may not ask (create validatingwebhookconfigurations)',
+    };
+  if (proven === hooks.length)
+    return { ...layer, state: 'ok', found: 'webhook configurations and admission policies go through the gate' };
+  const summary = `${proven} of ${hooks.length} webhooks check changes of webhook configurations`;
+  return {
+    ...layer,
+    state: 'missing',
+    summary,
+    found: `${summary}: kubectl chain install --static-guard FILE (Kubernetes 1.37, or 1.36 with a feature gate)`,
+  };
+}
+
+async function askStatic(kube: KubeApi, hook: string): Promise<'refused' | 'passed' | 'unknown'> {
+  const canary: ValidatingWebhookConfiguration = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: canaryName(hook) },
+    webhooks: [],
+  };
+  try {
+    await kube.run(['create', '--dry-run=server', '--output=name', '--filename=-'], JSON.stringify(canary));
+    return 'passed';
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    // Only the first name comes from the API server; the rest is the text of the webhook that refused.
+    const [, refusing] = /admission webhook "([^"]*)" denied the request/.exec(error.message) ?? [];
+    return refusing === staticGuardEntryName(hook) ? 'refused' : 'unknown';
+  }
+}

@@ -1,0 +1,175 @@
+import {
+  announcedClient,
+  hookEntryName,
+  hookEntryProblems,
+  installedHook,
+  isAsVoted,
+  isHookEntry,
+  RECORD_HOOK,
+  type ClusterOperators,
+} from '../../../../src/change/index.ts';
+import { textAt } from '../../../../src/change/json.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
+import { HOOKS_MAX } from '../../../../src/schema/limits.ts';
+import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { GateScopes } from '../../../../src/types/zone.ts';
+import { describeWrites } from '../../configuration/cluster-records/operator-exemptions.ts';
+import type { List } from '../../core/cluster/list-of.ts';
+import type { Layer } from './layer.ts';
+
+const CONFIGURATIONS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
+/** Shorter parts of a path can be guessed. */
+const secretLength = 32;
+
+/** What the chain says about the gate. */
+interface Expectation {
+  readonly guard: ExpectedHooks | undefined;
+  readonly operators: ClusterOperators;
+  readonly scopes: GateScopes;
+}
+
+/** The webhooks that call the chain before a change, and their exceptions. */
+export async function hookLayers(
+  list: List,
+  record: ClusterRecord,
+  expectation: Expectation,
+  validators: number,
+): Promise<readonly Layer[]> {
+  const items = await list(CONFIGURATIONS);
+  const configurations = items?.map((item) => (item['webhooks'] ?? []) as JsonObject[]);
+  const names = [...record.hooks.map(({ name }) => name), RECORD_HOOK];
+  const installed = (configurations ?? [])
+    .flat()
+    .filter((entry) => names.map(hookEntryName).includes(textAt(entry, 'name')));
+  return [
+    ...scope(record),
+    ...names.map((name) => hookLayer(name, configurations, expectation)),
+    operatorsLayer(expectation.operators, installed),
+    configurations === undefined
+      ? UNREAD_CALLER
+      : caller(installed.filter((entry) => textAt(entry, 'name') !== hookEntryName(RECORD_HOOK))),
+    witnesses(record, validators),
+  ];
+}
+
+/** Shown so that nobody believes that the whole cluster is protected. */
+function scope({ namespaces }: ClusterRecord): readonly Layer[] {
+  if (namespaces === undefined) return [];
+  return [
+    {
+      layer: 'scope',
+      state: 'ok',
+      required: false,
+      summary: `${namespaces.length} ${namespaces.length === 1 ? 'namespace' : 'namespaces'}, not the whole cluster`,
+      found: `the gate covers only the namespaces ${namespaces.join(', ')}`,
+      notCovered: 'everything else in the cluster, and the deletion of these namespaces',
+    },
+  ];
+}
+
+function hookLayer(
+  name: string,
+  configurations: readonly (readonly JsonObject[])[] | undefined,
+  { guard, operators, scopes }: Expectation,
+): Layer {
+  const removable = 'somebody who may write webhook configurations can remove it; observers find this within seconds';
+  const layer = {
+    layer: name === RECORD_HOOK ? 'record hook' : `webhook ${name}`,
+    required: true,
+    notCovered:
+      name === RECORD_HOOK
+        ? `${removable}; writes that it cannot record pass, except with profile strict; the API server's audit log shows them`
+        : removable,
+  };
+  if (configurations === undefined)
+    return { ...layer, state: 'unknown', found: 'webhook configurations cannot be read' };
+  const known = guard?.hooks.find((hook) => hook.name === name);
+  const isExpected = (candidate: JsonObject): boolean =>
+    known !== undefined && isHookEntry(candidate, name, known.hash, nativeBackend.sha256);
+  const own = configurations.flatMap((entries) => installedHook(entries, name, scopes, operators.known) ?? []);
+  const { entry, flaw } = own.find((hook) => isExpected(hook.entry)) ?? own[0] ?? {};
+  if (entry === undefined) return { ...layer, state: 'missing', found: 'it is not installed' };
+  if (known === undefined)
+    return { ...layer, state: 'missing', found: 'installed, but too few observers have reported it to the chain yet' };
+  const problems = hookEntryProblems(entry, name, { namespaces: scopes.first.namespaces });
+  const client = announcedClient(entry['clientConfig'] ?? null, known.announced, nativeBackend.sha256);
+  if (client !== undefined && problems.length === 0)
+    return { ...layer, state: 'ok', found: 'installed, as the committee announced it' };
+  if (isExpected(entry)) return { ...layer, state: 'ok', found: 'installed, as the chain expects it' };
+  const fields = flaw ?? problems.filter((field) => field !== 'matchConditions').join(', ');
+  const summary = 'not the expected entry';
+  return { ...layer, state: 'missing', summary, found: `${summary}: ${fields || 'clientConfig or matchConditions'}` };
+}
+
+const UNREAD_CALLER: Layer = {
+  layer: 'caller',
+  state: 'unknown',
+  required: false,
+  found: 'webhook configurations cannot be read',
+  notCovered: 'somebody who has the credentials of the API server can call the webhooks too',
+};
+
+/** How the nodes recognise the API server. */
+function caller(entries: readonly JsonObject[]): Layer {
+  const urls = entries.map(
+    (entry) => textAt(entry, 'clientConfig', 'url') || textAt(entry, 'clientConfig', 'service', 'path'),
+  );
+  const isSecret = urls.length > 0 && urls.every((url) => url.split('/').some((part) => part.length >= secretLength));
+  const layer = { layer: 'caller', required: false };
+  if (isSecret)
+    return {
+      ...layer,
+      state: 'ok',
+      found: 'the API server calls the webhooks under a secret path',
+      notCovered:
+        'somebody who may read the webhook configuration knows the path, and so does whoever got an error while no node answered',
+    };
+  return {
+    ...layer,
+    state: 'unknown',
+    summary: 'no secret path',
+    found:
+      "no secret path: the nodes then accept only the API server's client certificate, and nobody can check here that it has one",
+    notCovered: "somebody with the API server's client key can call the webhooks too",
+  };
+}
+
+function witnesses({ hooks }: ClusterRecord, validators: number): Layer {
+  const needed = Math.min(faultyMax(validators) + 1, HOOKS_MAX);
+  const isEnough = hooks.length >= needed;
+  const summary = `${hooks.length} of ${needed} webhooks`;
+  return {
+    layer: 'witnesses',
+    state: isEnough ? 'ok' : 'missing',
+    required: false,
+    summary,
+    found: `${summary}, answered by ${hooks.map(({ name, orgs }) => `${name}: ${orgs.join(',')}`).join('; ')}`,
+    notCovered: isEnough
+      ? `more than ${needed - 1} dishonest organisations`
+      : 'one dishonest node can admit any change; observers find it when it is stored',
+  };
+}
+
+/** Writes that do not wait for the chain, by vote, and whether the installed webhooks have these exemptions. */
+export function operatorsLayer(operators: ClusterOperators, entries: readonly JsonObject[]): Layer {
+  const isInstalled = entries.every((entry) => isAsVoted(entry, operators));
+  const { voted } = operators;
+  const listed = voted.map((writes) => `${writes.user} (${describeWrites(writes)}: ${writes.reason})`).join('; ');
+  const count = voted.length === 0 ? 'none' : `${voted.length} listed, recorded without a decision`;
+  const found =
+    voted.length === 0
+      ? 'none: writes of network and storage drivers and cloud controllers wait for the chain, and new pods with them'
+      : `recorded, not decided: ${listed}`;
+  return {
+    layer: 'operators',
+    state: isInstalled ? 'ok' : 'missing',
+    required: !isInstalled,
+    summary: isInstalled ? count : 'not installed as voted, run kubectl chain install again',
+    found: isInstalled ? found : `not installed as voted, run kubectl chain install again; ${found}`,
+    notCovered:
+      'somebody who may impersonate an operator, or run pods as it, can make the same writes; the audit log shows impersonation',
+  };
+}

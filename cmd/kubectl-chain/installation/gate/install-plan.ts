@@ -1,0 +1,183 @@
+/** What `install` will write, from the flags, the installed gate and the chain. It changes nothing. */
+import { canaryNamespace } from '../../../../src/change/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { coversScope } from '../../../../src/governance/scope-order.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
+import type { Zone } from '../../../../src/types/zone.ts';
+import { clusterOf, durationOption, type Session } from '../../core/chain/session.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
+import { choosePlatform, type ChosenPlatform } from '../../configuration/cluster-records/choose-platform.ts';
+import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import {
+  chooseGate,
+  DEFAULT_GATE_NAME,
+  nameOf,
+  webhookConfigurations,
+} from '../../core/installed-gate/configurations.ts';
+import { installedGuard, metadataMap } from '../../core/installed-gate/gate-update.ts';
+import { expectedHooks, installedZone, plannedZone } from '../../core/installed-gate/planned-zone.ts';
+import {
+  confirmedSettings,
+  gateEntries,
+  NODE_AGENTS_ANNOTATION,
+  type GateSettings,
+} from '../../core/installed-gate/settings.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
+import { missingNamespace, movedBindings, type Manifest } from './access-changes.ts';
+import { checkStatic } from './api-server-files.ts';
+import { currentGate } from './founded-gate.ts';
+import { settingsOf, type GateOptions } from './gate-flags.ts';
+import { installedMirrors, mirrorManifests } from './mirror-manifests.ts';
+import { observerAccess } from '../../core/installed-gate/observer-rbac.ts';
+
+/** A new Service needs seconds to get routes, and a failover to find its nodes. */
+const PROBE_TIMEOUT_MS = 45_000;
+
+export interface InstallOptions extends GlobalOptions, GateOptions {
+  readonly name?: string;
+  /** A distribution of Kubernetes; default: the detected one. */
+  readonly platform?: string;
+  /** Also installs the admission policy that protects the configuration against accidental changes. */
+  readonly guard?: boolean;
+  /** File for the API server's staticManifestsDir. */
+  readonly staticGuard?: string;
+  /** Whether proposals and findings are shown as custom objects. Default: as they are now. */
+  readonly mirrors?: boolean;
+  readonly probeTimeout?: string;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly output?: string;
+}
+
+export interface InstallPlan {
+  readonly record: ClusterRecord;
+  /** All webhook configurations of the cluster. */
+  readonly configurations: readonly JsonObject[];
+  readonly installed: JsonObject | undefined;
+  /** Whether the installed gate is known to be that of this record, and gave the settings for which there is no flag. */
+  readonly isRecognised: boolean;
+  readonly settings: GateSettings;
+  readonly platform: ChosenPlatform;
+  readonly gate: ValidatingWebhookConfiguration;
+  readonly access: readonly Manifest[];
+  /** For `kubectl delete`. */
+  readonly unwantedMirrors: readonly string[];
+  readonly guard: 'write' | 'keep' | 'none';
+  /** An existing namespace for the dry runs of the probe. */
+  readonly probeNamespace: string;
+  readonly probeTimeoutMs: number;
+}
+
+/** Throws CLI_USAGE, CLI_INSTALL, CLI_KUBECTL. */
+export async function planInstall(session: Session, kube: KubeApi, options: InstallOptions): Promise<InstallPlan> {
+  // With the addresses, a dry run needs no cluster.
+  const unlessOffline = (error: unknown): readonly never[] => {
+    if (options.dryRun === true) return [];
+    throw error;
+  };
+  // The gate is read before the chain, so the plan knows each proposal for which somebody has widened this version of it.
+  const configurations = await webhookConfigurations(kube).catch(unlessOffline);
+  const installed = chooseGate(configurations, options.name);
+  const freshness = installed && (await session.reader.freshness());
+  const record = await clusterOf(session);
+  const expected = await expectedHooks(session, record);
+  const inherited = installed && confirmedSettings(installed, record, expected);
+  const settings = settingsOf(
+    record,
+    inherited ? options : await ownFlags(session, kube, record, options, installed),
+    inherited,
+  );
+  if (options.staticGuard !== undefined) checkStatic(settings.urls);
+  const zone = await plannedZone(session, record, installedZone(installed));
+  if (freshness?.isFresh === false && !coversZone(zone, installedZone(installed)))
+    throw new ChainError('CLI_INSTALL', {
+      problem: `the closed zone would become narrower, and no quorum confirms that this is the newest state: ${freshness.reason}`,
+      remedy: 'Nothing was changed. Run this command again when `kubectl chain status` shows a quorum.',
+    });
+  const [mirrors, platform, guard, namespace, bindings] = await Promise.all([
+    installedMirrors(kube),
+    choosePlatform(session.terminal, options),
+    installedGuard(kube),
+    missingNamespace(kube, record).catch(unlessOffline),
+    movedBindings(kube, record).catch(unlessOffline),
+  ]);
+  const hasMirrors = options.mirrors ?? mirrors.length > 0;
+  return {
+    record,
+    configurations,
+    installed,
+    isRecognised: inherited !== undefined && (expected.length > 0 || (await hasOneCluster(session))),
+    settings,
+    platform,
+    gate: {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingWebhookConfiguration',
+      metadata: {
+        name: installed === undefined ? (options.name ?? DEFAULT_GATE_NAME) : nameOf(installed),
+        labels: labelsOf(installed, options, platform),
+        annotations: { [NODE_AGENTS_ANNOTATION]: settings.nodeAgents.join(',') },
+      },
+      webhooks: gateEntries(record, settings, zone),
+    },
+    access: [
+      ...namespace,
+      ...observerAccess(record, hasMirrors),
+      ...bindings,
+      ...(hasMirrors ? mirrorManifests() : []),
+    ],
+    unwantedMirrors: hasMirrors ? [] : mirrors,
+    guard: options.guard === true || guard === 'former' ? 'write' : guard === 'current' ? 'keep' : 'none',
+    probeNamespace: namespace.length === 0 ? canaryNamespace(record) : 'default',
+    probeTimeoutMs: durationOption('--probe-timeout', options.probeTimeout, PROBE_TIMEOUT_MS),
+  };
+}
+
+/** Whether a policy was proposed since the plan was made. Its proposer may have found the former zone wide enough, and written nothing. */
+export async function isOutdated(session: Session, { record, gate }: InstallPlan): Promise<boolean> {
+  const zone = installedZone(gate);
+  return !coversZone(zone, await plannedZone(session, record, zone));
+}
+
+/** Until observers have reported a gate, nothing tells it from that of another cluster. */
+async function hasOneCluster({ reader }: Session): Promise<boolean> {
+  return documentOf<readonly string[]>((await reader.state([KEY.clusters])).values, KEY.clusters)?.length === 1;
+}
+
+const coversZone = (outer: Zone | undefined, inner: Zone | undefined): boolean =>
+  coversScope({ ...(outer && { zone: outer }) }, { ...(inner && { zone: inner }) });
+
+/** The flags, completed by what `init` has created: for a cluster without a gate, or with one that cannot be trusted. */
+async function ownFlags(
+  session: Session,
+  kube: KubeApi,
+  record: ClusterRecord,
+  options: GateOptions,
+  installed?: JsonObject,
+): Promise<GateOptions> {
+  const founded = options.hook === undefined ? await currentGate(session, kube, record) : undefined;
+  const flags = { ...(founded && { hook: founded.hook, webhookCa: founded.webhookCa }), ...options };
+  if (installed === undefined) return flags;
+  const problem = `the addresses, CA or node agents of validatingwebhookconfiguration/${nameOf(installed)} are not those that the chain expects`;
+  if (flags.hook === undefined || flags.webhookCa === undefined)
+    throw new ChainError('CLI_INSTALL', {
+      problem,
+      remedy:
+        'Nothing was changed. Check the kube context, and see `kubectl chain check`. To repair the gate, give --hook, --webhook-ca and the other flags of its installation.',
+    });
+  session.terminal.stderr(`warning: ${problem}, so only its name and labels are kept\n`);
+  return flags;
+}
+
+function labelsOf(
+  installed: JsonObject | undefined,
+  options: InstallOptions,
+  { platform }: ChosenPlatform,
+): Record<string, string> {
+  const overridden = options.platform === undefined ? [] : PLATFORMS.flatMap(({ labels = {} }) => Object.keys(labels));
+  const kept = Object.entries(metadataMap(installed, 'labels')).filter(([key]) => !overridden.includes(key));
+  return { ...Object.fromEntries(kept), 'app.kubernetes.io/name': 'kubectl-chain', ...platform?.labels };
+}

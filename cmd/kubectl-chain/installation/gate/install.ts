@@ -1,0 +1,92 @@
+import { guardManifests, staticGuardManifest } from '../../../../src/change/index.ts';
+import { withSession, withUnconfirmedSession, type Session } from '../../core/chain/session.ts';
+import { describePlatform } from '../../configuration/cluster-records/choose-platform.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { installedGates } from '../../core/installed-gate/configurations.ts';
+import { announced, retryOnConflict } from '../../core/installed-gate/gate-update.ts';
+import { hookEndpoints } from '../../core/installed-gate/settings.ts';
+import { APPLY, documents } from '../../core/installed-gate/writes.ts';
+import { printOutcome } from '../../core/output/outcome.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { admissionConfiguration, writeStaticGuard } from './api-server-files.ts';
+import { applyPlan } from './apply-plan.ts';
+import { foundedGate, rememberAuthorities, untilServed } from './founded-gate.ts';
+import { isOutdated, planInstall, type InstallOptions, type InstallPlan } from './install-plan.ts';
+
+/** Without these flags an update carries out only what the committee has decided or is voting on, and needs no confirmation. */
+const CHOICES: readonly (keyof InstallOptions)[] = [
+  'hook', 'webhookCa', 'recordHook', 'nodeAgent', 'failurePolicy', 'profile', 'platform', 'mirrors', 'guard', 'staticGuard',
+]; // prettier-ignore
+const nextSteps = `
+Next, wait until the chain is healthy, then govern a namespace (for other policies, see docs/guides/policies.md):
+  kubectl chain status --wait-for healthy
+  kubectl chain propose govern NAMESPACE
+`;
+const nextStepsOfFounder = `
+The cluster is guarded. Next, see which changes need votes; \`kubectl chain propose govern\` adds namespaces:
+  kubectl chain policies
+`;
+
+/** Installs or updates the gate: the entries of each webhook of the cluster record, the record webhook for the control plane, and the permissions of observers. */
+export async function install(terminal: Terminal, options: InstallOptions): Promise<void> {
+  const kube = new KubeApi(terminal, options);
+  const isDryRun = options.dryRun === true;
+  const founded =
+    options.hook === undefined
+      ? await withUnconfirmedSession(terminal, options, async ({ home, chain }) => foundedGate(home, chain.genesisHash))
+      : undefined;
+  if (founded !== undefined && !isDryRun && (await installedGates(kube)).length === 0)
+    await untilServed(terminal, options, founded);
+  await withSession(terminal, options, async (session) => {
+    const plan = await planInstall(session, kube, options);
+    const { record, settings } = plan;
+    if (isDryRun) printManifests(terminal, plan, options);
+    else await carryOut(session, kube, plan, options);
+    if (options.staticGuard !== undefined) {
+      const manifest = documents([staticGuardManifest(hookEndpoints(record, settings))]);
+      // Not among the others: the API server refuses this name from kubectl.
+      if (isDryRun) terminal.stderr(`note: ${options.staticGuard} would contain:\n${manifest}\n`);
+      else writeStaticGuard(options.staticGuard, manifest);
+    }
+    terminal.stderr(describePlatform(plan.platform, record));
+    if (options.hook !== undefined || options.staticGuard !== undefined)
+      terminal.stderr(admissionConfiguration([...settings.urls.values()], options.staticGuard));
+    if (settings.failurePolicy === 'Ignore')
+      terminal.stderr(
+        'warning: the gate admits every change that a webhook does not answer; --failure-policy Fail ends that\n',
+      );
+    if (isDryRun) return;
+    if (plan.installed !== undefined) terminal.stderr('\nThe cluster is guarded. Its gate is up to date.\n');
+    else terminal.stderr(founded === undefined ? nextSteps : nextStepsOfFounder);
+  });
+}
+
+function printManifests(terminal: Terminal, plan: InstallPlan, { output }: InstallOptions): void {
+  const { access, gate, installed, guard } = plan;
+  const items = [...access, ...(guard === 'none' ? [gate] : [announced(gate, installed), ...guardManifests()])];
+  const list = { apiVersion: 'v1', kind: 'List', items };
+  terminal.stdout(output === 'json' ? `${JSON.stringify(list, null, 2)}\n` : documents(items));
+  terminal.stderr(`put it in with: kubectl ${APPLY.join(' ')} -f FILE\n\n`);
+}
+
+async function carryOut(session: Session, kube: KubeApi, first: InstallPlan, options: InstallOptions): Promise<void> {
+  const { terminal, context } = session;
+  const { record, gate, settings } = first;
+  if (!first.isRecognised || CHOICES.some((flag) => options[flag] !== undefined)) {
+    const what = `install ${record.hooks.length} webhooks for ${record.name} in kube context ${context.name || '(none)'}`;
+    await confirm(terminal, options, what);
+  }
+  // kubectl's own output is the result only if no other format was asked for.
+  const report = options.output === undefined ? terminal.stdout : terminal.stderr;
+  let attempts = 0;
+  const attempt = async (): Promise<InstallPlan> => {
+    const plan = attempts++ === 0 ? first : await planInstall(session, kube, options);
+    await applyPlan(terminal, kube, plan, report);
+    return plan;
+  };
+  if (await isOutdated(session, await retryOnConflict(attempt))) await retryOnConflict(attempt);
+  rememberAuthorities(session, Buffer.from(settings.caBundle, 'base64').toString('utf8'));
+  if (options.output !== undefined)
+    await printOutcome(terminal, options, `validatingwebhookconfiguration/${gate.metadata.name}`, 'installed');
+}

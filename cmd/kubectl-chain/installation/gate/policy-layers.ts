@@ -1,0 +1,127 @@
+import { at } from '../../../../src/change/json.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { Session } from '../../core/chain/session.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { counted, when } from '../../core/config/change-review.ts';
+import { BEYOND_POLICIES, holeLines, isEvictionFree } from '../../core/coverage/hole-lines.ts';
+import { coveredNamespaces, isCircumvented } from '../../core/coverage/holes.ts';
+import { listedIn, nameOf, namespaceOf, someOf, workloadsIn } from '../../core/coverage/listing.ts';
+import type { Rules } from '../../core/coverage/requests.ts';
+import { waysIn } from '../../core/coverage/ways-in.ts';
+import { openToEditors } from '../../configuration/policies/open-to-editors.ts';
+import { checkNames } from '../../configuration/policies/served-resources.ts';
+import { selects } from '../../core/prediction/mutating-webhooks.ts';
+import type { Layer } from './layer.ts';
+
+/** Whether the policies protect what they seem to protect. */
+export async function policyLayers(
+  session: Session,
+  kube: KubeApi,
+  cluster: ClusterRecord,
+  policies: readonly Policy[],
+): Promise<readonly Layer[]> {
+  const rules = { cluster, policies };
+  const covered = coveredNamespaces(rules);
+  return Promise.all([
+    namesLayer(session, policies),
+    workloadsLayer(kube, rules, covered),
+    ...(covered.length === 0 ? [] : [waysInLayer(kube, rules, covered)]),
+  ]);
+}
+
+async function namesLayer(session: Session, policies: readonly Policy[]): Promise<Layer> {
+  const { problemsOf, unchecked } = await checkNames(
+    session,
+    policies.map(({ spec }) => spec),
+  );
+  const warnings = [
+    ...new Set(policies.flatMap(({ name, spec }) => problemsOf(spec).map(({ reason }) => `policy ${name}: ${reason}`))),
+  ];
+  const layer = {
+    layer: 'policy names',
+    required: false,
+    notCovered: 'names of objects and fields, and of users that are no ServiceAccounts',
+  };
+  const found = [...warnings, ...unchecked].join(' | ');
+  if (warnings.length > 0)
+    return {
+      ...layer,
+      state: 'missing',
+      summary: `${counted(warnings.length, 'name')} without a match`,
+      found,
+      warnings,
+    };
+  if (unchecked.length > 0)
+    return { ...layer, state: 'unknown', summary: 'cannot be compared with the cluster', found };
+  return { ...layer, state: 'ok', found: 'their namespaces, resources and ServiceAccounts exist' };
+}
+
+async function workloadsLayer(kube: KubeApi, rules: Rules, covered: readonly string[]): Promise<Layer> {
+  const layer = { layer: 'workloads', notCovered: BEYOND_POLICIES };
+  if (covered.length === 0) {
+    const summary = 'no enforced policy covers a workload';
+    return {
+      ...layer,
+      state: 'missing',
+      required: false,
+      summary,
+      found: `${summary}: run kubectl chain propose govern NAMESPACE`,
+    };
+  }
+  const { warnings: holes, notes: general } = holeLines(rules, covered);
+  const warnings = [...holes, ...openToEditors(rules)];
+  const exposed = await withoutBudget(
+    kube,
+    covered.filter((name) => isEvictionFree(rules, name, 'drain')),
+  );
+  const notes = [
+    ...general,
+    ...when(exposed.length > 0, `evictions can stop all pods of ${someOf(exposed)}: add a PodDisruptionBudget`),
+  ];
+  const told = { ...layer, warnings, notes, notCovered: notes.join(' | ') };
+  if (warnings.length === 0)
+    return {
+      ...told,
+      state: 'ok',
+      required: true,
+      summary: 'changing them needs votes',
+      found: `changing the workloads in ${covered.join(', ')} needs votes`,
+    };
+  const required = covered.some((name) => isCircumvented(rules, name));
+  const summary = required ? 'one person can change what runs' : 'one person can still affect them';
+  return { ...told, state: 'missing', required, summary, found: warnings.join(' | ') };
+}
+
+async function withoutBudget(kube: KubeApi, namespaces: readonly string[]): Promise<readonly string[]> {
+  const workloads = namespaces.length === 0 ? [] : ((await workloadsIn(kube, namespaces)) ?? []);
+  const budgets =
+    workloads.length === 0 ? [] : await listedIn(kube, '/apis/policy/v1', 'poddisruptionbudgets', namespaces);
+  return workloads
+    .filter((workload) =>
+      budgets?.every((budget) => {
+        const selector = at(budget, 'spec', 'selector');
+        const isBeside = selector !== undefined && namespaceOf(budget) === namespaceOf(workload);
+        return !(isBeside && selects(selector, at(workload, 'spec', 'template') ?? {}));
+      }),
+    )
+    .map((workload) => `${namespaceOf(workload)}/${nameOf(workload)}`);
+}
+
+async function waysInLayer(kube: KubeApi, rules: Rules, covered: readonly string[]): Promise<Layer> {
+  const ways = await waysIn(kube, rules, covered);
+  const layer = {
+    layer: 'ways in',
+    required: false,
+    notCovered:
+      'permissions and tokens that exist already; client certificates; the configuration of exempt controllers and of mutators; a validating webhook, which can keep Pods from being replaced',
+  };
+  if (ways.length === 0) return { ...layer, state: 'ok', found: 'the known ways in from outside need votes' };
+  const [only = '*'] = covered.length === 1 ? covered : [];
+  const command = `kubectl chain propose govern ${only.includes('*') ? 'NAMESPACE' : only} --cover`;
+  const notes = ways.map(
+    ({ name, title, cost, match }) => `${title}; ${match.length === 0 ? cost : `to require votes: ${command} ${name}`}`,
+  );
+  const summary = `open from outside: ${someOf(ways.map(({ name }) => name))}`;
+  return { ...layer, state: 'missing', summary, found: notes.join(' | '), notes };
+}

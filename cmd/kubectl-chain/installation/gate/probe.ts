@@ -1,0 +1,169 @@
+/** Proves addresses from the API server's side before the gate depends on them. `src/change/gate/probe.ts` says why the probe is harmless. */
+import { randomBytes } from 'node:crypto';
+import {
+  at,
+  canaryName,
+  isProbe,
+  jsonEqual,
+  PROBE_LABEL,
+  PROBE_PREFIX,
+  probeEntry,
+  probeEntryName,
+  RECORD_HOOK,
+  textAt,
+} from '../../../../src/change/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { CONFIGURATIONS, entryOf, isGate, nameOf } from '../../core/installed-gate/configurations.ts';
+import { deleting, refusalOf, write } from '../../core/installed-gate/writes.ts';
+import { poll } from '../../core/terminal/poll.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import type { InstallPlan } from './install-plan.ts';
+import { unreachableHook } from './unreachable-hook.ts';
+
+const POLL_MS = 250;
+/** For the API server to load a changed webhook configuration. */
+const LOAD_MAX_MS = 60_000;
+/** No running command has a probe of this age. */
+const ABANDONED_AFTER_MS = 15 * 60_000;
+const TYPE = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration' };
+
+interface Target {
+  readonly hook: string;
+  readonly entry: JsonObject;
+}
+
+/** For `kubectl delete`: the probes that killed commands have left. */
+export function leftProbes(configurations: readonly JsonObject[], createdBeforeMs = Infinity): readonly string[] {
+  return configurations
+    .filter((item) => isProbe({ ...item, ...TYPE }))
+    .filter((item) => Date.parse(textAt(item, 'metadata', 'creationTimestamp')) < createdBeforeMs)
+    .map((item) => `validatingwebhookconfiguration/${nameOf(item)}`);
+}
+
+/** The webhooks with a new address or CA, and those that begin to fail closed. */
+export function unprovenHooks({ record, gate, installed }: InstallPlan): readonly Target[] {
+  return [...record.hooks.map(({ name }) => name), RECORD_HOOK].flatMap((hook) => {
+    const [entry = {}, before] = [entryOf(gate, hook), entryOf(installed, hook)];
+    const isStricter = entry['failurePolicy'] === 'Fail' && at(before, 'failurePolicy') !== 'Fail';
+    return isStricter || !jsonEqual(entry['clientConfig'], at(before, 'clientConfig')) ? [{ hook, entry }] : [];
+  });
+}
+
+/**
+ * Runs `change` once each unproven webhook has answered the API server, and returns when the API server uses what `change` wrote: it loads webhook
+ * configurations in the order of their writes, and the probe is deleted last. Throws CLI_HOOK_UNREACHABLE, CLI_INSTALL.
+ */
+export async function withProbe(
+  terminal: Terminal,
+  kube: KubeApi,
+  plan: InstallPlan,
+  change: () => Promise<void>,
+): Promise<void> {
+  const probe = new Probe(terminal, kube, plan);
+  await probe.create();
+  try {
+    await probe.untilLoaded();
+    await probe.proveHooks();
+    await change();
+  } catch (error) {
+    // The first error is the one to act on, and a later `install` deletes the probe.
+    await refusalOf(probe.delete());
+    throw error;
+  }
+  await probe.delete();
+  await probe.untilUnloaded();
+}
+
+class Probe {
+  readonly #terminal: Terminal;
+  readonly #kube: KubeApi;
+  readonly #plan: InstallPlan;
+  /** Also the label of the marker: an entry for a Service that does not exist, which fails at once while the API server has the probe. */
+  readonly #name = PROBE_PREFIX + randomBytes(6).toString('hex');
+  readonly #targets: readonly (Target & { readonly label: string })[];
+
+  constructor(terminal: Terminal, kube: KubeApi, plan: InstallPlan) {
+    this.#terminal = terminal;
+    this.#kube = kube;
+    this.#plan = plan;
+    this.#targets = unprovenHooks(plan).map((target, i) => ({ ...target, label: `${this.#name}-${i}` }));
+  }
+
+  async create(): Promise<void> {
+    const name = this.#name;
+    const webhooks = [
+      probeEntry(name, { service: { namespace: this.#plan.probeNamespace, name, port: 443 } }),
+      ...this.#targets.map(({ label, entry }) => probeEntry(label, entry['clientConfig'] ?? null)),
+    ];
+    // Without its label, a platform would rewrite the selectors.
+    const metadata = { name, labels: this.#plan.gate.metadata.labels };
+    await this.#post(CONFIGURATIONS, { ...TYPE, metadata, webhooks });
+  }
+
+  async delete(): Promise<void> {
+    const abandoned = leftProbes(this.#plan.configurations, this.#terminal.nowMs() - ABANDONED_AFTER_MS);
+    await write(this.#kube, deleting('--wait=false', `validatingwebhookconfiguration/${this.#name}`, ...abandoned));
+  }
+
+  async untilLoaded(): Promise<void> {
+    const isFinal = (answer: string): boolean =>
+      this.#isMarker(answer) || /cannot create resource|namespaces "[^"]*" not found/.test(answer);
+    const answer = await this.#poll(this.#name, this.#name, LOAD_MAX_MS, isFinal);
+    if (!this.#isMarker(answer))
+      throw new ChainError('CLI_INSTALL', {
+        problem: `cannot test the webhooks: ${answer || 'the API server does not call a new webhook'}`,
+        remedy: `Nothing was changed. The namespace ${this.#plan.probeNamespace} must exist, and you must be allowed to create ConfigMaps and Leases in it.`,
+      });
+  }
+
+  async proveHooks(): Promise<void> {
+    for (const { hook, entry, label } of this.#targets) {
+      // A webhook refuses its own canary, and the record webhook refuses nothing.
+      const isProof = (answer: string): boolean =>
+        hook === RECORD_HOOK
+          ? !answer.includes(probeEntryName(label))
+          : answer.includes(probeEntryName(label)) && answer.includes(`canary answered by the hook ${hook}:`);
+      const answer = await this.#poll(label, canaryName(hook), this.#plan.probeTimeoutMs, isProof);
+      if (!isProof(answer)) throw await unreachableHook(this.#kube, hook, entry, answer);
+    }
+  }
+
+  async untilUnloaded(): Promise<void> {
+    const isGone = (answer: string): boolean => !this.#isMarker(answer);
+    if (!isGone(await this.#poll(this.#name, this.#name, LOAD_MAX_MS, isGone, 'Lease')))
+      throw new ChainError('CLI_INSTALL', {
+        problem: 'the gate is written, but the API server has not loaded it within a minute',
+        remedy: 'See the log of the API server, and `kubectl chain check`.',
+      });
+  }
+
+  #isMarker(answer: string): boolean {
+    return answer.includes(probeEntryName(this.#name));
+  }
+
+  /**
+   * Repeats a dry run, and returns the last refusal; '' if it was admitted. The API server reports only the fastest refusal, so beside a gate the
+   * object is a Lease, which no gate matches. Nodes of release 0.2 know only the ConfigMap.
+   */
+  async #poll(
+    label: string,
+    name: string,
+    timeoutMs: number,
+    isFinal: (answer: string) => boolean,
+    kind = this.#plan.configurations.some(isGate) ? 'Lease' : 'ConfigMap',
+  ): Promise<string> {
+    const [root, apiVersion] = kind === 'Lease' ? ['apis', 'coordination.k8s.io/v1'] : ['api', 'v1'];
+    const path = `/${root}/${apiVersion}/namespaces/${this.#plan.probeNamespace}/${kind.toLowerCase()}s?dryRun=All`;
+    const object = { apiVersion, kind, metadata: { name, labels: { [PROBE_LABEL]: label } } };
+    return poll(this.#terminal, POLL_MS, async ({ elapsedMs }) => {
+      const answer = (await refusalOf(this.#post(path, object))) ?? '';
+      return isFinal(answer) || elapsedMs() >= timeoutMs ? answer : undefined;
+    });
+  }
+
+  #post(path: string, object: object): Promise<unknown> {
+    return this.#kube.run(['create', `--raw=${path}`, '--filename=-'], JSON.stringify(object));
+  }
+}

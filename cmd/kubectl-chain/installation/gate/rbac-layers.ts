@@ -1,0 +1,174 @@
+import { EXCLUSIONS } from '../../../../src/change/index.ts';
+import { accountOf } from '../../../../src/governance/accounts.ts';
+import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
+import type { Policy } from '../../../../src/governance/policy.ts';
+import type { ClusterId } from '../../../../src/types/brand.ts';
+import { MASTERS, type Permission, type Rbac } from '../../core/cluster/rbac.ts';
+import type { Facts } from '../../core/who-can/facts.ts';
+import { impersonating } from '../../core/who-can/stand-ins.ts';
+import { NEVER_SEEN, summaryLines } from '../../core/who-can/summary.ts';
+import { CREDENTIAL_ROUTES, routesWithoutVotes, type CredentialRoute } from './credential-routes.ts';
+import type { Layer } from './layer.ts';
+
+/** Their normal task is to request certificates. */
+const KUBELETS = EXCLUSIONS.flatMap(({ actor }) => ('group' in actor ? [`Group ${actor.group}`] : []));
+
+const IMPERSONATE: Permission = {
+  verbs: ['impersonate'],
+  group: '',
+  resources: ['users', 'groups', 'serviceaccounts'],
+};
+const CHANGE_ADMISSION: Permission = {
+  verbs: ['update', 'patch', 'delete', 'deletecollection'],
+  group: 'admissionregistration.k8s.io',
+  resources: ['validatingwebhookconfigurations', 'validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
+};
+
+/** Every cluster has administrators, so this layer informs, and never fails. */
+export function whoCanLayers(facts: Facts, covered: readonly string[]): readonly Layer[] {
+  if (covered.length === 0) return [];
+  const notes = summaryLines(facts, covered);
+  const isPartial = facts.unread.length > 0;
+  return [
+    {
+      layer: 'who can',
+      state: isPartial ? 'unknown' : 'missing',
+      required: false,
+      summary: `some can act alone${isPartial ? ', and not all can be listed' : ''}`,
+      found: notes.map((line) => line.trim()).join(' | '),
+      notCovered: NEVER_SEEN,
+      notes,
+    },
+  ];
+}
+
+/** Single permissions with which people can go around the gate, whatever is governed. */
+export function rbacLayers(
+  read: Rbac,
+  cluster: ClusterId,
+  policies: readonly Policy[],
+  boundUsers: readonly string[],
+): readonly Layer[] {
+  const rbac = read.unread.length === 0 ? read : undefined;
+  const own = policies.filter(({ spec }) => matchesAnyGlob(spec.clusters, cluster));
+  return [
+    impersonation(rbac, own),
+    authors(rbac, own, boundUsers),
+    credentials(rbac, routesWithoutVotes(cluster, own)),
+    webhookRights(rbac),
+    masters(read),
+  ];
+}
+
+function impersonation(rbac: Rbac | undefined, policies: readonly Policy[]): Layer {
+  const layer = 'impersonation';
+  const selectors = policies.flatMap(({ spec }) => [...spec.match, ...spec.exclude]);
+  const named = [...new Set(selectors.flatMap(({ users = [], groups = [] }) => [...users, ...groups]))].sort();
+  const byName = named.length === 0 ? '' : `; policies tell ${named.join(', ')} from others by name`;
+  const notCovered = `members of system:masters may impersonate anybody; somebody who uses a name of the control plane can make ${EXCLUSIONS.length} listed kinds of writes without a vote, and those that a policy excludes for that name; the audit log shows these`;
+  if (rbac === undefined)
+    return { layer, state: 'unknown', required: false, found: `RBAC cannot be read${byName}`, notCovered };
+  const who = holders(rbac, [IMPERSONATE], 'kube-system');
+  const found = who.length === 0 ? 'nobody but system:masters may impersonate' : `may impersonate: ${who.join(', ')}`;
+  const state = who.length === 0 ? 'ok' : 'missing';
+  return { layer, state, required: false, summary: holdersOf(who, 'impersonate'), found: found + byName, notCovered };
+}
+
+/** Whoever can use the name of a bound user makes its owner the author, and can then vote on the own change. */
+function authors(rbac: Rbac | undefined, policies: readonly Policy[], users: readonly string[]): Layer {
+  const layer = 'authors';
+  const notCovered =
+    'members of system:masters may impersonate anybody; tokens, Pods and certificates give a name too; the audit log shows proposals that were opened by impersonation';
+  if (rbac === undefined) return { layer, state: 'unknown', required: false, found: 'RBAC cannot be read', notCovered };
+  const usersBySubject = new Map<string, readonly string[]>();
+  for (const user of users) {
+    for (const subject of holders(rbac, [impersonating(user)], accountOf(user)?.namespace))
+      if (subject !== `User ${user}`) usersBySubject.set(subject, [...(usersBySubject.get(subject) ?? []), user]);
+  }
+  const who = [...usersBySubject.keys()].sort();
+  const named = (own: readonly string[] = []): string =>
+    own.length === users.length && own.length > 1 ? 'all' : own.join(', ');
+  const may =
+    who.length === 0
+      ? 'nobody but system:masters may impersonate a mapped user'
+      : `may impersonate a mapped user: ${who.map((subject) => `${subject} (${named(usersBySubject.get(subject))})`).join(', ')}`;
+  const trusting = policies
+    .filter(({ spec: { require } }) => require.excludeAuthor !== 'none' && require.signedAuthor !== true)
+    .map(({ name }) => name);
+  const trust =
+    trusting.length === 0
+      ? ''
+      : `; without require.signedAuthor, these policies take the author from the user name: ${trusting.join(', ')}`;
+  const state = who.length > 0 && trusting.length > 0 ? 'missing' : 'ok';
+  const summary = holdersOf(who, 'impersonate a mapped user');
+  return { layer, state, required: false, summary, found: may + trust, notCovered };
+}
+
+/** A write with an actor's own credentials looks like its work: with access to these credentials, nobody needs the permission to impersonate. */
+function credentials(rbac: Rbac | undefined, open: readonly CredentialRoute[]): Layer {
+  const nameOf = ({ group, resource }: CredentialRoute): string => (group === '' ? resource : `${resource}.${group}`);
+  const votes =
+    open.length === 0
+      ? 'votes are asked for every token and Pod of kube-system, and for certificates'
+      : `no policy asks everybody for votes on ${open.map(nameOf).join(', ')} of kube-system`;
+  const permissions = CREDENTIAL_ROUTES.map(({ group, resource, operations }) => {
+    const verbs = operations.includes('UPDATE') ? ['create', 'update', 'patch'] : ['create'];
+    return { verbs, group, resources: [resource] };
+  });
+  const who = rbac && holders(rbac, permissions, 'kube-system').filter((subject) => !KUBELETS.includes(subject));
+  const may =
+    who === undefined
+      ? 'RBAC cannot be read'
+      : who.length === 0
+        ? 'nobody but system:masters may ask for these'
+        : `may ask for these: ${who.join(', ')}`;
+  return {
+    layer: 'control-plane credentials',
+    state: open.length === 0 ? 'ok' : 'missing',
+    required: false,
+    summary:
+      open.length === 0 ? 'need votes' : `${open.length} of ${CREDENTIAL_ROUTES.length} ways to get them need no votes`,
+    found: `${votes}; ${may}`,
+    notCovered:
+      'somebody who has them can write like the control plane: only the audit log shows tokens and Pods, but observers find a signed certificate; names and users that a policy excludes; custom resources from which Pods are made',
+  };
+}
+
+function webhookRights(rbac: Rbac | undefined): Layer {
+  const layer = 'webhook rights';
+  const notCovered =
+    'members of system:masters may do this too; somebody who may bind or escalate roles can give this right to anybody, if the gate admits it';
+  if (rbac === undefined) return { layer, state: 'unknown', required: false, found: 'RBAC cannot be read', notCovered };
+  const who = holders(rbac, [CHANGE_ADMISSION]);
+  const found =
+    who.length === 0
+      ? 'nobody but system:masters may change webhook configurations or admission policies'
+      : `may change webhook configurations or admission policies: ${who.join(', ')}`;
+  const state = who.length === 0 ? 'ok' : 'missing';
+  return { layer, state, required: false, summary: holdersOf(who, 'change the gate'), found, notCovered };
+}
+
+function masters(rbac: Rbac): Layer {
+  const bound = rbac.grantsIn('').filter(({ subjects }) => subjects.includes(MASTERS));
+  const by = bound.length === 0 ? '' : `; bound by ${bound.map(({ name }) => name).join(', ')}`;
+  return {
+    layer: 'system:masters',
+    state: 'unknown',
+    required: false,
+    summary: 'its members cannot be listed',
+    found: `its members cannot be listed: everybody who has a client certificate with O=system:masters, or gets the group from another authenticator${by}`,
+    notCovered:
+      "RBAC does not limit a member, admission does: its changes are gated like everybody's, until it removes the gate, which observers find",
+  };
+}
+
+function holdersOf(who: readonly string[], permission: string): string {
+  return `${who.length === 0 ? 'only system:masters' : `${who.length} besides system:masters`} may ${permission}`;
+}
+
+/** These layers write a ServiceAccount as NAMESPACE/NAME. */
+const holders = (rbac: Rbac, permissions: readonly Permission[], namespace?: string): readonly string[] =>
+  rbac
+    .holders(permissions, namespace)
+    .map((subject) => subject.replace(/^(ServiceAccount [^:]+):/, '$1/'))
+    .sort();

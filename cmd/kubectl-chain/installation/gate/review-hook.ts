@@ -1,0 +1,36 @@
+import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
+import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
+import { authoritiesIn } from '../../core/config/ca-certificates.ts';
+import { counted, when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { staleWarning, versionOf } from '../../core/config/comparison.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+
+/** The chain keeps only hashes of the present entry, so there is nothing to compare with. */
+export async function reviewHook(
+  context: ReviewContext,
+  { cluster, hook, announced, replaces }: ChangeOf<'guard-put'>,
+): Promise<PartialReview> {
+  const subject = `webhook ${hook} of cluster ${cluster}`;
+  const expected = (await context.document<ExpectedHooks>(expectedHooksKey(cluster)))?.hooks.find(
+    ({ name }) => name === hook,
+  );
+  const isInForce = expected !== undefined && versionOf(expected) === replaces;
+  const earlier = isInForce ? expected.announced.length : 0;
+  return {
+    title: `announce the next addresses and CAs of ${subject}`,
+    warnings: when(context.isPending && !isInForce, staleWarning(subject)),
+    weakenings: hookWeakenings(announced),
+    notes: when(earlier > 0, `it withdraws ${counted(earlier, 'earlier announcement')}`),
+    diff: yamlDiff(undefined, {
+      announced: announced.map(({ url, caBundle }) => ({
+        address: url,
+        authorities: authoritiesIn(Buffer.from(caBundle, 'base64')),
+      })),
+    }),
+  };
+}
+
+export function hookWeakenings(announced: ChangeOf<'guard-put'>['announced']): readonly string[] {
+  const urls = [...new Set(announced.map(({ url }) => url))];
+  return urls.map((url) => `observers accept as the webhook whoever answers at ${url} with the CA certificates below`);
+}

@@ -1,0 +1,57 @@
+/** Says why the API server got no canary from a webhook, and which port a firewall must open. */
+import { at, textAt } from '../../../../src/change/index.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { itemsOf } from '../../core/installed-gate/configurations.ts';
+import { urlOf } from '../../core/installed-gate/settings.ts';
+
+/** `answer`: the API server's refusal of the canary; '' if it was admitted. */
+export async function unreachableHook(
+  kube: KubeApi,
+  hook: string,
+  entry: JsonObject,
+  answer: string,
+): Promise<ChainError> {
+  const { hostname, port } = new URL(urlOf(entry));
+  const service = at(entry, 'clientConfig', 'service');
+  const target = service === undefined ? `port ${port || 443} of ${hostname}` : await podsOf(kube, service);
+  // The path of a webhook is a secret.
+  const cause = answer.replace(/^.*failed calling webhook "[^"]*": /, '').replace(/Post "[^"]*": /, '');
+  return new ChainError('CLI_HOOK_UNREACHABLE', {
+    hook,
+    target,
+    reason: cause || 'the server there admitted the canary',
+    remedy: `Neither the gate nor its roles were written. ${remedyFor(answer, hook, target)}`,
+  });
+}
+
+function remedyFor(answer: string, hook: string, target: string): string {
+  if (answer === '')
+    return `The address must lead to nodes of webhook ${hook}, and they must run release 0.3 or later.`;
+  if (answer.includes('x509:'))
+    return "--webhook-ca must contain the CA of each node, and the nodes' certificates must name this host.";
+  if (answer.includes('could not find the requested resource'))
+    return 'The path of the address is wrong: compare it with webhook.pathSecretFile of the nodes.';
+  return `Check that the nodes are ready, and that every firewall, security group and NetworkPolicy lets the control plane reach TCP ${target}: see "Firewalls" in docs/install/manual.md.`;
+}
+
+/** The control plane connects to the pods, so the port of the Service says nothing about a firewall. */
+async function podsOf(kube: KubeApi, reference: Json): Promise<string> {
+  const [namespace, name] = [textAt(reference, 'namespace'), textAt(reference, 'name')];
+  const [service, slices] = await Promise.all(
+    [
+      `/api/v1/namespaces/${namespace}/services/${name}`,
+      `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?labelSelector=kubernetes.io/service-name%3D${name}`,
+    ].map((path) => kube.get(path).catch(() => undefined)),
+  );
+  const portsOf = (object: Json | undefined): readonly JsonObject[] => (at(object, 'ports') ?? []) as JsonObject[];
+  const served = portsOf(at(service, 'spec')).find(({ port }) => port === at(reference, 'port'));
+  if (served === undefined) return `port ${JSON.stringify(at(reference, 'port'))} of the Service ${namespace}/${name}`;
+  const resolved = itemsOf(slices)
+    .flatMap(portsOf)
+    .filter((one) => textAt(one, 'name') === textAt(served, 'name'))
+    .map(({ port }) => Number(port));
+  const ports = [...new Set(resolved)].join(' and ') || JSON.stringify(served['targetPort']);
+  return `port ${ports} of the pods behind the Service ${namespace}/${name}`;
+}

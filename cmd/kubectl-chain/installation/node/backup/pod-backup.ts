@@ -1,0 +1,83 @@
+/** What the archive of a pod says about the objects of its namespace. */
+import { createReadStream } from 'node:fs';
+import { readBackupArchive, type BackupManifest } from '../../../../../src/files/backup-archive.ts';
+import { clientAccess } from '../../../core/cluster/client-access.ts';
+import type { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { observerAccess } from '../../../core/installed-gate/observer-rbac.ts';
+import { getObjects } from '../installed.ts';
+import { fromFiles } from '../live-values.ts';
+import { genesisOf, type KubeObject } from '../objects/parts.ts';
+import { hookObjects } from '../objects/shared.ts';
+import { withDefaults, type NodeSpec } from '../values.ts';
+
+/** What `node backup` adds to an archive. A scheduled backup has only the files that the pod mounts. */
+export interface ClusterState extends NodeSpec {
+  readonly rbac: readonly KubeObject[];
+  readonly clusterUid?: string | undefined;
+}
+
+/** Undefined for a user who may not read it. */
+export async function clusterUid(kube: KubeApi): Promise<string | undefined> {
+  return (await getObjects(kube, ['namespace/kube-system']).catch(() => []))[0]?.metadata.uid;
+}
+
+export interface PodBackup {
+  readonly manifest: BackupManifest;
+  /** All entries but the data. */
+  readonly files: ReadonlyMap<string, Buffer>;
+  /** The size of the data, unpacked. */
+  readonly dataBytes: number;
+}
+
+/** Verifies every hash. Throws BACKUP_DAMAGED. */
+export async function readPodBackup(file: string): Promise<PodBackup> {
+  const files = new Map<string, Buffer>();
+  let dataBytes = 0;
+  const manifest = await readBackupArchive(file, createReadStream(file), async (name, content, bytes) => {
+    if (name.startsWith('data/')) dataBytes += bytes;
+    const chunks: Buffer[] = [];
+    for await (const chunk of content) if (!name.startsWith('data/')) chunks.push(chunk);
+    files.set(name, Buffer.concat(chunks));
+  });
+  return { manifest, files, dataBytes };
+}
+
+function mounted({ files }: Pick<PodBackup, 'files'>, mount: string, encoding: BufferEncoding): Record<string, string> {
+  const prefix = `include/${mount}/`;
+  const inside = [...files].filter(([name]) => name.startsWith(prefix));
+  return Object.fromEntries(inside.map(([name, content]) => [name.slice(prefix.length), content.toString(encoding)]));
+}
+
+/** Undefined for the backup of a host. */
+export function clusterStateIn(backup: Pick<PodBackup, 'files'>): ClusterState | undefined {
+  const added = backup.files.get('include/stdin');
+  if (added !== undefined) return JSON.parse(added.toString()) as ClusterState;
+  const { name, namespace } = mounted(backup, 'pod', 'utf8');
+  if (name === undefined || namespace === undefined) return undefined;
+  const data = mounted(backup, 'config', 'utf8');
+  const values = withDefaults({ ...(JSON.parse(data['values.json'] ?? '{}') as object), ...fromFiles({ data }) });
+  const { clusters = [], bindings = [] } = genesisOf(values);
+  const users = bindings.filter(({ cluster }) => cluster === values.cluster.name).map(({ user }) => user);
+  const rbac = [
+    ...clusters.flatMap((record) => (record.name === values.cluster.name ? observerAccess(record, false) : [])),
+    ...clientAccess(namespace, users),
+  ] as KubeObject[];
+  return { name: name.replace(/-0$/, ''), namespace, values, rbac };
+}
+
+/** What the node needs in its namespace, and its values do not generate. */
+export function namespaceObjects(backup: PodBackup, { namespace, values }: NodeSpec): readonly KubeObject[] {
+  const path = backup.files.get('hook-path')?.toString();
+  const names = { secret: values.keysSecret, notify: values.notify.secret, observe: values.observe.secret };
+  const secrets = Object.entries(names).flatMap(([mount, name]) => {
+    const data = mounted(backup, mount, 'base64');
+    const isSaved = name !== '' && Object.keys(data).length > 0;
+    return isSaved ? [{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data }] : [];
+  });
+  const rbac = clusterStateIn(backup)?.rbac ?? [];
+  return [
+    ...(path === undefined || values.cluster.hook === '' ? [] : hookObjects(namespace, values.cluster.hook, path)),
+    ...secrets,
+    ...rbac.filter(({ kind, metadata }) => /^Role(Binding)?$/.test(kind) && metadata.namespace === namespace),
+  ];
+}

@@ -1,0 +1,111 @@
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
+import { describeBackup } from '../../../../../src/files/backup-archive.ts';
+import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
+import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { confirm } from '../../../core/terminal/confirm.ts';
+import { printable } from '../../../core/terminal/printable.ts';
+import type { Terminal } from '../../../core/terminal/terminal.ts';
+import { applyNode, createIfAbsent } from '../apply.ts';
+import { isGateDown, untilGateAnswers, withGateBypassed } from '../gate-bypass.ts';
+import { findNode, isForbidden } from '../installed.ts';
+import { titleOf } from '../plan.ts';
+import { refuse } from '../refuse.ts';
+import { untilReady } from '../rollout.ts';
+import { patchOf } from '../set.ts';
+import { refuseNetworkStorage } from '../storage-class.ts';
+import { patched, type NodeSpec } from '../values.ts';
+import { fillVolume, untilStopped } from './fill-volume.ts';
+import { namespaceObjects, readPodBackup } from './pod-backup.ts';
+import {
+  acceptedLoss,
+  checkCluster,
+  checkRunningNodes,
+  checkVolumes,
+  isInstalled,
+  targetOf,
+  type RestoreOptions,
+} from './restore-checks.ts';
+import { prepareClaim, sizeFor } from './restored-claim.ts';
+
+/** Each step can run again, so the same command completes an interrupted restore. */
+export async function restore(terminal: Terminal, file: string, options: RestoreOptions): Promise<void> {
+  const flags = nodeFlags(options);
+  const kube = new KubeApi(terminal, options);
+  const backup = await readPodBackup(file);
+  const { manifest } = backup;
+  const target = await targetOf(kube, file, backup, options);
+  const { name, namespace } = target;
+  const patches = (options.set ?? []).map(patchOf);
+  if (isInstalled(target) && target.isHelmManaged && patches.length > 0)
+    refuse(`Helm manages the settings of the node ${name}`, 'Change them with Helm, and restore without --set.');
+  const values = patched(target.values, ...patches);
+  const size = sizeFor(backup, target, values.storage.size);
+  // The size in an installed StatefulSet is immutable.
+  const storage = { size: isInstalled(target) ? target.values.storage.size : size };
+  const node = { name, namespace, values: patched(values, { storage }) };
+  const objects = namespaceObjects(backup, node);
+  if (!isInstalled(target) && options.newCluster !== true) await checkCluster(kube, file, backup);
+  await checkRunningNodes(terminal, file, manifest, target, options);
+  await checkVolumes(kube, node, objects);
+  if (!isInstalled(target))
+    await refuseNetworkStorage(kube, values.storage.storageClassName, '--set storage.storageClassName=NAME');
+  const loss = acceptedLoss(terminal, manifest, options);
+  const title = printable(`${namespace}/${name}`);
+  const plan = [
+    `${file} has ${describeBackup(manifest)}.`,
+    isInstalled(target)
+      ? `The node ${title} stops. Its data and keys are replaced. The old database is kept on its volume if both fit with room to spare (up to 10 % of the volume). Otherwise it is deleted once the backup is verified.`
+      : `The node ${title} is created, with a volume of ${size}. No other process may run with its keys.`,
+    loss ?? 'The node fetches later blocks from its peers, and signs nothing that it may have signed before.',
+    'If the gate is down and refuses these writes, you bypass it for them.',
+  ];
+  terminal.stderr(`${plan.join('\n')}\n`);
+  if (options.dryRun === true) return terminal.stdout(`node ${title} restored (dry run)\n`);
+  await confirm(terminal, options, `restore ${title}`);
+
+  const steps = async (): Promise<void> => {
+    for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects])
+      await createIfAbsent(terminal, kube, object).catch((error: unknown) => {
+        if (!isForbidden(error) || isGateDown(error)) throw error;
+        terminal.stderr(
+          `warning: you may not create ${printable(titleOf(object))}; an administrator must check that it exists\n`,
+        );
+      });
+    if (isInstalled(target) && patches.length === 0) await scale(kube, node, 0);
+    else await applyNode(terminal, kube, node, { replicas: 0 });
+    try {
+      const stopped = await findNode(kube, { node: name, chainNamespace: namespace });
+      await untilStopped(terminal, kube, stopped);
+      await prepareClaim(terminal, kube, stopped, size);
+      await fillVolume(terminal, kube, stopped, file, flags);
+    } catch (error) {
+      // A new node stays stopped: on an empty volume it would create other keys.
+      if (isInstalled(target) && target.statefulSet.spec?.replicas !== 0) await scale(kube, node, 1);
+      throw error;
+    }
+    await scale(kube, node, 1);
+  };
+  await steps().catch((error: unknown) => {
+    if (!isGateDown(error)) throw error;
+    return withGateBypassed(terminal, kube, namespace, steps);
+  });
+  await untilReady(terminal, kube, node);
+  if (manifest.validators === 1) await untilGateAnswers(terminal, kube, namespace);
+  terminal.stdout(`node ${title} restored\n`);
+  terminal.stderr('Next, run `kubectl chain status` and `kubectl chain check`.\n');
+}
+
+/** For `chain-node restore`. */
+function nodeFlags({ acceptDataLoss: reason, through }: RestoreOptions): readonly string[] {
+  if (reason !== undefined && !isLossReason(reason))
+    throw new ChainError('CLI_USAGE', { problem: `--accept-data-loss ${LOSS_REASON_RULE}` });
+  if (through !== undefined && !/^[1-9]\d{0,14}$/.test(through))
+    throw new ChainError('CLI_USAGE', { problem: `--through ${through}: must be a block height` });
+  return Object.entries({ 'accept-data-loss': reason, through }).flatMap(([flag, value]) =>
+    value === undefined ? [] : [`--${flag}=${value}`],
+  );
+}
+
+async function scale(kube: KubeApi, { name, namespace }: NodeSpec, replicas: number): Promise<void> {
+  await kube.run(['scale', `statefulset/${name}`, `--namespace=${namespace}`, `--replicas=${replicas}`]);
+}

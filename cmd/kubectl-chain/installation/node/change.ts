@@ -1,0 +1,194 @@
+/** Changes a running node: review, preflight, apply, wait, and roll back if it does not become ready. */
+import { isDeepStrictEqual } from 'node:util';
+import { visibleLines } from '../../../../src/codec/visible-text.ts';
+import { version } from '../../../../src/version.ts';
+import { durationOption } from '../../core/chain/session.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { confirm } from '../../core/terminal/confirm.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { printWarnings, replaceStuckPods, write } from './apply.ts';
+import { changedSettings, helmCommand } from './describe.ts';
+import { isGateDown, ROLLBACK_NOTE, untilGateAnswers, withGateBypassed } from './gate-bypass.ts';
+import { installedNodes, isReady, type InstalledNode } from './installed.ts';
+import { nodeObjects } from './objects/all.ts';
+import { imageOf, VERSION_LABEL } from './objects/parts.ts';
+import { planNode, titleOf, type Write } from './plan.ts';
+import { checkSettings, testImage } from './preflight.ts';
+import { refuse } from './refuse.ts';
+import { replaceStuckPod, START_TIMEOUT_MS, untilReady } from './rollout.ts';
+import { valueAt, type NodeSpec, type NodeValues } from './values.ts';
+
+export interface ChangeOptions {
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+  /** False: neither wait nor roll back. */
+  readonly wait?: boolean;
+  readonly timeout?: string;
+  readonly bypassGate?: boolean;
+}
+
+/** Returns false if there was nothing to change. Throws CLI_NODE, whose remedy says in which state the node is. */
+export async function changeNode(
+  terminal: Terminal,
+  kube: KubeApi,
+  node: InstalledNode,
+  values: NodeValues,
+  options: ChangeOptions,
+): Promise<boolean> {
+  const timeoutMs = durationOption('--timeout', options.timeout, START_TIMEOUT_MS) || Infinity;
+  if (node.isHelmManaged && isDeepStrictEqual(values, node.values)) return false;
+  checkOwner(node, values);
+  const wanted = { ...node, values };
+  await checkSettings(kube, wanted, node.values);
+  const plan = await planNode(kube, wanted);
+  let { writes } = plan;
+  for (const line of changedSettings(node.values, values)) terminal.stderr(`  ${printable(line)}\n`);
+  printWarnings(terminal, plan);
+  if (options.dryRun === true) {
+    for (const one of writes) await write(kube, one, ['--dry-run=server']);
+    return writes.length > 0;
+  }
+  if (writes.length > 0) {
+    const restarts = writes.some((one) => restartsPod(one, node));
+    if (restarts) await warnOfOutage(terminal, kube, node);
+    if (restarts && isReady(node) && options.wait !== false) terminal.stderr(ROLLBACK_NOTE);
+    await confirm(terminal, options, `change ${restarts ? 'and restart ' : ''}the node ${node.namespace}/${node.name}`);
+    if (imageOf(values) !== imageOf(node.values)) await testImage(terminal, kube, wanted, timeoutMs);
+    const [now] = await installedNodes(kube, node.namespace, node.name);
+    if (!isDeepStrictEqual(now?.values, node.values))
+      refuse(
+        `somebody else has changed the node ${node.name} meanwhile`,
+        'Nothing was changed. Run the command again.',
+      );
+    // The question and the test take time, in which fields without a setting may have been edited too.
+    ({ writes } = await planNode(kube, wanted));
+  }
+  const done: Write[] = [];
+  try {
+    await throughGate(terminal, kube, node, options.bypassGate === true, async () => {
+      await writeRemaining(terminal, kube, writes, done);
+      // An earlier command may have ended before it replaced the pod.
+      if (writes.length === 0) await replaceStuckPod(terminal, kube, node);
+    });
+    if (options.wait !== false) await untilAllReady(terminal, kube, wanted, timeoutMs);
+  } catch (error) {
+    await recover(terminal, kube, node, { error: error as Error, done, isApplied: done.length === writes.length });
+  }
+  return writes.length > 0;
+}
+
+function checkOwner(node: InstalledNode, values: NodeValues): void {
+  if (node.isHelmManaged)
+    refuse(
+      `Helm manages the node ${node.name}, and its next upgrade would undo this change`,
+      `Change the values of the release, in git if Flux or Argo CD applies them, or with:\n  ${helmCommand(node, values)}`,
+    );
+  const installed = node.statefulSet.metadata.labels?.[VERSION_LABEL] ?? '';
+  if (installed.localeCompare(version, 'en', { numeric: true }) > 0)
+    refuse(
+      `version ${installed} configured the node ${node.name}, and this plugin is ${version}`,
+      'Upgrade the plugin: it would drop settings that it does not know.',
+    );
+}
+
+const restartsPod = ({ before, after }: Write, { name }: NodeSpec): boolean =>
+  after !== undefined &&
+  titleOf(after) === `statefulset/${name}` &&
+  !isDeepStrictEqual(valueAt(before, ['spec', 'template']), valueAt(after, ['spec', 'template']));
+
+async function warnOfOutage(terminal: Terminal, kube: KubeApi, node: InstalledNode): Promise<void> {
+  if (!isReady(node)) return;
+  const down = (await installedNodes(kube, node.namespace)).filter((one) => one.values.genesis !== '' && !isReady(one));
+  for (const { name } of down)
+    terminal.stderr(`warning: the node ${name} is not ready, so the chain may halt during this restart\n`);
+}
+
+/** Appends to `done`, so that a second call goes on where the first one failed. */
+async function writeRemaining(
+  terminal: Terminal,
+  kube: KubeApi,
+  writes: readonly Write[],
+  done: Write[],
+): Promise<void> {
+  await replaceStuckPods(terminal, kube, done);
+  for (const one of writes.slice(done.length)) {
+    await write(kube, one);
+    done.push(one);
+    await replaceStuckPods(terminal, kube, [one]);
+  }
+}
+
+export async function throughGate(
+  terminal: Terminal,
+  kube: KubeApi,
+  { namespace }: NodeSpec,
+  mayBypass: boolean,
+  body: () => Promise<void>,
+): Promise<void> {
+  try {
+    await body();
+  } catch (error) {
+    if (!mayBypass || !isGateDown(error)) throw error;
+    await withGateBypassed(terminal, kube, namespace, body);
+  }
+}
+
+/** A node without a genesis is never ready. */
+async function untilAllReady(terminal: Terminal, kube: KubeApi, node: NodeSpec, timeoutMs: number): Promise<void> {
+  if (node.values.genesis === '') return;
+  for (const { metadata } of nodeObjects(node)
+    .filter(({ kind }) => kind === 'StatefulSet')
+    .toReversed()) {
+    terminal.stderr(`waiting for pod ${node.namespace}/${metadata.name}-0\n`);
+    await untilReady(terminal, kube, metadata, timeoutMs);
+  }
+  await untilGateAnswers(terminal, kube, node.namespace);
+}
+
+interface Failure {
+  readonly error: Error;
+  readonly done: readonly Write[];
+  /** All writes succeeded. */
+  readonly isApplied: boolean;
+}
+
+async function recover(
+  terminal: Terminal,
+  kube: KubeApi,
+  node: InstalledNode,
+  { error, done, isApplied }: Failure,
+): Promise<never> {
+  if (isGateDown(error))
+    refuse(
+      error.message,
+      'The gate is down. To repair this node, run `kubectl chain node set` or `node upgrade` with --bypass-gate.',
+    );
+  if (error.message.includes('(GOVERNANCE_VOTES_'))
+    refuse(
+      error.message,
+      'A policy governs this object. After the votes, run the same command again: it resumes here.',
+    );
+  if (done.length === 0) throw error;
+  if (isApplied && !isReady(node))
+    refuse(
+      error.message,
+      'The new settings stay, because the node was not ready before either. See `kubectl chain status`.',
+    );
+  terminal.stderr(`rolling back, because ${visibleLines(error.message.split('\n')[0] ?? '')}\n`);
+  // In the same order, so that the pod starts after its ConfigMap is back.
+  const inverse = done
+    .filter(({ isShared }) => isShared !== true)
+    .map(({ before, after }) => ({ before: after, after: before }));
+  const undone: Write[] = [];
+  try {
+    await throughGate(terminal, kube, node, isApplied, () => writeRemaining(terminal, kube, inverse, undone));
+    if (isApplied) await untilAllReady(terminal, kube, node, START_TIMEOUT_MS);
+  } catch (second) {
+    refuse(
+      `${error.message}\nThe rollback failed too: ${(second as Error).message}`,
+      'Give the earlier values, which are listed above, to `kubectl chain node set`. See docs/operate/emergencies.md.',
+    );
+  }
+  return refuse(error.message, `The change was rolled back${isApplied ? ', and the node is ready again' : ''}.`);
+}

@@ -1,0 +1,126 @@
+import type { Command } from 'commander';
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { collect, outputFlags } from '../../core/terminal/flags.ts';
+
+const nodeFlag = (command: Command): Command =>
+  command.option('--node <name>', 'name of the node, if the cluster has several');
+
+const changeFlags = (command: Command): Command =>
+  nodeFlag(command)
+    .option('--timeout <duration>', 'roll back if the pod is not ready after this time (default 5m)')
+    .option('--no-wait', 'do not wait for the pod, and so do not roll back')
+    .option(
+      '--bypass-gate',
+      'if the gate is down and refuses this repair, bypass it for these writes, as a rollback does',
+    )
+    .option('--dry-run', 'show and validate the change without making it')
+    .option('-y, --yes', 'do not ask for confirmation');
+
+export const nodeCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'node',
+    description: 'operate a node that runs as a pod; needs only a kubeconfig',
+    examples: [
+      ['Show its settings', 'node settings'],
+      ['Upgrade the node to the version of this plugin', 'node upgrade'],
+    ],
+  },
+  {
+    usage: 'node list',
+    description: 'list the nodes that run as pods of this cluster',
+    examples: [['List the nodes with their images and duties', 'node list']],
+    flags: outputFlags,
+    run: async (terminal, _words, options) => (await import('./show.ts')).listNodes(terminal, options),
+  },
+  {
+    usage: 'node settings',
+    description: 'show the settings of a node, as values of the Helm chart',
+    examples: [
+      ['Show what differs from the defaults', 'node settings'],
+      ['Print the values with which Helm adopts the node alpha', 'node settings --node alpha --export'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option('--all', 'also show the defaults')
+        .option('--export', 'also show the genesis and the members, which Helm needs')
+        .option('-o, --output <format>', 'output format: yaml, json or jsonpath=TEMPLATE', 'yaml'),
+    run: async (terminal, _words, options) => (await import('./show.ts')).showSettings(terminal, options),
+  },
+  {
+    usage: 'node set [key=value...]',
+    description: 'change some settings of a node, and roll back if it does not become ready',
+    examples: [
+      ["Raise the node's memory limit", 'node set resources.limits.memory=2Gi'],
+      ['Add metrics and alerts for the Prometheus Operator', 'node set monitoring.enabled=true monitoring.alerts=true'],
+      ['Grow its volume', 'node set --volume-size 50Gi'],
+      ['Change the settings that a file names', 'node set -f notify.yaml'],
+      ['Reset a setting to its default', 'node set logLevel=null'],
+    ],
+    flags: (command) =>
+      changeFlags(
+        command
+          .option(
+            '-f, --values <file>',
+            'YAML file with settings, or - for standard input; repeat for several',
+            collect,
+          )
+          .option('--set-file <key=file>', 'take a setting from the text of a file; repeat for several', collect)
+          .option('--volume-size <size>', 'grow the volume to this size, such as 50Gi; the node keeps running'),
+      ),
+    run: async (terminal, words, options) => (await import('./set.ts')).setValues(terminal, words, options),
+  },
+  {
+    usage: 'node upgrade',
+    description: "change a node's image, and roll back if the node does not become ready",
+    examples: [
+      ['Upgrade to the version of this plugin', 'node upgrade'],
+      [
+        'Upgrade alpha to an image in your registry',
+        'node upgrade --node alpha --image registry.example/kubectl-chain:0.4.0',
+      ],
+    ],
+    flags: (command) =>
+      changeFlags(
+        command.option('--image <reference>', "new image (default: this plugin's version, from the node's repository)"),
+      ),
+    run: async (terminal, _words, options) => (await import('./set.ts')).upgrade(terminal, options),
+  },
+  {
+    usage: 'node backup <file>',
+    description: "write a node's database, settings and private keys to a new file",
+    examples: [
+      ['Back up the running node', 'node backup acme.tar.gz'],
+      ['Fetch the newest scheduled backup', 'node backup acme.tar.gz --from-claim backups'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option('--from-claim <name>', 'fetch a scheduled backup from this PersistentVolumeClaim; needs no node')
+        .option(
+          '--archive <name>',
+          'with --from-claim: the file to fetch, or the start of its name (default: the newest)',
+        )
+        .option('--image <reference>', "with --from-claim: image of the pod that reads it (default: the node's)"),
+    run: async (terminal, [file = ''], options) => (await import('./backup/backup.ts')).backUp(terminal, file, options),
+  },
+  {
+    usage: 'node restore <file>',
+    description: 'restore a node from a backup, also if its volume or namespace is gone',
+    examples: [
+      ['Restore one node of several', 'node restore alpha.tar.gz'],
+      ['Restore the only node', 'node restore acme.tar.gz --accept-data-loss INC-42'],
+    ],
+    flags: (command) =>
+      nodeFlag(command)
+        .option(
+          '--accept-data-loss <reason>',
+          'accept the loss of blocks that no node has; the reason is recorded in the log',
+        )
+        .option('--through <height>', 'only if all nodes are lost: the height of the newest backup of any node')
+        .option('--new-cluster', 'restore into another cluster; the old node must be permanently gone')
+        .option('--set <key=value>', 'change a setting, as `node set` does; repeat for several', collect)
+        .option('--dry-run', 'check the file and show what would happen')
+        .option('-y, --yes', 'do not ask for confirmation'),
+    run: async (terminal, [file = ''], options) =>
+      (await import('./backup/restore.ts')).restore(terminal, file, options),
+  },
+];

@@ -1,0 +1,74 @@
+/** With `failClosed: all`, the gate refuses the repair of a node that it needs. Kubernetes never sends changes of a webhook configuration to webhooks. */
+import { listAt, textAt } from '../../../../src/change/json.ts';
+import { canonicalText } from '../../../../src/codec/index.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { entriesOf, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import { pollUntil } from '../../core/terminal/poll.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import { uninterrupted } from '../../core/terminal/signals.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+const CONDITION = 'node-repair';
+const PROPAGATION_TIMEOUT_MS = 30_000;
+
+/** To be shown before the question that leads to a restart. */
+export const ROLLBACK_NOTE =
+  'note: a pod that does not become ready is rolled back. If the gate is down then and refuses that (failClosed: all), the rollback bypasses it\n';
+
+/** True if a write failed because the chain cannot decide, never because it decided against the write. */
+export const isGateDown = (error: unknown): boolean =>
+  isChainError(error, 'CLI_KUBECTL') &&
+  /failed calling webhook "[^"]*\.kubectl-chain\.dev"|\(NO_QUORUM\)/.test(error.payload.reason);
+
+/** API servers learn of a new endpoint, or of a new webhook configuration, with a delay. */
+export async function untilGateAnswers(terminal: Terminal, kube: KubeApi, namespace: string): Promise<void> {
+  const probe = ['create', 'configmap', CONDITION, `--namespace=${namespace}`, '--dry-run=server'];
+  await pollUntil(
+    terminal,
+    PROPAGATION_TIMEOUT_MS,
+    async () => !isGateDown(await kube.run(probe).catch((error: unknown) => error)),
+  );
+}
+
+/** While `body` runs, the gate skips the current user's writes to the namespace and to the observers' role bindings. */
+export async function withGateBypassed<T>(
+  terminal: Terminal,
+  kube: KubeApi,
+  namespace: string,
+  body: () => Promise<T>,
+): Promise<T> {
+  const { username } = await kube.whoAmI();
+  const [user, name] = [username, namespace].map((text) => JSON.stringify(text));
+  const targets = [
+    `has(request.namespace) && request.namespace == ${name}`,
+    `has(request.name) && request.resource.resource == "namespaces" && request.name == ${name}`,
+    `has(request.name) && request.resource.resource.endsWith("rolebindings") && request.name.startsWith("kubectl-chain-observer-")`,
+  ];
+  const expression = `!(request.userInfo.username == ${user} && (${targets.join(' || ')}))`;
+  terminal.stderr(
+    `warning: the gate is down, so ${printable(username)} bypasses it in the namespace ${namespace} for this repair. Expect a finding, which a vote ratifies. If this command is killed, run \`kubectl chain install\`\n`,
+  );
+  return uninterrupted(async () => {
+    try {
+      await setConditions(kube, [{ name: CONDITION, expression }]);
+      await untilGateAnswers(terminal, kube, namespace);
+      return await body();
+    } finally {
+      // Ctrl-C also ends the kubectl that is running.
+      await setConditions(kube, []).catch(() => setConditions(kube, []));
+    }
+  });
+}
+
+async function setConditions(kube: KubeApi, added: readonly JsonObject[]): Promise<void> {
+  for (const gate of (await webhookConfigurations(kube)).filter(isGate)) {
+    const webhooks = entriesOf(gate).map((entry) => {
+      const others = listAt(entry, 'matchConditions').filter((condition) => textAt(condition, 'name') !== CONDITION);
+      return entry['failurePolicy'] === 'Fail' ? { ...entry, matchConditions: [...others, ...added] } : entry;
+    });
+    const type = { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration' };
+    await kube.run(['replace', '--filename=-'], canonicalText({ ...type, ...gate, webhooks }));
+  }
+}

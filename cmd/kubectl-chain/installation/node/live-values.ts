@@ -1,0 +1,149 @@
+/**
+ * Reads a node's settings from its objects. What runs counts more than `values.json`: so a manual edit becomes a setting, and a pod from before
+ * 0.3.0, which has no such file, needs no migration.
+ */
+import { parse } from 'yaml';
+import type { NodeConfig } from '../../../../src/config/config.ts';
+import type { ConfigMap, Container, Service, StatefulSet } from '../../../../src/kube/objects.ts';
+import { isMap, mergePatch, omit, patchBetween, type Fields } from './merge.ts';
+import { nodeConfig } from './objects/node-config.ts';
+import { CHECKSUM_ANNOTATION, HOOK_LABEL, MANAGER_LABEL } from './objects/parts.ts';
+import { statefulSet } from './objects/stateful-set.ts';
+import { refuse } from './refuse.ts';
+import { imageValues, withDefaults, type NodeValues } from './values.ts';
+
+/** Written by tools, not by the user. */
+const BOOKKEEPING = [
+  CHECKSUM_ANNOTATION,
+  'kubectl.kubernetes.io/restartedAt',
+  'kubectl.kubernetes.io/last-applied-configuration',
+  'meta.helm.sh/release-name',
+  'meta.helm.sh/release-namespace',
+];
+
+const named = <T extends { readonly name?: string }>(items: readonly T[] | undefined, name: string): T | undefined =>
+  items?.find((item) => item.name === name);
+
+const nodeContainerOf = (set: StatefulSet): Container | undefined => named(set.spec?.template.spec?.containers, 'node');
+
+export function liveValues(
+  stored: unknown,
+  set: StatefulSet,
+  files: ConfigMap,
+  service: Service | undefined,
+): NodeValues {
+  const config = documentIn(files, 'node.yaml') as Partial<NodeConfig> | undefined;
+  const patches = [fromFiles(files), config && fromConfig(config), fromPod(set, config?.engine !== undefined)];
+  const values = withDefaults({
+    ...(patches.reduce(mergePatch, stored) as Fields),
+    ...verbatim(set),
+    ...(service && { service: fromService(service) }),
+  });
+  // What is missing in the file is generated again.
+  const added = mergePatch({}, patchBetween(nodeConfig({ ...values, config: {} }), config ?? {})) as Fields;
+  return withDefaults({ ...values, ...additions(set, values), config: omit(added, ['log', 'notify', 'observe']) });
+}
+
+export function documentIn({ metadata: { name, namespace }, data }: ConfigMap, file: string): Fields | undefined {
+  try {
+    const document: unknown = parse(data?.[file] ?? '');
+    return isMap(document) ? document : undefined;
+  } catch (error) {
+    return refuse(
+      `${file} of the node ${name}: ${(error as Error).message}`,
+      `Correct it with \`kubectl edit configmap ${name} -n ${namespace}\`.`,
+    );
+  }
+}
+
+export function fromFiles({ data = {} }: Pick<ConfigMap, 'data'>): Fields {
+  const members = Object.entries(data).flatMap(([file, descriptor]) => {
+    const name = /^member-(.+)\.json$/.exec(file)?.[1];
+    return name === undefined ? [] : [[name, descriptor] as const];
+  });
+  return { genesis: data['genesis.json'], members: Object.fromEntries(members) };
+}
+
+const fromConfig = ({ org, joining, dataDir, cluster, engine, observe, notify, log }: Partial<NodeConfig>): Fields => ({
+  org,
+  joining: joining ?? false,
+  storage: { folder: /^\/data\/(store[-a-z0-9]*)$/.exec(dataDir ?? '')?.[1] },
+  cluster: cluster
+    ? {
+        name: cluster.name,
+        observe: cluster.serviceAccount ?? false,
+        podsRewritten: cluster.podsRewritten ?? false,
+        apply: cluster.apply ?? false,
+      }
+    : { name: '' },
+  engine: engine
+    ? { cometbft: true, address: engine.address ?? '', sentries: engine.sentries ?? [] }
+    : { cometbft: false },
+  observe: { clusters: observe ?? [] },
+  notify: { receivers: notify ?? [] },
+  logLevel: log?.level ?? 'info',
+});
+
+function fromPod(set: StatefulSet, hasCometbft: boolean): Fields {
+  const { metadata, spec: pod } = set.spec?.template ?? {};
+  const { image = '', imagePullPolicy, ports, volumeMounts } = nodeContainerOf(set) ?? {};
+  const claim = set.spec?.volumeClaimTemplates?.[0]?.spec;
+  const keygen = named(pod?.initContainers, 'keys')?.args;
+  const flag = (name: string): string | undefined => keygen?.find((arg) => arg.startsWith(`--${name}=`))?.split('=')[1];
+  const secretAt = (name: string, path: string): string =>
+    named(volumeMounts, name)?.mountPath === path ? (named(pod?.volumes, name)?.secret?.secretName ?? '') : '';
+  return {
+    image: { ...imageValues(image, hasCometbft), pullPolicy: imagePullPolicy },
+    ...(keygen && { votesRequired: Number(flag('votes-required') ?? 1) }),
+    peerAddress: flag('peer-address'),
+    apiUrl: flag('api-url'),
+    port: named(ports, 'peer')?.containerPort,
+    webhookPort: named(ports, 'webhook')?.containerPort,
+    cluster: { hook: metadata?.labels?.[HOOK_LABEL] ?? '' },
+    keysSecret: secretAt('keys', '/secret'),
+    notify: { secret: secretAt('notify', '/notify') },
+    observe: { secret: secretAt('observe', '/observe') },
+    storage: { size: claim?.resources?.requests?.['storage'], storageClassName: claim?.storageClassName ?? '' },
+  };
+}
+
+/** The values that the pod has unchanged. */
+function verbatim(set: StatefulSet): Fields {
+  const { resources = {}, env } = nodeContainerOf(set) ?? {};
+  const { imagePullSecrets, nodeSelector, tolerations, affinity, priorityClassName, securityContext } =
+    set.spec?.template.spec ?? {};
+  return {
+    resources,
+    env,
+    imagePullSecrets,
+    nodeSelector,
+    tolerations,
+    affinity,
+    priorityClassName,
+    podSecurityContext: securityContext,
+  };
+}
+
+const fromService = ({ metadata, spec }: Service): Fields => ({
+  type: spec?.type,
+  annotations: omit(metadata.annotations ?? {}, BOOKKEEPING),
+  webhook: named(spec?.ports, 'webhook') !== undefined,
+});
+
+/** What the pod has beyond that which the other values generate. */
+function additions(set: StatefulSet, values: NodeValues): Fields {
+  const { name, namespace = '' } = set.metadata;
+  const plain = statefulSet({
+    name,
+    namespace,
+    values: { ...values, podLabels: {}, extraVolumes: [], extraVolumeMounts: [] },
+  });
+  const [live, generated] = [set, plain].map(({ spec }) => spec?.template);
+  const paths = nodeContainerOf(plain)?.volumeMounts?.map(({ mountPath }) => mountPath) ?? [];
+  return {
+    podLabels: omit(live?.metadata?.labels ?? {}, [MANAGER_LABEL, ...Object.keys(generated?.metadata?.labels ?? {})]),
+    podAnnotations: omit(live?.metadata?.annotations ?? {}, BOOKKEEPING),
+    extraVolumes: live?.spec?.volumes?.filter((volume) => named(generated?.spec?.volumes, volume.name) === undefined),
+    extraVolumeMounts: nodeContainerOf(set)?.volumeMounts?.filter(({ mountPath }) => !paths.includes(mountPath)),
+  };
+}

@@ -1,0 +1,84 @@
+import { canaryNamespace } from '../../../../../src/change/index.ts';
+import type { Service } from '../../../../../src/kube/objects.ts';
+import { observerRole } from '../../../core/installed-gate/observer-rbac.ts';
+import { omit } from '../merge.ts';
+import type { NodeSpec } from '../values.ts';
+import { brokerObjects } from './broker.ts';
+import { monitoringObjects } from './monitoring.ts';
+import { configMap } from './node-config.ts';
+import {
+  cometbftPortFrom,
+  genesisOf,
+  isObserver,
+  metadataOf,
+  networkPolicy,
+  nonEmpty,
+  portsFrom,
+  selectorOf,
+  when,
+  type KubeObject,
+} from './parts.ts';
+import { statefulSet } from './stateful-set.ts';
+
+const RBAC = 'rbac.authorization.k8s.io';
+
+/** What the chart renders for these values, except `shared.yaml`. The StatefulSet is last, because the gate may be down after its update. */
+export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
+  const { values } = node;
+  const open = ['peer', 'api', 'webhook', ...when(values.engine.cometbft, 'cometbft')];
+  return [
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadataOf(node) },
+    ...when(isObserver(values), ...observerBindings(node)),
+    nodeService(node),
+    ...when(
+      values.networkPolicy.enabled,
+      networkPolicy(metadataOf(node), selectorOf(node), open, values.networkPolicy.webhookFrom),
+    ),
+    ...monitoringObjects(node),
+    ...brokerObjects(node),
+    configMap(node),
+    statefulSet(node),
+  ];
+}
+
+export function nodeService(node: NodeSpec): Service {
+  const { service, engine, port } = node.values;
+  const { peer, api, webhook } = portsFrom(port);
+  const ports = {
+    peer,
+    api,
+    ...(service.webhook && { webhook }),
+    ...(engine.cometbft && { cometbft: cometbftPortFrom(peer) }),
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { ...metadataOf(node), ...nonEmpty({ annotations: service.annotations }) },
+    spec: {
+      type: service.type,
+      // The nodes need each other to become ready.
+      publishNotReadyAddresses: true,
+      selector: { ...selectorOf(node), 'statefulset.kubernetes.io/pod-name': `${node.name}-0` },
+      ports: Object.entries(ports).map(([name, number]) => ({ name, port: number, targetPort: name })),
+    },
+  };
+}
+
+export function canariesOf({ namespace, values }: NodeSpec): string {
+  const record = genesisOf(values).clusters?.find(({ name }) => name === values.cluster.name);
+  return values.cluster.canaries || (values.genesis === '' ? namespace : canaryNamespace(record));
+}
+
+/** `install` creates both roles. A vote can move the canaries to the node's own namespace. */
+function observerBindings(node: NodeSpec): readonly KubeObject[] {
+  const name = `${observerRole}-${node.namespace}-${node.name}`;
+  const binding = (kind: string, namespace: string): KubeObject => ({
+    apiVersion: `${RBAC}/v1`,
+    kind: `${kind}Binding`,
+    metadata: { ...omit(metadataOf(node), ['namespace']), name, ...nonEmpty({ namespace }) },
+    roleRef: { apiGroup: RBAC, kind, name: observerRole },
+    subjects: [{ kind: 'ServiceAccount', name: node.name, namespace: node.namespace }],
+  });
+  const namespaces = [...new Set([canariesOf(node), node.namespace])];
+  return [binding('ClusterRole', ''), ...namespaces.map((namespace) => binding('Role', namespace))];
+}

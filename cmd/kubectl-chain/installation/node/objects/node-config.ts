@@ -1,0 +1,92 @@
+import { canonicalText } from '../../../../../src/codec/index.ts';
+import type { ConfigMap } from '../../../../../src/kube/objects.ts';
+import type { Json } from '../../../../../src/types/json.ts';
+import { stringify } from '../../../core/output/yaml.ts';
+import { mergePatch, omit } from '../merge.ts';
+import type { Labels, NodeSpec, NodeValues } from '../values.ts';
+import { checksum, cometbftPortFrom, metadataOf, nonEmpty, portsFrom, webhookPortOf } from './parts.ts';
+
+/** What differs between a pod and a host. */
+export interface NodeLayout {
+  readonly keysDir: string;
+  readonly tlsDir: string;
+  readonly dataDir: string;
+  readonly pathSecretFile: string;
+  readonly metricsHost: string;
+  readonly access: { readonly kubeconfig: string } | { readonly serviceAccount: boolean };
+  readonly runDir?: string;
+}
+
+const podLayout = ({ keysSecret, storage, cluster }: NodeValues): NodeLayout => ({
+  keysDir: keysSecret === '' ? '/data/node/keys' : '/secret',
+  tlsDir: keysSecret === '' ? '/data/node/tls' : '/secret',
+  dataDir: `/data/${storage.folder}`,
+  pathSecretFile: '/hook/path',
+  metricsHost: '[::]',
+  access: { serviceAccount: cluster.observe },
+  runDir: '/run/engine',
+});
+
+/** For Go, this address includes IPv6 where there is any. */
+const engineConfig = (peerPort: number): object => ({ listen: `0.0.0.0:${cometbftPortFrom(peerPort)}` });
+
+/** The mounts of Secrets that a backup includes. It has the webhook's path in any case. */
+export const backedUpSecrets = ({ keysSecret, notify, observe }: NodeValues): readonly string[] =>
+  Object.keys(nonEmpty({ '/secret': keysSecret, '/notify': notify.secret, '/observe': observe.secret }));
+
+function backupConfig(values: NodeValues): object {
+  const { every, keep } = values.backup;
+  return { dir: '/backup', everyMs: every, keep, include: ['/config', '/pod', ...backedUpSecrets(values)] };
+}
+
+/** The content of `node.yaml`. */
+export function nodeConfig(values: NodeValues, layout = podLayout(values)): object {
+  const { keysDir, tlsDir, dataDir, pathSecretFile, metricsHost, access, runDir = '' } = layout;
+  const { name, hook, podsRewritten, apply } = values.cluster;
+  const { cometbft, address, sentries } = values.engine;
+  const ports = { ...portsFrom(values.port), webhook: webhookPortOf(values) };
+  const server = (which: keyof typeof ports): object => ({
+    listen: `[::]:${ports[which]}`,
+    key: `${tlsDir}/${which}.key`,
+    certificate: `${tlsDir}/${which}.crt`,
+  });
+  const generated = {
+    apiVersion: 'kubectl-chain.dev/v1alpha1',
+    kind: 'NodeConfig',
+    org: values.org,
+    genesisFile: 'genesis.json',
+    dataDir,
+    joining: values.joining,
+    keys: Object.fromEntries(['vote', 'tx', 'checkpoint'].map((key) => [key, `${keysDir}/${key}.pem`])),
+    peer: server('peer'),
+    api: server('api'),
+    metrics: { listen: `${metricsHost}:${ports.metrics}` },
+    ...(hook !== '' && { webhook: { ...server('webhook'), pathSecretFile } }),
+    ...(name !== '' && { cluster: { name, podsRewritten, ...access, ...(apply && { apply }) } }),
+    ...(cometbft && { engine: { ...engineConfig(values.port), ...nonEmpty({ runDir, address, sentries }) } }),
+    ...nonEmpty({ observe: values.observe.clusters, notify: values.notify.receivers }),
+    ...(values.backup.claim !== '' && { backup: backupConfig(values) }),
+    ...(values.logLevel !== 'info' && { log: { level: values.logLevel } }),
+  };
+  return mergePatch(generated, values.config) as object;
+}
+
+const documents = ({ genesis, members }: NodeValues): Labels => ({
+  ...nonEmpty({ 'genesis.json': genesis }),
+  ...Object.fromEntries(Object.entries(members).map(([name, descriptor]) => [`member-${name}.json`, descriptor])),
+});
+
+/** Covers what the node reads when it starts. */
+export const configChecksum = (values: NodeValues): string =>
+  checksum([nodeConfig(values), values.genesis, values.members]);
+
+export const configMap = (node: NodeSpec): ConfigMap => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: metadataOf(node),
+  data: {
+    'node.yaml': stringify(nodeConfig(node.values)),
+    'values.json': canonicalText(omit(node.values, ['genesis', 'members']) as Json),
+    ...documents(node.values),
+  },
+});

@@ -1,0 +1,134 @@
+import type { Container, StatefulSet } from '../../../../../src/kube/objects.ts';
+import type { NodeSpec, NodeValues } from '../values.ts';
+import { configChecksum } from './node-config.ts';
+import {
+  CHECKSUM_ANNOTATION,
+  cometbftPortFrom,
+  containerSettings,
+  HOOK_LABEL,
+  hookHost,
+  hookName,
+  isObserver,
+  metadataOf,
+  NODE_LABEL,
+  nonEmpty,
+  podLabelsOf,
+  podSettings,
+  portsFrom,
+  secretVolume,
+  selectorOf,
+  singleton,
+  spreadOverMachines,
+  webhookPortOf,
+  when,
+} from './parts.ts';
+
+const MOUNTS = [
+  { name: 'data', mountPath: '/data' },
+  { name: 'config', mountPath: '/config', readOnly: true },
+  { name: 'tmp', mountPath: '/tmp' },
+];
+
+const mountedSecrets = ({ keysSecret, cluster, notify, observe }: NodeValues) =>
+  [
+    { name: 'keys', mountPath: '/secret', secret: keysSecret },
+    { name: 'hook', mountPath: '/hook', secret: cluster.hook && hookName(cluster.hook) },
+    { name: 'notify', mountPath: '/notify', secret: notify.secret },
+    { name: 'observe', mountPath: '/observe', secret: observe.secret },
+  ].filter(({ secret }) => secret !== '');
+
+/** A scheduled backup includes the name and namespace of its pod, so that a restore needs nothing else. */
+function backupVolumes({ backup }: NodeValues) {
+  const items = ['name', 'namespace'].map((path) => ({
+    path,
+    fieldRef: { apiVersion: 'v1', fieldPath: `metadata.${path}` },
+  }));
+  const volumes = [
+    { name: 'backup', persistentVolumeClaim: { claimName: backup.claim } },
+    { name: 'pod', downwardAPI: { items } },
+  ];
+  return when(backup.claim, ...volumes);
+}
+
+export function statefulSet(node: NodeSpec): StatefulSet {
+  const { values } = node;
+  return singleton(metadataOf(node), selectorOf(node), values.storage, {
+    metadata: {
+      labels: { ...podLabelsOf(node), ...nonEmpty({ [HOOK_LABEL]: values.cluster.hook }), ...values.podLabels },
+      annotations: { [CHECKSUM_ANNOTATION]: configChecksum(values), ...values.podAnnotations },
+    },
+    spec: {
+      serviceAccountName: node.name,
+      automountServiceAccountToken: isObserver(values),
+      terminationGracePeriodSeconds: 40,
+      ...podSettings(values),
+      topologySpreadConstraints: spreadOverMachines(NODE_LABEL),
+      ...(values.keysSecret === '' && { initContainers: [keysContainer(node)] }),
+      containers: [nodeContainer(values)],
+      volumes: [
+        { name: 'config', configMap: { name: node.name } },
+        { name: 'tmp', emptyDir: {} },
+        // CometBFT reads the vote key from a file, which must not reach a disk.
+        ...when(values.engine.cometbft, { name: 'engine', emptyDir: { medium: 'Memory', sizeLimit: '8Mi' } }),
+        ...mountedSecrets(values).map(({ name, secret }) => secretVolume(name, secret)),
+        ...backupVolumes(values),
+        ...values.extraVolumes,
+      ],
+    },
+  });
+}
+
+/** Creates the keys on the volume: in a Secret, every observer could read them. Its log is the node's descriptor. */
+function keysContainer({ name, namespace, values }: NodeSpec): Container {
+  const host = `${name}.${namespace}.svc`;
+  const { peer, api } = portsFrom(values.port);
+  const { hook } = values.cluster;
+  const members = Object.keys(values.members).toSorted();
+  return {
+    name: 'keys',
+    ...containerSettings(values),
+    args: [
+      ...['keygen', '--once', `--org=${values.org}`, '--dir=/data/node'],
+      `--peer-address=${values.peerAddress || `${host}:${peer}`}`,
+      `--api-url=${values.apiUrl || `https://${host}:${api}`}`,
+      `--votes-required=${values.votesRequired}`,
+      ...['--host', host, 'localhost', ...when(hook, hookHost(hook, namespace))],
+      ...when(members.length > 0, '--member', ...members.map((member) => `/config/member-${member}.json`)),
+    ],
+    volumeMounts: MOUNTS,
+  };
+}
+
+function nodeContainer(values: NodeValues): Container {
+  const { cluster, engine, env } = values;
+  const { peer, api, metrics } = portsFrom(values.port);
+  const ports = {
+    peer,
+    api,
+    metrics,
+    ...(cluster.hook !== '' && { webhook: webhookPortOf(values) }),
+    ...(engine.cometbft && { cometbft: cometbftPortFrom(peer) }),
+  };
+  const live = { path: '/livez', port: 'metrics' };
+  const ready = { path: '/readyz', port: cluster.hook === '' ? 'api' : 'webhook', scheme: 'HTTPS' };
+  return {
+    name: 'node',
+    ...containerSettings(values),
+    args: ['start', '--config=/config/node.yaml', '--wait-for-genesis'],
+    ...nonEmpty({ env }),
+    ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort })),
+    // Allows time to wait for a genesis, and to open a large database.
+    startupProbe: { httpGet: live, periodSeconds: 2, failureThreshold: 1800 },
+    livenessProbe: { httpGet: live, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 },
+    readinessProbe: { httpGet: ready, periodSeconds: 2, timeoutSeconds: 3 },
+    // Time for the API server to learn that this pod is ending, before it stops.
+    lifecycle: { preStop: { exec: { command: ['node', '-e', 'setTimeout(() => {}, 4000)'] } } },
+    volumeMounts: [
+      ...MOUNTS,
+      ...when(engine.cometbft, { name: 'engine', mountPath: '/run/engine' }),
+      ...mountedSecrets(values).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
+      ...backupVolumes(values).map(({ name }) => ({ name, mountPath: `/${name}` })),
+      ...values.extraVolumeMounts,
+    ],
+  };
+}

@@ -1,0 +1,151 @@
+/** Compares the objects that a node's values generate with those in the cluster. */
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { listAt, textAt } from '../../../../src/change/json.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { getObjects, installedNodes, isForbidden, NODE_SELECTOR } from './installed.ts';
+import { mergePatch, mergeThreeWay, omit } from './merge.ts';
+import { nodeObjects } from './objects/all.ts';
+import { PROMETHEUS_API } from './objects/monitoring.ts';
+import { NODE_LABEL, VERSION_LABEL, when, type KubeObject } from './objects/parts.ts';
+import { disruptionBudget, hookObjects } from './objects/shared.ts';
+import { refuse } from './refuse.ts';
+import { valueAt, type NodeSpec } from './values.ts';
+
+/** Creates, replaces or deletes one object. With its sides swapped, it undoes itself. */
+export interface Write {
+  readonly before: KubeObject | undefined;
+  readonly after: KubeObject | undefined;
+  /** Other nodes may create or use the object too, so a rollback leaves it. */
+  readonly isShared?: boolean;
+}
+
+export interface Plan {
+  readonly writes: readonly Write[];
+  readonly warnings: readonly string[];
+}
+
+/** These follow from other fields, whose edits are kept. */
+const DERIVED = /^\.data\.(node\.yaml|values\.json)$|\/(configuration|version)$|\.(targetPort|replicas|image)$/;
+
+export const titleOf = ({ kind, metadata }: KubeObject): string => `${kind.toLowerCase()}/${metadata.name}`;
+
+const sameIn = (objects: readonly KubeObject[], object: KubeObject): KubeObject | undefined =>
+  objects.find((one) => titleOf(one) === titleOf(object) && one.metadata.namespace === object.metadata.namespace);
+
+export async function isOpenShift(kube: KubeApi): Promise<boolean> {
+  return listAt(await kube.get('/apis'), 'groups').some((group) => textAt(group, 'name') === 'security.openshift.io');
+}
+
+/** The writes that bring the cluster to `node`, in their order. Throws CLI_NODE. */
+export async function planNode(kube: KubeApi, node: NodeSpec, scale: { readonly replicas?: 0 } = {}): Promise<Plan> {
+  const [installed] = await installedNodes(kube, node.namespace, node.name);
+  const isAssigned = node.values.assignedIds === 'auto' && (await isOpenShift(kube));
+  const wanted = nodeObjects(isAssigned ? { ...node, values: { ...node.values, assignedIds: true } } : node).map(
+    (object) =>
+      titleOf(object) === `statefulset/${node.name}` ? (mergePatch(object, { spec: scale }) as KubeObject) : object,
+  );
+  const base = installed === undefined ? [] : nodeObjects(installed);
+  const obsolete = base.filter((object) => sameIn(wanted, object) === undefined);
+  const { live, hidden } = await readLive(kube, await served(kube, obsolete, wanted));
+  const warnings = hidden
+    .filter((object) => (sameIn(base, object) === undefined) !== (sameIn(wanted, object) === undefined))
+    .map((object) => `you may not manage ${titleOf(object)}, so it is left to a cluster administrator`);
+  const writes = [...obsolete, ...wanted]
+    .filter((object) => !hidden.includes(object))
+    .map((object): Write => {
+      const [from, to, before] = [base, wanted, live].map((objects) => sameIn(objects, object));
+      if (to === undefined || before === undefined) return { before, after: to };
+      const after = mergeThreeWay(from, withLiveClaim(to, before), before, (path) => {
+        // In a pod from before 0.3.0, `init` gave the same arguments in another order.
+        const isReordered = before.metadata.labels?.[VERSION_LABEL] === undefined && path.endsWith('[keys].args');
+        if (from !== undefined && !DERIVED.test(path) && !isReordered)
+          warnings.push(`${titleOf(object)}: this resets ${path}, which differs from the node's settings`);
+      });
+      return { before, after: after as KubeObject };
+    });
+  const all = [...(node.values.shared ? await sharedWrites(kube, node) : []), ...writes];
+  return { writes: all.filter(({ before, after }) => !isDeepStrictEqual(before, after)), warnings };
+}
+
+/** Leaves out obsolete objects whose CRD is gone. */
+async function served(
+  kube: KubeApi,
+  obsolete: readonly KubeObject[],
+  wanted: readonly KubeObject[],
+): Promise<readonly KubeObject[]> {
+  const found = [];
+  for (const object of [...obsolete, ...wanted]) {
+    const { apiVersion, kind } = object;
+    if (apiVersion !== PROMETHEUS_API || (await kube.resourceOf(apiVersion, kind)) !== undefined) found.push(object);
+    else if (wanted.includes(object))
+      refuse(
+        `monitoring needs the Prometheus Operator, but the cluster does not serve the kind ${kind}`,
+        'Install the operator. Or set monitoring.enabled=false monitoring.alerts=false, and scrape the port `metrics` of the pod.',
+      );
+  }
+  return found;
+}
+
+async function getAll(kube: KubeApi, items: readonly KubeObject[]): Promise<readonly KubeObject[]> {
+  const found = await getObjects(kube, ['--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  return found.map((object) => omit(object, ['status']) as KubeObject);
+}
+
+/** An organisation may have rights only in the chain's namespace. The chain creator has created its role bindings then. */
+async function readLive(
+  kube: KubeApi,
+  objects: readonly KubeObject[],
+): Promise<Record<'live' | 'hidden', readonly KubeObject[]>> {
+  const bindings = objects.filter(({ kind }) => kind.endsWith('RoleBinding'));
+  const mayBind =
+    bindings.length === 0 || (await kube.attempt(['auth', 'can-i', 'create', 'clusterrolebindings'])).code === 0;
+  const hidden = mayBind ? [] : bindings;
+  return {
+    live: await getAll(
+      kube,
+      objects.filter((object) => !hidden.includes(object)),
+    ),
+    hidden,
+  };
+}
+
+/** The claim template of a StatefulSet is immutable, and the API server has added defaults to it. */
+function withLiveClaim(wanted: KubeObject, live: KubeObject): unknown {
+  if (wanted.kind !== 'StatefulSet') return wanted;
+  const claimsOf = (set: KubeObject) => valueAt(set, ['spec', 'volumeClaimTemplates']) as readonly unknown[];
+  const volumeClaimTemplates = claimsOf(live);
+  const [claim] = volumeClaimTemplates;
+  if (!isDeepStrictEqual(mergePatch(claim, claimsOf(wanted)[0]), claim))
+    refuse(
+      `Kubernetes cannot change the size or the storage class in ${titleOf(live)}`,
+      live.metadata.name.endsWith('-broker')
+        ? `To expand the volume, edit its claim: kubectl edit pvc data-${live.metadata.name}-0 -n ${live.metadata.namespace}`
+        : 'Grow the volume with a command of its own: kubectl chain node set --volume-size SIZE. For another class, see "Move to a larger volume" in docs/operate/backup.md.',
+    );
+  return mergePatch(wanted, { spec: { volumeClaimTemplates } });
+}
+
+/** A webhook keeps its Service, which may lead to a failover, and its path. A budget that the user made is left alone. */
+async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Write[]> {
+  const { name, namespace, values } = node;
+  const sets = await getObjects(kube, ['statefulsets', `--namespace=${namespace}`, NODE_SELECTOR]);
+  const budget = disruptionBudget(node, new Set([name, ...sets.map(({ metadata }) => metadata.name)]).size);
+  const { hook } = values.cluster;
+  const ofHook = when(hook, ...hookObjects(namespace, hook, randomBytes(20).toString('hex')));
+  const live = await getAll(kube, [budget, ...ofHook]).catch(async (error: unknown) => {
+    if (!isForbidden(error)) throw error;
+    // For a user who may not read Secrets, the chain creator has created those of the webhooks.
+    return [...(await getAll(kube, [budget])), ...ofHook];
+  });
+  const before = sameIn(live, budget);
+  const isOurs =
+    before === undefined || Object.entries(NODE_LABEL).every(([key, value]) => before.metadata.labels?.[key] === value);
+  const after = mergePatch(omit(before ?? {}, ['spec']), budget) as KubeObject;
+  const absent = ofHook.filter((object) => sameIn(live, object) === undefined);
+  const writes = [
+    ...when(isOurs, { before, after }),
+    ...absent.map((object) => ({ before: undefined, after: object })),
+  ];
+  return writes.map((write) => ({ ...write, isShared: true }));
+}

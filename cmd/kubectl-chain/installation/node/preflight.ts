@@ -1,0 +1,106 @@
+/** Finds mistakes while the old pod still runs: a rollback costs an outage of the node. */
+import { randomBytes } from 'node:crypto';
+import { nodeConfigSchema } from '../../../../src/config/config.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Pod } from '../../../../src/kube/objects.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { pollUntil } from '../../core/terminal/poll.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { getObjects, isForbidden } from './installed.ts';
+import { nodeConfig } from './objects/node-config.ts';
+import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
+import { checkReceivers } from './receivers.ts';
+import { refuse } from './refuse.ts';
+import { failureOf, lastWarning } from './rollout.ts';
+import type { NodeSpec, NodeValues } from './values.ts';
+
+const PROBE_RESOURCES = { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } };
+
+/** Throws CLI_NODE. */
+export async function checkSettings(kube: KubeApi, node: NodeSpec, before: NodeValues): Promise<void> {
+  const { namespace, values } = node;
+  const { data: config, error: invalid } = nodeConfigSchema.safeParse(nodeConfig(values));
+  const [issue] = invalid?.issues ?? [];
+  if (issue !== undefined)
+    refuse(
+      `these settings give an invalid node.yaml: ${[issue.path.join('.'), issue.message].filter(Boolean).join(': ')}`,
+      'Nothing was changed. docs/reference/node-config.md describes the file.',
+    );
+  const { notify, observe, broker } = values;
+  for (const name of [notify.secret, observe.secret, ...when(broker.enabled, broker.secret, broker.tlsSecret)].filter(
+    Boolean,
+  )) {
+    if (await isMissing(kube, namespace, 'secrets', name))
+      refuse(
+        `the Secret ${namespace}/${name} does not exist`,
+        `Nothing was changed. Create it first: kubectl create secret generic ${name} -n ${namespace} --from-file FILE`,
+      );
+  }
+  await checkReceivers(kube, node, config?.notify ?? []);
+  const { claim } = values.backup;
+  if (
+    claim !== '' &&
+    claim !== before.backup.claim &&
+    (await isMissing(kube, namespace, 'persistentvolumeclaims', claim))
+  )
+    refuse(
+      `the PersistentVolumeClaim ${namespace}/${claim} does not exist`,
+      'Nothing was changed. Create it first: see "On a schedule" in docs/operate/backup.md.',
+    );
+}
+
+/** False for a user who may not know. */
+function isMissing(kube: KubeApi, namespace: string, resource: string, name: string): Promise<boolean> {
+  return kube.get(`/api/v1/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}`).then(
+    (object) => object === undefined,
+    (error: unknown) => {
+      if (isForbidden(error)) return false;
+      throw error;
+    },
+  );
+}
+
+/** Runs the image once, in a pod of its own. Throws CLI_NODE. */
+export async function testImage(terminal: Terminal, kube: KubeApi, node: NodeSpec, timeoutMs: number): Promise<void> {
+  const { namespace, values } = node;
+  const image = imageOf(values);
+  const metadata = { name: `image-test-${randomBytes(4).toString('hex')}`, namespace };
+  const spec = {
+    ...podSettings(values),
+    // The account may have pull secrets.
+    serviceAccountName: node.name,
+    automountServiceAccountToken: false,
+    restartPolicy: 'Never',
+    containers: [{ name: 'test', args: ['--version'], ...containerSettings(values, PROBE_RESOURCES) }],
+  };
+  const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec });
+  const create = ['create', '--filename=-'];
+  const skip = (reason: string): void => terminal.stderr(`note: the image is not tested first: ${printable(reason)}\n`);
+  try {
+    // The refusal of a real request would open a proposal.
+    const warnings = await kube.warnings([...create, '--dry-run=server'], manifest);
+    if (warnings.some((line) => /needs \d+ approval/.test(line))) return skip('a pod needs votes here');
+    await kube.run(create, manifest);
+  } catch (error) {
+    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
+    return skip(error.payload.reason);
+  }
+  terminal.stderr(`testing the image ${printable(image)}\n`);
+  const target = [`pod/${metadata.name}`, `--namespace=${namespace}`];
+  const remedy =
+    'Nothing was changed. Check the name, and load the image into the cluster or push it to your registry (docs/install/packages.md).';
+  try {
+    const hasRun = await pollUntil(terminal, timeoutMs, async () => {
+      const [pod] = await getObjects<Pod>(kube, target);
+      const failure = failureOf(pod);
+      if (failure !== undefined) refuse(`the cluster cannot run the image ${image}: ${failure}`, remedy);
+      // An injected sidecar may keep the pod running.
+      return pod?.status?.containerStatuses?.find(({ name }) => name === 'test')?.state?.terminated?.exitCode === 0;
+    });
+    if (!hasRun)
+      refuse(`the image ${image} has not run within ${timeoutMs / 1000} s${await lastWarning(kube, metadata)}`, remedy);
+  } finally {
+    await kube.attempt(['delete', ...target, '--now', '--wait=false']);
+  }
+}

@@ -1,0 +1,65 @@
+/** Reads the files of the receivers as the node will at its start, but from their Secrets. */
+import { posix } from 'node:path';
+import { addressOf, type Receiver } from '../../../../src/config/receiver.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
+import { decodeText } from '../../../../src/files/text.ts';
+import type { Secret } from '../../../../src/kube/objects.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { getObjects, isForbidden } from './installed.ts';
+import { statefulSet } from './objects/stateful-set.ts';
+import { refuse } from './refuse.ts';
+import type { NodeSpec } from './values.ts';
+
+/** Throws CLI_NODE, which never shows an address. */
+export async function checkReceivers(kube: KubeApi, node: NodeSpec, receivers: readonly Receiver[]): Promise<void> {
+  for (const receiver of receivers) {
+    const files = new Map<string, Buffer | undefined>();
+    for (const file of [receiver.urlFile, receiver.caFile])
+      if (file !== undefined) files.set(file, await mountedFile(kube, node, posix.resolve('/config', file)));
+    if ([...files.values()].includes(undefined)) continue;
+    try {
+      addressOf(receiver, (_what, file) => decodeText(files.get(file) ?? Buffer.of()));
+    } catch (error) {
+      const problem = isChainError(error, 'NODE_RECEIVER_UNUSABLE')
+        ? `${error.payload.file}: ${error.payload.problem}`
+        : `${[...files.keys()].join(' or ')}: ${(error as Error).message}`;
+      refuse(
+        `the node would not start with the file ${problem}`,
+        'Nothing was changed. Correct the file in its Secret.',
+      );
+    }
+  }
+}
+
+/** Undefined if only the pod can know: the file is on another kind of volume, or the user may not read Secrets. */
+async function mountedFile(kube: KubeApi, node: NodeSpec, path: string): Promise<Buffer | undefined> {
+  const { containers = [], volumes = [] } = statefulSet(node).spec?.template.spec ?? {};
+  const mount = containers[0]?.volumeMounts
+    ?.filter(({ mountPath }) => `${path}/`.startsWith(posix.join(mountPath, '/')))
+    .toSorted((a, b) => b.mountPath.length - a.mountPath.length)[0];
+  // The image has the authorities of the system.
+  if (mount === undefined && path.startsWith('/etc/ssl/')) return undefined;
+  if (mount === undefined || mount.name === 'config')
+    refuse(
+      `the pod has no file ${path}`,
+      'Nothing was changed. Put it into a Secret, set notify.secret=NAME, and name the file /notify/KEY.',
+    );
+  const { secretName, items } = volumes.find(({ name }) => name === mount.name)?.secret ?? {};
+  if (secretName === undefined || items !== undefined || mount.subPath !== undefined) return undefined;
+  const [secret] = await getObjects<Secret>(kube, [`secret/${secretName}`, `--namespace=${node.namespace}`]).catch(
+    (error: unknown) => {
+      if (isForbidden(error)) return [];
+      throw error;
+    },
+  );
+  if (secret === undefined) return undefined;
+  const data = new Map(Object.entries(secret.data ?? {}));
+  const key = posix.relative(mount.mountPath, path);
+  const content =
+    data.get(key) ??
+    refuse(
+      `the Secret ${node.namespace}/${secretName} has no key ${key}, so the pod has no file ${path}`,
+      `Nothing was changed. Its keys are: ${[...data.keys()].join(', ') || 'none'}.`,
+    );
+  return Buffer.from(content, 'base64');
+}

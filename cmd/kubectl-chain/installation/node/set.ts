@@ -1,0 +1,137 @@
+/** `node set` and `node upgrade`. */
+import { isDeepStrictEqual } from 'node:util';
+import { parse } from 'yaml';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { KubeApi } from '../../core/cluster/kube-api.ts';
+import type { GlobalOptions } from '../../core/output/options.ts';
+import { documentsOf, readInput } from '../../core/terminal/files.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { changeNode, type ChangeOptions } from './change.ts';
+import { bytesIn } from './claim.ts';
+import { growVolume } from './grow.ts';
+import { findNode, type NodeChoice } from './installed.ts';
+import { isMap } from './merge.ts';
+import { refuse } from './refuse.ts';
+import { DEFAULT_VALUES, imageValues, patched, valueAt, type NodeValues } from './values.ts';
+
+type Options = GlobalOptions & NodeChoice & ChangeOptions & { readonly volumeSize?: string };
+
+const IDENTITY =
+  'This setting identifies the node, its keys or its data. For another node, see `kubectl chain prepare`.';
+const MEMBERS = 'Members change by a vote: `kubectl chain propose member`.';
+/** Settings whose change would have no effect, or cut the node off from its chain. */
+const FIXED = {
+  org: IDENTITY,
+  fullnameOverride: IDENTITY,
+  genesis: IDENTITY,
+  keysSecret: IDENTITY,
+  'storage.folder': IDENTITY,
+  port: 'The chain has this port in the address of the validator.',
+  members: MEMBERS,
+  votesRequired: MEMBERS,
+};
+
+const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
+
+export async function setValues(
+  terminal: Terminal,
+  words: readonly string[],
+  options: Options & { readonly values?: readonly string[]; readonly setFile?: readonly string[] },
+): Promise<void> {
+  const patches = await patchesIn(terminal, options.values ?? []);
+  for (const [path, file] of (options.setFile ?? []).map(assignment))
+    patches.push(nested(path, await readInput(terminal, file)));
+  patches.push(...words.map(patchOf));
+  const { volumeSize: size } = options;
+  if (size !== undefined && !/^\d+(\.\d+)?[MGTP]i?$/.test(size))
+    throw usage(`--volume-size ${size}: must be a number with a unit of Kubernetes, such as 50Gi or 1Ti`);
+  if (size !== undefined) patches.push({ storage: { size } });
+  if (patches.length === 0) throw usage('give KEY=VALUE, --set-file KEY=FILE, -f FILE or --volume-size SIZE');
+  await change(terminal, options, 'configured', (before) => {
+    // The schema never sees a key that null has removed.
+    for (const [path, text] of words.map(assignment))
+      if (text === 'null' && valueAt(before, path) === undefined)
+        terminal.stderr(`note: ${path.join('.')} is not set\n`);
+    const values = patched(before, ...patches);
+    for (const [key, remedy] of Object.entries(FIXED))
+      if (!isDeepStrictEqual(valueAt(before, key.split('.')), valueAt(values, key.split('.'))))
+        refuse(`the setting ${key} of an installed node cannot change`, remedy);
+    return values;
+  });
+}
+
+export function upgrade(terminal: Terminal, options: Options & { readonly image?: string }): Promise<void> {
+  return change(terminal, options, 'upgraded', (values) => {
+    if (options.image !== undefined)
+      return patched(values, { image: imageValues(options.image, values.engine.cometbft) });
+    if (values.image.digest !== '')
+      refuse(
+        'the image of this node is pinned by its digest',
+        'Name the new one: --image REPOSITORY:TAG@sha256:DIGEST.',
+      );
+    return patched(values, { image: { tag: '' } });
+  });
+}
+
+async function change(
+  terminal: Terminal,
+  options: Options,
+  verb: string,
+  edit: (values: NodeValues) => NodeValues,
+): Promise<void> {
+  const kube = new KubeApi(terminal, options);
+  const node = await findNode(kube, options);
+  const values = edit(node.values);
+  const { size } = values.storage;
+  const isGrowth = options.volumeSize !== undefined || bytesIn(size) !== bytesIn(node.values.storage.size);
+  const others = { ...values, storage: { ...values.storage, size: node.values.storage.size } };
+  if (isGrowth && !isDeepStrictEqual(others, node.values))
+    refuse(
+      'a volume cannot shrink again, so its growth cannot be rolled back with the other settings',
+      `Nothing was changed. Run \`kubectl chain node set --volume-size ${size}\` alone.`,
+    );
+  const isChanged = isGrowth
+    ? await growVolume(terminal, kube, node, size, options)
+    : await changeNode(terminal, kube, node, others, options);
+  terminal.stdout(
+    `node/${node.name} ${isChanged ? verb : 'unchanged'}${options.dryRun === true ? ' (dry run)' : ''}\n`,
+  );
+}
+
+/** A merge patch for each document of these files. Throws CLI_FILE, CLI_CONFIG. */
+export async function patchesIn(terminal: Terminal, files: readonly string[]): Promise<unknown[]> {
+  return (await documentsOf(terminal, files, 'settings')).map((document) => {
+    if (isMap(document.value)) return document.value;
+    throw new ChainError('CLI_FILE', { file: document.placeOf([]).file, reason: 'it must contain a map of settings' });
+  });
+}
+
+/** The merge patch for `KEY=VALUE`. Throws CLI_USAGE. */
+export function patchOf(word: string): unknown {
+  const [path, text] = assignment(word);
+  return nested(path, text !== 'null' && takesText(path) ? text : yamlIn(path.join('.'), text));
+}
+
+/** As with Helm, `\.` is a dot inside a key. */
+function assignment(word: string): readonly [path: readonly string[], value: string] {
+  const [, key, value = ''] = /^([^=[\]]+)=(.*)$/s.exec(word) ?? [];
+  if (key === undefined)
+    throw usage(`${word}: must be KEY=VALUE; give a list as a whole, such as 'env=[{name: A, value: b}]'`);
+  return [key.split(/(?<!\\)\./).map((step) => step.replaceAll('\\.', '.')), value];
+}
+
+/** So that a tag `1.10` or an annotation `true` stays as it was typed. */
+const takesText = (path: readonly string[]): boolean =>
+  (typeof valueAt(DEFAULT_VALUES, path) === 'string' && path[0] !== 'assignedIds') ||
+  /(labels|annotations|nodeSelector|requests|limits)$/i.test(path.at(-2) ?? '');
+
+const nested = (path: readonly string[], value: unknown): unknown =>
+  path.reduceRight((inner, key) => ({ [key]: inner }), value);
+
+function yamlIn(source: string, text: string): unknown {
+  try {
+    return parse(text);
+  } catch (error) {
+    throw usage(`${source}: ${(error as Error).message}`);
+  }
+}

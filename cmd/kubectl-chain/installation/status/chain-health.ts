@@ -1,0 +1,73 @@
+import { quorumOf } from '../../../../src/math/quorum.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { nodeStatuses, validatorsNow } from '../../core/chain/committee-nodes.ts';
+import { conditionWarnings } from '../../core/chain/condition-warnings.ts';
+import { policiesInForce } from '../../core/chain/policies-in-force.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { engineJson, engineWarnings, readEngine } from '../../optional/engine/engine-state.ts';
+import { clusterReports, notAppliedLines } from '../gate/observer-reports.ts';
+import { committeeHealth } from './committee-health.ts';
+import { nodeWarnings, upgradeWarnings } from './node-json.ts';
+import { provenPart } from './proven-status.ts';
+import type { StatusJson } from './status-json.ts';
+import { storeHealth } from './store-health.ts';
+
+/** What the nodes prove, and what they say. `isSettling`: the webhooks of a cluster are new, and not all observers have seen them refuse. */
+export async function checkHealth(
+  session: Session,
+  nowMs: number,
+): Promise<{ readonly found: StatusJson; readonly isSettling: boolean }> {
+  const { reader, chain } = session;
+  const answers = await nodeStatuses(session, { passesBarrier: true });
+  // If no node answers, this throws the reader's error, which has its own exit code.
+  const validators = await validatorsNow(session);
+  const { genesis } = await reader.genesis();
+  const quorum = quorumOf(validators.length);
+  const base = { chain: chain.name, genesisHash: chain.genesisHash, validators: validators.length, quorum };
+  const { nodes, unasked, missing, ...committee } = committeeHealth(
+    validators,
+    answers,
+    session.options.endpoint ?? chain.endpoints,
+  );
+  const reports = answers.flatMap(({ status: reported }) => clusterReports(reported));
+  const { isSettling, provenStore, ...proven } = await provenPart(session, validators, { reports, missing }, nowMs);
+  const { store, ...replicas } = storeHealth(provenStore, answers);
+  const reasons = [...committee.reasons, ...replicas.reasons, ...proven.reasons];
+  const appVersion = proven.height === null ? genesis.appVersion : await appVersionInForce(reader);
+  const mayMove = proven.height !== null && appVersion >= SINCE_VERSION.engines;
+  const engine = mayMove ? await readEngine(reader) : engineJson({ get: () => undefined });
+  const warnings = [
+    ...reasons,
+    ...committee.warnings,
+    ...proven.warnings,
+    ...replicas.warnings,
+    ...engineWarnings(engine),
+    ...upgradeWarnings(appVersion, nodes),
+    ...conditionWarnings(proven.height === null ? [] : await policiesInForce(session), appVersion),
+    ...nodeWarnings(nodes),
+    ...notAppliedLines(reports),
+  ];
+  const isDeciding =
+    !replicas.isDown && nodes.some((node) => node.quorumReachable) && (proven.height === null || proven.fresh);
+  const isSound = reasons.length === 0 && reader.liars.length === 0;
+  const { alarms } = proven;
+  const health = !isDeciding ? 'unavailable' : alarms.length > 0 ? 'unprotected' : isSound ? 'healthy' : 'degraded';
+  const liars = reader.liars.map(({ endpoint, code }) => ({ endpoint, code }));
+  const found: StatusJson = {
+    ...base,
+    ...proven,
+    appVersion,
+    engine,
+    ...(store && { store }),
+    health,
+    healthy: health === 'healthy',
+    reasons,
+    warnings,
+    liars,
+    nodes,
+    unasked,
+    missing,
+  };
+  return { found, isSettling };
+}

@@ -1,0 +1,89 @@
+import { observersNeeded } from '../../../../src/execution/active-config.ts';
+import { gapsOf, isGap } from '../../../../src/modules/gaps/gaps.ts';
+import { lastState } from '../../../../src/modules/gaps/timeline.ts';
+import type { CanaryState } from '../../../../src/modules/gaps/types.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { loggedTimelines } from '../../core/chain/canary-timelines.ts';
+import type { Session } from '../../core/chain/session.ts';
+import type { ClusterReport } from '../gate/observer-reports.ts';
+import { humanDuration } from '../../core/output/age.ts';
+import type { InstalledGate } from './way-out.ts';
+
+/** Of each cluster. `report` has all. */
+const GAPS_MAX = 5;
+/** Older gaps are only in the JSON. */
+const MENTIONED_FOR_MS = 7 * 86_400_000;
+const RISK = 'writes outside the closed zone may be admitted without a record';
+
+export interface GapJson {
+  readonly cluster: string;
+  /** Null: the gap is not on the log yet. */
+  readonly since: string | null;
+  /** Null: the gap is going on. */
+  readonly until: string | null;
+}
+
+interface Context {
+  readonly validators: number;
+  /** Until when the log is known to have no further reports. */
+  readonly provenMs: number;
+  readonly reports: readonly ClusterReport[];
+  /** Organisations whose nodes are down. */
+  readonly missing: readonly string[];
+}
+
+/** The last gaps of a cluster, newest first. Without a quorum nothing reaches the log, so the nodes' own word can add a current one. */
+export async function clusterGaps(
+  reader: Session['reader'],
+  record: ClusterRecord,
+  { validators, provenMs, reports, missing }: Context,
+): Promise<readonly GapJson[]> {
+  const { name: cluster, observers, failClosed } = record;
+  if (failClosed === undefined) return [];
+  const timelines = await loggedTimelines(reader, cluster, observers);
+  const set = { fromMs: 0, observers, needed: observersNeeded(validators, record) };
+  const gaps: GapJson[] = gapsOf(timelines, [set], provenMs).map(({ sinceMs, untilMs }) => ({
+    cluster,
+    since: new Date(sinceMs).toISOString(),
+    until: untilMs === null ? null : new Date(untilMs).toISOString(),
+  }));
+  const stateNow = (org: string): CanaryState | undefined => {
+    const logged = timelines.has(org) ? lastState(timelines.get(org)) : undefined;
+    const report = reports.find((one) => one.org === org && one.cluster === cluster);
+    const isDown = report === undefined ? missing.includes(org) : !report.observing?.coverage;
+    return (logged === 'proven' && isDown) || report?.observing?.openZoneProven === false ? 'unproven' : logged;
+  };
+  if (gaps.at(-1)?.until !== null && isGap(set, stateNow)) gaps.push({ cluster, since: null, until: null });
+  return gaps.slice(-GAPS_MAX).toReversed();
+}
+
+export function currentGapLines(gaps: readonly GapJson[]): readonly string[] {
+  return gaps
+    .filter(({ until }) => until === null)
+    .map(
+      ({ cluster, since }) =>
+        `cluster ${cluster} has a gap ${since === null ? 'now' : `since ${since}`}: too few observers see all webhooks answer, so ${RISK}`,
+    );
+}
+
+export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly string[] {
+  return gaps.flatMap(({ cluster, since, until }) => {
+    if (since === null || until === null || nowMs - Date.parse(until) > MENTIONED_FOR_MS) return [];
+    const length = humanDuration(Date.parse(until) - Date.parse(since));
+    return `cluster ${cluster} had a gap from ${since} to ${until} (${length}): the log may lack writes outside the closed zone`;
+  });
+}
+
+/** If no node answers, the installed gate says whether there is an open zone; without access to it, only the stored genesis. */
+export async function unreachableGapLines({ reader }: Session, gate: InstalledGate['mode']): Promise<string> {
+  const line = (cluster: string): string => `warning: if the nodes are down, ${cluster} has a gap now: ${RISK}\n`;
+  if (gate !== 'unknown') return gate === 'governed' ? line('the cluster') : '';
+  const clusters = await reader.genesis().then(
+    ({ genesis }) => genesis.clusters,
+    () => [],
+  );
+  return clusters
+    .filter(({ failClosed }) => failClosed === 'governed')
+    .map(({ name }) => line(`cluster ${name} (failClosed: governed in the genesis)`))
+    .join('');
+}

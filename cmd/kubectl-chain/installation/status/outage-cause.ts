@@ -1,0 +1,188 @@
+/** Why a node's pod does not serve, and what repairs it. Only the Pod is required, because a member may not be allowed to read the rest. */
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
+
+export interface NodeFacts {
+  /** Of the StatefulSet. */
+  readonly name: string;
+  readonly namespace: string;
+  readonly pod?: Pod | undefined;
+  /** Null: it does not exist. Undefined: it cannot be read. */
+  readonly set?: StatefulSet | null | undefined;
+  readonly claim?: PersistentVolumeClaim | null | undefined;
+  /** The newest warning Event about the pod, or without a pod about the StatefulSet. */
+  readonly warning?: { readonly reason?: string; readonly message?: string } | undefined;
+}
+
+export interface OutageCause {
+  readonly cause: string;
+  readonly repair: string;
+}
+
+const MESSAGE_CHARS_MAX = 400;
+/** The grace period of the pod is 40 s. */
+const STUCK_MS = 30_000;
+const NO_SPACE = /STORE_FULL|ENOSPC|no space left/i;
+const DAMAGED = /corrupt|damaged|STORE_IO|STORE_NOT_FOUND/i;
+const RESTORE = 'kubectl chain node restore BACKUP --accept-data-loss REASON';
+
+/** Undefined if the pod is ready. */
+export function outageCause(facts: NodeFacts, nowMs: number): OutageCause | undefined {
+  const { pod } = facts;
+  if (pod === undefined) return withoutPod(facts);
+  const found =
+    machineCause(facts, pod, nowMs) ??
+    claimCause(facts) ??
+    schedulingCause(pod) ??
+    containerCause(facts, pod) ??
+    startCause(facts, pod);
+  return found && { ...found, cause: `pod ${facts.namespace}/${facts.name}-0 ${found.cause}` };
+}
+
+const condition = (pod: Pod, type: string) => pod.status?.conditions?.find((one) => one.type === type);
+const podOf = ({ name, namespace }: NodeFacts): string => `${name}-0 -n ${namespace}`;
+
+/** The end of a message, on one line: a container's last words say why it ended. */
+function quoted(message = ''): string {
+  const line = message.trim().replaceAll(/\s+/g, ' ');
+  return line === '' ? '' : `: ${line.length > MESSAGE_CHARS_MAX ? `...${line.slice(-MESSAGE_CHARS_MAX)}` : line}`;
+}
+
+function withoutPod({ name, namespace, set, warning }: NodeFacts): OutageCause {
+  const title = `statefulset ${namespace}/${name}`;
+  const scale = `kubectl scale statefulset/${name} -n ${namespace} --replicas=1`;
+  const describe = `kubectl describe statefulset/${name} -n ${namespace}`;
+  if (set === null)
+    return {
+      cause: `${title} does not exist`,
+      repair: `install it again, by \`kubectl chain join INVITATION\` where it was prepared, or by Helm. If its volume is gone too: ${RESTORE}`,
+    };
+  if (set?.spec?.replicas === 0) return { cause: `${title} is scaled to zero`, repair: scale };
+  if (set === undefined)
+    return {
+      cause: `${title} has no pod: it is scaled to zero, deleted, or cannot create one`,
+      repair: `${scale}; if no pod appears, see ${describe}`,
+    };
+  return {
+    cause: `${title} has not created its pod${quoted(warning?.message)}`,
+    repair: `remove what refuses the pod, such as a quota or an admission policy: ${describe}`,
+  };
+}
+
+/** A kubelet that is gone leaves its containers "ready", and never finishes a deletion. */
+function machineCause(facts: NodeFacts, pod: Pod, nowMs: number): OutageCause | undefined {
+  const { containerStatuses = [], phase, reason, message } = pod.status ?? {};
+  const { nodeName: machine = '' } = pod.spec ?? {};
+  const deletedMs = Date.parse(String(pod.metadata?.deletionTimestamp ?? ''));
+  const isAbandoned =
+    condition(pod, 'Ready')?.status === 'False' &&
+    containerStatuses.length > 0 &&
+    containerStatuses.every(({ ready }) => ready);
+  const isLost = phase === 'Unknown' || reason === 'NodeLost' || condition(pod, 'Ready')?.status === 'Unknown';
+  if (isLost || isAbandoned || nowMs - deletedMs > STUCK_MS)
+    return {
+      cause: `is on the machine ${machine}, which does not answer`,
+      repair: `start that machine. Only if it is surely switched off, free the pod and its volume: kubectl taint node ${machine} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute. If the volume was on its disk: ${RESTORE}`,
+    };
+  if (!Number.isNaN(deletedMs)) return { cause: 'is shutting down', repair: 'wait a minute for its successor' };
+  if (phase !== 'Failed' || reason === undefined) return undefined;
+  return {
+    cause: `was stopped by its machine (${reason})${quoted(message)}`,
+    repair: `kubectl delete pod ${podOf(facts)}`,
+  };
+}
+
+function claimCause({ name, claim }: NodeFacts): OutageCause | undefined {
+  if (claim !== null && claim?.status?.phase !== 'Lost') return undefined;
+  return {
+    cause: `has lost its volume: the claim data-${name}-0 is ${claim === null ? 'gone' : 'Lost'}`,
+    repair: RESTORE,
+  };
+}
+
+const SCHEDULING_REPAIRS: readonly (readonly [RegExp, string])[] = [
+  [
+    /unbound .*PersistentVolumeClaims|persistent volumes to bind/,
+    'give its claim a volume: check the StorageClass and its driver',
+  ],
+  [/persistentvolume(claim)? .*(not found|being deleted)|non-existent/i, `its volume is lost: ${RESTORE}`],
+  [/were unschedulable/, 'after a drain: kubectl uncordon NODE, or add a machine'],
+  [
+    /volume node affinity|PersistentVolume's node affinity|not-ready|unreachable/,
+    `start the machine that can reach its volume. If that is gone for good: ${RESTORE}`,
+  ],
+  [/Insufficient|Too many pods/, 'add a machine, or make room on one'],
+];
+
+function schedulingCause(pod: Pod): OutageCause | undefined {
+  const { status, message = '' } = condition(pod, 'PodScheduled') ?? {};
+  if (status !== 'False') return undefined;
+  const repairs = SCHEDULING_REPAIRS.filter(([pattern]) => pattern.test(message)).map(([, repair]) => repair);
+  return {
+    cause: `is Pending, because no machine can take it${quoted(message.split(/ ?preemption:/)[0])}`,
+    repair: repairs.join('; or ') || 'add a machine that fits the pod, or remove the taint that keeps it away',
+  };
+}
+
+function containerCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  for (const { name, image, ready, state, lastState } of [...initContainerStatuses, ...containerStatuses]) {
+    const { reason = '', message } = state?.waiting ?? {};
+    if (reason.includes('Image'))
+      return {
+        cause: `cannot pull the image ${image} (${reason})${quoted(message)}`,
+        repair:
+          'make that image available, or choose another: kubectl chain node upgrade --image IMAGE (with the chart: helm rollback)',
+      };
+    if (/Container(Config)?Error/.test(reason))
+      return {
+        cause: `cannot start (${reason})${quoted(message)}`,
+        repair: `restore what is missing: kubectl describe pod ${podOf(facts)}`,
+      };
+    const exit = state?.terminated ?? lastState?.terminated;
+    const logs = `kubectl logs ${podOf(facts)} -c ${name} --previous`;
+    if (ready || (reason !== 'CrashLoopBackOff' && (exit?.exitCode ?? 0) === 0)) continue;
+    return crashCause(exit?.reason ?? '', exit?.message ?? message ?? '', logs);
+  }
+  return undefined;
+}
+
+function crashCause(reason: string, message: string, logs: string): OutageCause {
+  if (reason === 'OOMKilled')
+    return {
+      cause: 'ran out of memory (OOMKilled)',
+      repair: 'raise its limit: kubectl chain node set resources.limits.memory=SIZE',
+    };
+  if (NO_SPACE.test(message))
+    return {
+      cause: 'crashes, because its volume is full',
+      repair: 'grow it: kubectl chain node set --volume-size SIZE',
+    };
+  if (message.includes('NODE_CLOCK_AHEAD'))
+    return {
+      cause: "does not start, because its clock is ahead of the API server's",
+      repair: 'correct the clock that is wrong, or move the pod to another machine: see docs/operate/clocks.md',
+    };
+  return {
+    cause: `is in a crash loop${quoted(message)}`,
+    repair: DAMAGED.test(message)
+      ? `read ${logs}. If its data is damaged: ${RESTORE}`
+      : `read ${logs}, and undo the last change: kubectl chain node set, or kubectl chain node upgrade --image IMAGE`,
+  };
+}
+
+function startCause(facts: NodeFacts, pod: Pod): OutageCause | undefined {
+  if (condition(pod, 'Ready')?.status === 'True') return undefined;
+  const { reason = '', message } = facts.warning ?? {};
+  const describe = `kubectl describe pod ${podOf(facts)}`;
+  if (pod.status?.phase === 'Running')
+    return {
+      cause: 'runs, but is not ready',
+      repair: `wait while it opens its database, or read kubectl logs ${podOf(facts)}`,
+    };
+  if (/Mount|AttachVolume/.test(reason))
+    return {
+      cause: `cannot mount a volume${quoted(message)}`,
+      repair: `check the storage driver, and free the volume from its former machine: ${describe}. If the volume is lost: ${RESTORE}`,
+    };
+  return { cause: `is Pending, and has not started yet${quoted(message)}`, repair: `if this lasts, see ${describe}` };
+}

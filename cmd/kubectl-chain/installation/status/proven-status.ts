@@ -1,0 +1,211 @@
+import type { Meta } from '../../../../src/execution/active-config.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
+import { spoolsKey } from '../../../../src/modules/admission/state-keys.ts';
+import type { SpoolTotals } from '../../../../src/modules/admission/types.ts';
+import type { EquivocationSummary } from '../../../../src/modules/committee/equivocation.ts';
+import { EQUIVOCATIONS_KEY, JOINERS_KEY } from '../../../../src/modules/committee/state-keys.ts';
+import { BRAKES_KEY } from '../../../../src/modules/emergency/state-keys.ts';
+import { LIVE_PROPOSALS_KEY, proposalKey, RELEASES_KEY } from '../../../../src/modules/proposals/state-keys.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
+import { STORE_ANCHOR_KEY, STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
+import { TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
+import type { Validator } from '../../../../src/types/chain.ts';
+import type { Session } from '../../core/chain/session.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
+import { brokenTicketLines, emergencies, ratificationLine, type EmergenciesJson } from '../../emergency/emergencies.ts';
+import { describeFinding, findingLine, openFindings } from '../../audit/findings/findings.ts';
+import type { ClusterReport } from '../gate/observer-reports.ts';
+import { loadProposals } from '../../core/proposals/proposal.ts';
+import { releasesNow } from '../../optional/releases/releases.ts';
+import { RECENT_PROPOSALS, votingTimes, votingWarnings, type VotingJson } from './voting-times.ts';
+import { tasksIn, taskWarnings } from '../../optional/tasks/tasks.ts';
+import { assessCluster, clusterJson, clustersWithHooks, clusterWarnings } from './cluster-health.ts';
+import { clusterGaps, currentGapLines, pastGapLines } from './gaps.ts';
+import type { StatusJson } from './status-json.ts';
+import type { ProvenStore } from './store-health.ts';
+
+const weekMs = 7 * 86_400_000;
+
+type Proven = { readonly isSettling: boolean; readonly provenStore: ProvenStore } & Pick<
+  StatusJson,
+  | 'height'
+  | 'time'
+  | 'logSize'
+  | 'logRoot'
+  | 'fresh'
+  | 'freshTime'
+  | 'freshReason'
+  | 'openProposals'
+  | 'findings'
+  | 'gaps'
+  | 'tasks'
+  | 'voting'
+  | 'releases'
+  | 'records'
+  | 'doubleSigners'
+  | 'clusters'
+  | keyof EmergenciesJson
+  | 'alarms'
+  | 'reasons'
+  | 'warnings'
+>;
+
+const emptyChain: Proven = {
+  isSettling: false,
+  provenStore: { record: undefined, anchor: undefined },
+  height: null,
+  time: null,
+  logSize: 0,
+  logRoot: '',
+  fresh: false,
+  freshTime: null,
+  freshReason: 'the chain has no block yet',
+  openProposals: 0,
+  findings: [],
+  gaps: [],
+  tasks: [],
+  voting: [],
+  releases: [],
+  records: [],
+  doubleSigners: [],
+  clusters: [],
+  brakes: [],
+  tickets: [],
+  breakGlass: [],
+  access: [],
+  ratifications: [],
+  alarms: [],
+  reasons: [],
+  warnings: [],
+};
+
+/** What the state at a verified head shows. Only `reports` and `missing` are the word of the nodes. */
+export async function provenPart(
+  session: Session,
+  validators: readonly Validator[],
+  { reports, missing }: { readonly reports: readonly ClusterReport[]; readonly missing: readonly string[] },
+  nowMs: number,
+): Promise<Proven> {
+  const { reader } = session;
+  if ((await reader.head()) === undefined) return emptyChain;
+  const freshness = await session.freshness();
+  const { head, values } = await reader.state([
+    LIVE_PROPOSALS_KEY,
+    KEY.clusters,
+    EQUIVOCATIONS_KEY,
+    BRAKES_KEY,
+    KEY.meta,
+    KEY.orgs,
+    RELEASES_KEY,
+    TASKS_KEY,
+    JOINERS_KEY,
+    STORE_KEY,
+    STORE_ANCHOR_KEY,
+  ]);
+  const names = documentOf<string[]>(values, KEY.clusters) ?? [];
+  const guarded = await clustersWithHooks(reader, names);
+  const findings = (await openFindings(reader, names)).map(describeFinding);
+  const clusters = guarded.map((cluster) =>
+    assessCluster(cluster, findings, reports, { validators: validators.length, nowMs }),
+  );
+  const provenMs = Math.max(head.header.timeMs, freshness.isFresh ? (freshness.timeMs ?? 0) : 0);
+  const known = { validators: validators.length, provenMs, reports, missing };
+  const gaps = (await Promise.all(guarded.map(({ record }) => clusterGaps(reader, record, known)))).flat();
+  const records = await recordsIn(reader, validators);
+  const tasks = (await tasksIn(reader, documentOf<number[]>(values, TASKS_KEY) ?? [])).filter(
+    ({ proposed }) => nowMs - Date.parse(proposed) < weekMs,
+  );
+  const live = await loadProposals(reader, documentOf<number[]>(values, LIVE_PROPOSALS_KEY) ?? [], false);
+  const voting = await votingIn(reader, values, nowMs);
+  const doubleSigners = describeEquivocations(documentOf<EquivocationSummary>(values, EQUIVOCATIONS_KEY) ?? {});
+  const exceptions = await emergencies(reader, values, nowMs);
+  return {
+    isSettling: clusters.some(({ assessment }) => assessment.isSettling),
+    provenStore: { record: documentOf(values, STORE_KEY), anchor: documentOf(values, STORE_ANCHOR_KEY) },
+    height: head.header.height,
+    time: new Date(head.header.timeMs).toISOString(),
+    logSize: head.state.logSize,
+    logRoot: head.state.logRoot,
+    fresh: freshness.isFresh,
+    freshTime: freshness.timeMs === null ? null : new Date(freshness.timeMs).toISOString(),
+    freshReason: freshness.reason,
+    openProposals: live.filter(({ proposal }) => proposal.state === 'OPEN').length,
+    findings,
+    gaps,
+    tasks,
+    voting,
+    releases: values.get(RELEASES_KEY) === undefined ? [] : await releasesNow(reader, nowMs),
+    records,
+    doubleSigners,
+    clusters: clusters.map(clusterJson),
+    ...exceptions,
+    alarms: clusters.flatMap(({ alarms }) => alarms),
+    reasons: [...clusters.flatMap(({ assessment }) => assessment.reasons), ...currentGapLines(gaps)],
+    warnings: [
+      ...(freshness.isFresh ? [] : [`not proven fresh: ${freshness.reason}`]),
+      ...(documentOf<string[]>(values, JOINERS_KEY) ?? []).map(joinerLine),
+      ...exceptions.ratifications.map(ratificationLine),
+      ...brokenTicketLines(exceptions),
+      ...findings.map(findingLine),
+      ...pastGapLines(gaps, nowMs),
+      ...records.flatMap(spoolWarning),
+      ...doubleSigners.map(doubleSignerLine),
+      ...clusters.flatMap(({ record }) => clusterWarnings(record, validators.length)),
+      ...clusters.flatMap(({ assessment }) => assessment.notes),
+      ...taskWarnings(tasks),
+      ...votingWarnings(voting),
+    ],
+  };
+}
+
+const joinerLine = (org: string): string =>
+  `${org} is joining: when its node has caught up, all open proposals end and must be proposed again`;
+
+async function recordsIn(reader: Session['reader'], validators: readonly Validator[]): Promise<StatusJson['records']> {
+  const { values } = await reader.state(validators.map(({ id }) => spoolsKey(id)));
+  return validators.flatMap(({ id }) => {
+    const found = documentOf<SpoolTotals>(values, spoolsKey(id));
+    return found === undefined ? [] : [{ node: id as string, ...found }];
+  });
+}
+
+async function votingIn(
+  reader: Session['reader'],
+  values: ReadonlyMap<string, Uint8Array | undefined>,
+  nowMs: number,
+): Promise<readonly VotingJson[]> {
+  const last = documentOf<Meta>(values, KEY.meta)?.proposals ?? 0;
+  const keys = Array.from({ length: Math.min(last, RECENT_PROPOSALS) }, (_, i) => proposalKey(last - i));
+  const state = keys.length === 0 ? undefined : await reader.state(keys);
+  const proposals = keys.flatMap((key) => (state && documentOf<Proposal>(state.values, key)) ?? []);
+  return votingTimes(documentOf<string[]>(values, KEY.orgs) ?? [], proposals, nowMs);
+}
+
+/** The log keeps gaps for ever. Only the API server's audit log shows what the control plane wrote during one. */
+function spoolWarning({ node, gaps, lost, openSinceMs }: SpoolTotals & { readonly node: string }): readonly string[] {
+  if (gaps === 0) return [];
+  const open = openSinceMs === null ? '' : `, the last one open since ${new Date(openSinceMs).toISOString()}`;
+  return [
+    `spooled records have ${gaps} ${gaps === 1 ? 'gap' : 'gaps'} at ${node}: ${lost} writes are not in the log${open}; kubectl chain audit --actor=${node}`,
+  ];
+}
+
+function doubleSignerLine({
+  validator,
+  count,
+  signedHeight,
+  recordedHeight,
+  inStore,
+}: StatusJson['doubleSigners'][number]): string {
+  return `${validator} signed two different votes at height ${signedHeight}${inStore ? ' of the store' : ''} (${count} ${count === 1 ? 'proof' : 'proofs'} on the log, the last in block ${recordedHeight})`;
+}
+
+function describeEquivocations(all: EquivocationSummary): StatusJson['doubleSigners'] {
+  return Object.entries(all).map(([validator, { count, signedHeight, height, inStore }]) => ({
+    validator,
+    count,
+    signedHeight,
+    recordedHeight: height,
+    ...(inStore && { inStore }),
+  }));
+}

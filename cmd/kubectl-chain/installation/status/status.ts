@@ -1,0 +1,141 @@
+import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isUnavailable } from '../../core/chain/tolerant-reader.ts';
+import { isSameAddress } from '../../core/chain/published-nodes.ts';
+import { durationOption, openSession, type Session } from '../../core/chain/session.ts';
+import { emergencyLines, ticketLines } from '../../emergency/emergencies.ts';
+import { humanDuration } from '../../core/output/age.ts';
+import type { ListOptions } from '../../core/output/options.ts';
+import { isTable, printList, printOne, type Column, type View } from '../../core/output/print.ts';
+import { releaseView } from '../../optional/releases/releases.ts';
+import { checkHealth } from './chain-health.ts';
+import type { StatusJson } from './status-json.ts';
+import { unaskedRow } from './committee-health.ts';
+import { unreachableGapLines } from './gaps.ts';
+import { nodeView } from './node-json.ts';
+import { replicaView } from './store-health.ts';
+import { volumeView } from './volume-json.ts';
+import { votingView } from './voting-times.ts';
+import { installedGate, STORE_WAY_OUT, wayOut } from './way-out.ts';
+import { exitCode } from '../../core/terminal/exit-code.ts';
+import { poll } from '../../core/terminal/poll.ts';
+import { printable } from '../../core/terminal/printable.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+
+export interface StatusOptions extends ListOptions {
+  readonly waitFor?: string;
+  readonly timeout?: string;
+}
+
+const POLL_EVERY_MS = 500;
+const WATCH_EVERY_MS = 2_000;
+const TIMEOUT_DEFAULT_MS = 60_000;
+
+const view: View<StatusJson> = {
+  kind: 'Status',
+  name: ({ chain }) => `chain/${chain}`,
+  columns: [
+    { header: 'CHAIN', cell: ({ chain }) => chain },
+    { header: 'HEALTH', cell: ({ health }) => health },
+    { header: 'HEIGHT', cell: ({ height }) => String(height ?? 0) },
+    {
+      header: 'AGE',
+      cell: ({ time }, nowMs) => (time === null ? '' : humanDuration(Math.max(0, nowMs - Date.parse(time)))),
+    },
+    { header: 'FRESH', cell: ({ fresh }) => String(fresh) },
+    { header: 'UP', cell: ({ missing, validators }) => `${validators - missing.length}/${validators}` },
+    { header: 'QUORUM', cell: ({ quorum }) => String(quorum) },
+    { header: 'OPEN', cell: ({ openProposals }) => String(openProposals) },
+    { header: 'FINDINGS', cell: ({ findings }) => String(findings.length) },
+    { header: 'RULES', cell: ({ appVersion }) => String(appVersion) },
+  ],
+};
+
+const engineColumn: Column<StatusJson> = { header: 'ENGINE', cell: ({ engine }) => engine.name };
+
+/** Returns the exit code: 3 if no quorum decides. */
+export async function status(terminal: Terminal, options: StatusOptions): Promise<number> {
+  if (options.waitFor !== undefined && options.waitFor !== 'healthy')
+    throw new ChainError('CLI_USAGE', { problem: `--wait-for=${options.waitFor}: must be healthy` });
+  const deadline = terminal.nowMs() + durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
+  const check = async () => {
+    // A new session each time: a node that lied or was unreachable before may have recovered.
+    const session = await openSession(terminal, options);
+    const checked = await checkHealth(session, terminal.nowMs())
+      .catch(async (error: unknown) => {
+        // With --wait-for, unreachable nodes are not an error until the timeout.
+        if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
+        if (isChainError(error, 'CLIENT_UNREACHABLE')) {
+          const gate = await installedGate(session);
+          terminal.stderr((await unreachableLine(session)) + (await unreachableGapLines(session, gate.mode)));
+          terminal.stderr(await wayOut(session, gate));
+        }
+        throw error;
+      })
+      .finally(() => session.reader.close());
+    const isEarly = options.waitFor !== undefined && terminal.nowMs() < deadline;
+    if (checked === undefined || (isEarly && (!checked.found.healthy || checked.isSettling))) return undefined;
+    return { session, found: checked.found };
+  };
+  return poll(terminal, WATCH_EVERY_MS, async () => {
+    const { session, found } = await poll(terminal, POLL_EVERY_MS, check);
+    await show(terminal, options, found);
+    if (isTable(options) && found.health === 'unavailable')
+      terminal.stderr(found.store === undefined ? await wayOut(session, await installedGate(session)) : STORE_WAY_OUT);
+    if (options.waitFor !== undefined && !found.healthy)
+      throw new ChainError('CLI_WAIT_TIMEOUT', {
+        what: 'chain',
+        state: found.alarms[0] ?? found.reasons[0] ?? found.health,
+        seconds: Math.round(durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS) / 1_000),
+      });
+    if (options.watch !== true) return found.health === 'unavailable' ? exitCode.noQuorum : exitCode.ok;
+    return undefined;
+  });
+}
+
+function missingLine({ missing, validators, quorum }: StatusJson): string {
+  const up = validators - missing.length;
+  const effect = up < quorum ? `no quorum: start at least ${quorum - up} of them` : `a quorum is ${quorum}`;
+  return `warning: missing: ${missing.join(', ')} (${up} of ${validators} nodes are up; ${effect})\n`;
+}
+
+/** If no node answers, only the stored genesis says whose they are. */
+async function unreachableLine({ reader }: Session): Promise<string> {
+  const validators = await reader.genesis().then(
+    ({ genesis }) => genesis.validators,
+    () => [],
+  );
+  const asked = validators.filter(({ apiUrl }) => reader.endpoints.some((url) => isSameAddress(url, apiUrl)));
+  return asked.length === 0 ? '' : `warning: missing: ${asked.map(({ org }) => org).join(', ')} (no node answers)\n`;
+}
+
+async function show(terminal: Terminal, options: StatusOptions, found: StatusJson): Promise<void> {
+  if (isTable(options)) for (const line of emergencyLines(found)) terminal.stderr(`${printable(line)}\n`);
+  if (isTable(options)) for (const alarm of found.alarms) terminal.stderr(`warning: ${printable(alarm)}\n`);
+  if (isTable(options) && found.missing.length > 0) terminal.stderr(missingLine(found));
+  for (const { endpoint, code } of found.liars)
+    terminal.stderr(`warning: ${endpoint} gave an answer that failed verification [${code}]\n`);
+  if (!isTable(options)) return printOne(terminal, options, view, found);
+  const columns = [...view.columns, ...(found.engine.name === 'embedded' ? [] : [engineColumn])];
+  await printOne(terminal, options, { ...view, columns }, found);
+  terminal.stdout('\n');
+  await printList(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
+  const volumes = found.nodes.flatMap(({ org, volume }) => (volume === null ? [] : [{ org, ...volume }]));
+  if (volumes.length > 0) {
+    terminal.stdout('\n');
+    await printList(terminal, options, volumeView, volumes);
+  }
+  if (found.store !== undefined) {
+    terminal.stdout('\n');
+    await printList(terminal, options, replicaView(found.store), found.store.replicas);
+  }
+  if (found.voting.some(({ asked }) => asked > 0)) {
+    terminal.stdout('\n');
+    await printList(terminal, options, votingView, found.voting);
+  }
+  if (found.releases.length > 0) {
+    terminal.stdout('\n');
+    await printList(terminal, options, releaseView, found.releases);
+  }
+  for (const line of ticketLines(found)) terminal.stderr(`note: ${printable(line)}\n`);
+  for (const warning of found.warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
+}

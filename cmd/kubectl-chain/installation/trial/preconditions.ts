@@ -1,0 +1,116 @@
+import { existsSync } from 'node:fs';
+import { textAt } from '../../../../src/change/json.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import type { SelfSubjectAccessReview } from '../../../../src/kube/objects.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
+import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { installedGates } from '../../core/installed-gate/configurations.ts';
+import { refuseNetworkStorage } from '../node/storage-class.ts';
+import { readHomeConfig } from '../../core/terminal/home.ts';
+import { keyFiles, pinnedAs, type Trial } from './layout.ts';
+import { itemsOf } from './readiness.ts';
+
+const defaultClass = 'storageclass.kubernetes.io/is-default-class';
+
+/** Permissions that a trial needs. */
+const made: readonly (readonly [group: string, resource: string])[] = [
+  ['', 'namespaces'],
+  ['rbac.authorization.k8s.io', 'clusterroles'],
+  ['rbac.authorization.k8s.io', 'clusterrolebindings'],
+  ['apiextensions.k8s.io', 'customresourcedefinitions'],
+  ['admissionregistration.k8s.io', 'validatingwebhookconfigurations'],
+];
+
+export interface TrialRequest {
+  /** Existing namespaces; if empty, the trial creates the namespace `made`. */
+  readonly guard: readonly string[];
+  readonly made: string;
+  readonly storageClass: string | undefined;
+  readonly context: string;
+}
+
+/** Finds every problem that would stop a trial half-way before anything is created. Throws CLI_TRIAL. */
+export async function checkCluster(kube: KubeApi, trial: Trial, asked: TrialRequest): Promise<void> {
+  const config = readHomeConfig(trial.home);
+  if (existsSync(trial.folder) || pinnedAs(config, trial) !== undefined)
+    refuse(`a trial already exists: ${trial.folder}`, removeFirst(trial));
+  const taken = keyFiles(trial).find((file) => existsSync(file));
+  if (taken !== undefined)
+    refuse(
+      `${taken} already exists, and the trial needs to create it`,
+      'Move the file, or choose another --namespace.',
+    );
+  const other = config.chains.find(({ kubeContexts }) => kubeContexts.includes(asked.context));
+  if (other !== undefined)
+    refuse(
+      `kube context ${asked.context} already belongs to the chain ${other.name}`,
+      `If that chain no longer exists, run \`kubectl chain trust remove ${other.name}\`. Otherwise choose another --context.`,
+    );
+  await checkRights(kube);
+  const [namespaces, gates, classes] = await Promise.all([
+    itemsOf(kube, '/api/v1/namespaces'),
+    installedGates(kube),
+    itemsOf(kube, '/apis/storage.k8s.io/v1/storageclasses'),
+  ]);
+  const names = namespaces.map((namespace) => textAt(namespace, 'metadata', 'name'));
+  if (names.includes(trial.namespace)) refuse(`the namespace ${trial.namespace} already exists`, removeFirst(trial));
+  if (gates.length > 0)
+    refuse(
+      `the cluster already has a kubectl-chain webhook: validatingwebhookconfiguration/${gates.join(', ')}`,
+      'Use another cluster, or remove the webhook with `kubectl chain uninstall`.',
+    );
+  checkGuarded(names, trial, asked);
+  checkClasses(classes, asked.storageClass);
+  await refuseNetworkStorage(kube, asked.storageClass);
+}
+
+const removeFirst = ({ namespace }: Trial): string =>
+  `Remove it with \`kubectl chain trial --delete --namespace ${namespace}\`, or choose another --namespace.`;
+
+function refuse(problem: string, remedy: string): never {
+  throw new ChainError('CLI_TRIAL', { problem, remedy });
+}
+
+async function checkRights(kube: KubeApi): Promise<void> {
+  const reviews = made.map(([group, resource]): SelfSubjectAccessReview => ({
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes: { group, resource, verb: 'create' } },
+  }));
+  const shown = '--output=jsonpath={.spec.resourceAttributes.resource}={.status.allowed} ';
+  const text = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: reviews });
+  const answers = Buffer.from(await kube.run(['create', shown, '--filename=-'], text)).toString('utf8');
+  const missing = made.filter(([, resource]) => !answers.split(' ').includes(`${resource}=true`));
+  if (missing.length > 0)
+    refuse(
+      `you may not create ${missing.map(([, resource]) => resource).join(', ')} in this cluster`,
+      'The trial needs the role cluster-admin: use a local cluster (kind, minikube, k3s), or another --context.',
+    );
+}
+
+function checkGuarded(names: readonly string[], trial: Trial, { guard, made: name }: TrialRequest): void {
+  if (guard.length === 0 && names.includes(name))
+    refuse(
+      `the namespace ${name} already exists, and the trial needs to create it`,
+      `To protect the existing namespace, use --guard ${name}.`,
+    );
+  const missing = guard.find((namespace) => !names.includes(namespace));
+  if (missing !== undefined) refuse(`--guard ${missing}: the namespace does not exist`, 'Create it first.');
+  const system = guard.find((namespace) => namespace.startsWith('kube-') || namespace === trial.namespace);
+  if (system !== undefined)
+    refuse(
+      `--guard ${system}: this is a system namespace; the cluster would stop working if its changes waited for votes`,
+      'Choose the namespace of an application, or omit --guard.',
+    );
+}
+
+function checkClasses(classes: readonly JsonObject[], wanted: string | undefined): void {
+  const names = classes.map((one) => textAt(one, 'metadata', 'name')).join(', ') || 'none';
+  if (wanted !== undefined && !classes.some((one) => textAt(one, 'metadata', 'name') === wanted))
+    refuse(`--storage-class ${wanted}: the cluster has ${names}`, 'Choose one of these.');
+  if (wanted === undefined && !classes.some((one) => textAt(one, 'metadata', 'annotations', defaultClass) === 'true'))
+    refuse(
+      `the cluster has no default StorageClass (it has: ${names}), and the nodes need four volumes of 1 GiB`,
+      'Choose a class with --storage-class.',
+    );
+}

@@ -1,0 +1,24 @@
+import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../../core/chain/app-version.ts';
+import { proposeConfig } from '../../core/config/propose-config.ts';
+import type { SigningOptions } from '../../core/output/options.ts';
+import type { Terminal } from '../../core/terminal/terminal.ts';
+import { readEngine } from './engine-state.ts';
+import { refusalOfMove } from './review-engine.ts';
+
+export function proposeEngine(terminal: Terminal, engine: string, options: SigningOptions): Promise<void> {
+  if (engine !== 'cometbft' && engine !== 'embedded')
+    throw new ChainError('CLI_USAGE', { problem: `unknown engine "${engine}": use cometbft or embedded` });
+  return proposeConfig(terminal, options, async ({ reader }) => {
+    const appVersion = await appVersionInForce(reader);
+    if (appVersion < SINCE_VERSION.engines)
+      throw new ChainError('LEDGER_RULES', { needed: SINCE_VERSION.engines, appVersion });
+    const { name, periods } = await readEngine(reader);
+    if (name === engine) throw new ChainError('CLI_NOTHING', { what: `the engine is ${engine} already` });
+    // The chain would refuse it too, but a dry run does not ask the chain.
+    const refusal = await refusalOfMove(reader, engine);
+    if (refusal !== undefined) throw refusal;
+    return [{ type: 'engine-set', engine, period: periods.length }];
+  });
+}

@@ -1,0 +1,71 @@
+import { configTitle } from '../../../../src/client/config-title.ts';
+import type { ChainReader } from '../../../../src/client/reader.ts';
+import { isChainError, type ChainError } from '../../../../src/errors/chain-error.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
+import { checkMove } from '../../../../src/modules/engine/move.ts';
+import { EMBEDDED_VALIDATORS_MAX } from '../../../../src/schema/limits.ts';
+import type { EngineName } from '../../../../src/types/chain.ts';
+import { evaluateOnState } from '../../core/chain/state-documents.ts';
+import { when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { nextHeight, readEngine } from './engine-state.ts';
+
+/** What a move costs, and what it changes besides the engine. */
+export const EFFECTS_OF_MOVE: Readonly<Record<EngineName, Required<Pick<PartialReview, 'weakenings' | 'notes'>>>> = {
+  cometbft: {
+    weakenings: ['a faulty proposer can give its block any time since the last block'],
+    notes: [
+      'upgrade all plugins and brokers first: older ones cannot verify a block of CometBFT',
+      'each node runs a second process, which needs a port and stores every block again',
+      'a single change takes longer, and each turn of a stopped validator costs a timeout',
+      'only a running chain can vote to move back',
+    ],
+  },
+  embedded: {
+    weakenings: ['nodes sign with their own vote keys: remote signers and sentries are no longer used'],
+    notes: [`the committee can have at most ${EMBEDDED_VALIDATORS_MAX} organisations`],
+  },
+};
+
+/** The error with which the move would fail now. */
+export function refusalOfMove(reader: Pick<ChainReader, 'state'>, engine: EngineName): Promise<ChainError | undefined> {
+  return evaluateOnState(reader, (docs) => {
+    try {
+      checkMove(docs, engine, nextHeight(docs));
+      return undefined;
+    } catch (error) {
+      if (isChainError(error)) return error;
+      throw error;
+    }
+  });
+}
+
+export async function reviewEngine(context: ReviewContext, change: ChangeOf<'engine-set'>): Promise<PartialReview> {
+  const { engine, period } = change;
+  const before = { engine: engine === 'cometbft' ? 'embedded' : 'cometbft', period: period - 1 };
+  const notReady = context.proposal?.notReady ?? [];
+  return {
+    title: configTitle(change),
+    ...EFFECTS_OF_MOVE[engine],
+    warnings: context.isPending
+      ? await presentWarnings(context.session.reader, change)
+      : when(notReady.length > 0, `when it was due, these validators were not ready: ${notReady.join(', ')}`),
+    diff: yamlDiff(before, { engine, period }),
+  };
+}
+
+async function presentWarnings(
+  reader: Pick<ChainReader, 'state'>,
+  { engine, period }: ChangeOf<'engine-set'>,
+): Promise<readonly string[]> {
+  const { periods, validators } = await readEngine(reader);
+  if (period !== periods.length) return ['it will fail: the chain has moved since it was proposed'];
+  const refusal = await refusalOfMove(reader, engine);
+  if (refusal !== undefined) return [`it would fail now: ${refusal.message}`];
+  const missing = validators.flatMap(({ org, obstacles }) =>
+    when(obstacles[engine] !== null, `${org} ${obstacles[engine]}: after the move it counts as a failed node`),
+  );
+  const margin =
+    'only a quorum is ready: one more node that fails, or whose report is false, halts the chain until it is repaired';
+  return [...missing, ...when(missing.length === faultyMax(validators.length), margin)];
+}

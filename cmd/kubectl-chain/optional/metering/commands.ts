@@ -1,0 +1,77 @@
+import type { CommandDefinition } from '../../core/terminal/command-definition.ts';
+import { fileFlags, outputFlags, proposalFlags, signingFlags } from '../../core/terminal/flags.ts';
+
+export const meteringCommands: readonly CommandDefinition[] = [
+  {
+    usage: 'tariff',
+    alias: 'tariffs',
+    description: 'show the prices of a cluster; -o yaml prints the input of `propose tariff`',
+    examples: [['Save the tariff, to change it', 'tariff -o yaml > tariff.yaml']],
+    flags: outputFlags,
+    run: async (terminal, _words, options) => (await import('./show-tariff.ts')).showTariff(terminal, options),
+  },
+  {
+    usage: 'usage',
+    description: 'show what the current period has cost so far',
+    examples: [['Show the cost of each account in cluster main', 'usage --cluster-name main']],
+    flags: (command) => command.option('-o, --output <format>', 'output format: json, yaml or jsonpath=TEMPLATE'),
+    run: async (terminal, _words, options) => (await import('./statement.ts')).usage(terminal, options),
+  },
+  {
+    usage: 'statement [period]',
+    alias: 'statements',
+    description: 'show who owes whom for a period; by default for the last one',
+    examples: [
+      ['Show the statement of January', 'statement 2027-01'],
+      ['Save the statement for a billing tool, as FOCUS 1.2', 'statement 2027-01 -o focus > 2027-01.csv'],
+      ['Write a bundle that anybody can verify offline', 'statement 2027-01 --out 2027-01'],
+    ],
+    ownOutput: 'focus',
+    flags: (command) =>
+      command
+        .option('-o, --output <format>', 'output format: focus (CSV), json, yaml or jsonpath=TEMPLATE')
+        .option('--out <directory>', 'also write a bundle for `verify --bundle` into this new directory'),
+    run: async (terminal, [word], options) => (await import('./statement.ts')).statement(terminal, word, options),
+  },
+  {
+    usage: 'dispute <period>',
+    description: 'dispute a line of a statement within 14 days; the amount stays owed until a vote corrects it',
+    examples: [['Dispute line 3', 'dispute 2027-01 --line 3 --reason "the GPU nodes were broken for two days"']],
+    flags: (command) =>
+      signingFlags(command)
+        .requiredOption('--line <n>', 'number of the line')
+        .requiredOption('--reason <text>', 'reason for the dispute'),
+    run: async (terminal, [word = ''], options) => (await import('./remarks.ts')).dispute(terminal, word, options),
+  },
+  {
+    usage: 'propose tariff',
+    description: 'propose the prices of a cluster from the next period on; every payer and sponsor must approve',
+    examples: [
+      ['Propose a tariff', 'propose tariff -f tariff.yaml'],
+      ['Propose to end the metering with the current period', 'propose tariff --end --cluster-name main'],
+    ],
+    flags: (command) =>
+      fileFlags(proposalFlags(command))
+        .option('--allow-empty-pools', 'accept pools for which the cluster has no node or StorageClass now')
+        .option('--end', 'end the metering of the cluster'),
+    run: async (terminal, _words, options) => (await import('./propose-tariff.ts')).proposeTariff(terminal, options),
+  },
+  {
+    usage: 'propose correction <period>',
+    description: 'propose a line for the next statement that corrects an earlier one; whoever loses must approve',
+    examples: [
+      [
+        'Propose that beta pays alpha 12.50 less',
+        'propose correction 2027-01 --payer beta --provider alpha --credit 12.50 --reason "broken GPU nodes"',
+      ],
+    ],
+    flags: (command) =>
+      proposalFlags(command)
+        .requiredOption('--payer <org>', 'the organisation that was billed')
+        .requiredOption('--provider <org>', 'the organisation that issued the charge')
+        .option('--credit <amount>', 'the payer owes this much less')
+        .option('--charge <amount>', 'the payer owes this much more'),
+    run: async (terminal, [word = ''], options) =>
+      (await import('./remarks.ts')).proposeCorrection(terminal, word, options),
+  },
+];

@@ -1,0 +1,131 @@
+import { singleUnitDuration } from '../../../../src/files/duration.ts';
+import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { faultyMax } from '../../../../src/math/quorum.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import { DAY_MS } from '../../../../src/modules/metering/calendar.ts';
+import { decimalOf, millionths } from '../../../../src/modules/metering/money.ts';
+import { loserOf } from '../../../../src/modules/metering/remarks.ts';
+import { remarksKey, tariffsKey } from '../../../../src/modules/metering/state-keys.ts';
+import { payersOf } from '../../../../src/modules/metering/tariff.ts';
+import type { Remarks, ScheduledTariff, Tariff } from '../../../../src/modules/metering/types.ts';
+import { counted, when, yamlDiff, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
+import { compare, versionOf } from '../../core/config/comparison.ts';
+import type { ReviewContext } from '../../core/config/review-context.ts';
+import { shortest } from './amounts.ts';
+
+export async function reviewTariff(
+  context: ReviewContext,
+  { cluster, tariff, replaces }: ChangeOf<'tariff-put'>,
+): Promise<PartialReview> {
+  const schedule = await context.document<readonly ScheduledTariff[]>(tariffsKey(cluster));
+  const review = await compare<Tariff>(context, {
+    subject: `the tariff of cluster ${cluster}`,
+    inForce: schedule?.at(-1)?.tariff ?? undefined,
+    replaces,
+    after: tariff ?? undefined,
+    versionOf,
+    shown: specOf,
+    async *candidates() {
+      for await (const [earlier] of context.earlierChanges())
+        if (earlier.type === 'tariff-put' && earlier.tariff !== null) yield earlier.tariff;
+    },
+    effects: (before) => ({
+      weakenings: tariffWeakenings(before, tariff),
+      notes: tariff === null ? [] : notesOn(before, tariff),
+    }),
+  });
+  const few = tariff !== null && context.isPending ? await fewObservers(context, cluster) : [];
+  return { ...review, warnings: [...(review.warnings ?? []), ...few] };
+}
+
+/** Providers need not approve, so they must see at once what they lose. */
+export function tariffWeakenings(before: Tariff | undefined, after: Tariff | null): readonly string[] {
+  if (after === null) return ['after the current period nothing is measured, and no provider is paid'];
+  if (before === undefined) return [];
+  const now = pricesOf(after);
+  const reductions = [...pricesOf(before)].flatMap(([what, old]) => {
+    const price = now.get(what) ?? '0';
+    return when(millionths(price) < millionths(old), `${what} falls: ${old} -> ${price}`);
+  });
+  return [...when(before.currency !== after.currency, `prices were in ${before.currency}`), ...reductions];
+}
+
+/** By provider, selector and resource: the name of a pool says nothing. */
+const pricesOf = ({ pools }: Tariff): ReadonlyMap<string, string> =>
+  new Map(
+    pools.flatMap(({ provider, nodeLabel, storageClass, prices }) =>
+      prices.map(({ resource, price }) => [
+        `the price of ${provider} for ${resource} of ${nodeLabel ?? storageClass}`,
+        price,
+      ]),
+    ),
+  );
+
+function notesOn(before: Tariff | undefined, tariff: Tariff): readonly string[] {
+  const { currency, operatorFee, windowMs, periodMs, basis } = tariff;
+  const monthlyFee = shortest(decimalOf((millionths(operatorFee) * BigInt(30 * DAY_MS)) / BigInt(windowMs), 6));
+  return [
+    `it counts from the next period on, and needs the approval of each of ${payersOf(tariff).join(', ')}`,
+    `prices are ${currency} for a core-hour, GiB-hour or device-hour`,
+    ...priceRises(before, tariff),
+    ...when(monthlyFee !== '0', `the payers pay each observer up to ${monthlyFee} ${currency} in 30 days`),
+    ...when(basis === 'usage', "usage above a Pod's requests is billed as the provider's kubelets report it"),
+    ...when(periodMs !== undefined, 'periods are shorter than a month, and each statement stays in the state for ever'),
+  ];
+}
+
+function priceRises(before: Tariff | undefined, after: Tariff): readonly string[] {
+  if (before === undefined) return [];
+  const earlier = pricesOf(before);
+  return [...pricesOf(after)].flatMap(([what, price]) => {
+    const old = earlier.get(what) ?? '0';
+    return when(millionths(price) > millionths(old), `${what} rises: ${old} -> ${price}`);
+  });
+}
+
+async function fewObservers(context: ReviewContext, cluster: string): Promise<readonly string[]> {
+  const { length } = (await context.document<ClusterRecord>(clusterKey(cluster)))?.observers ?? [];
+  const wanted = 3 * faultyMax((await context.document<readonly string[]>(KEY.orgs))?.length ?? 1) + 1;
+  return when(
+    length < wanted,
+    `the cluster has ${counted(length, 'observer')}: with fewer than ${wanted}, faulty ones can make every window a gap by not reporting`,
+  );
+}
+
+export async function reviewCorrection(
+  context: ReviewContext,
+  { cluster, correction }: ChangeOf<'correction-put'>,
+): Promise<PartialReview> {
+  const { period, payer, provider, amount, currency } = correction;
+  const remarks = await context.document<Remarks>(remarksKey(cluster, period));
+  const earlier = (remarks?.corrections ?? []).filter(
+    (other) => other.payer === payer && other.provider === provider && other.proposal !== context.proposal?.id,
+  );
+  const direction = amount.startsWith('-') ? 'less' : 'more';
+  return {
+    title: `correct the statement ${period} of cluster ${cluster}`,
+    warnings: earlier.map(
+      (other) => `proposal/${other.proposal} has corrected this pair already, by ${other.amount} ${other.currency}`,
+    ),
+    notes: [
+      `in the next statement, ${payer} owes ${provider} ${amount.replace('-', '')} ${currency} ${direction}`,
+      `it needs the approval of ${loserOf(correction)}`,
+    ],
+    diff: yamlDiff(undefined, correction),
+  };
+}
+
+/** The `spec` of a file that gives this tariff. */
+export function specOf({ pools, podMinimum, periodMs, windowMs, graceMs, ...same }: Tariff): object {
+  return {
+    ...same,
+    pools: pools.map((pool) => ({
+      ...pool,
+      prices: Object.fromEntries(pool.prices.map(({ resource, price }) => [resource, price])),
+    })),
+    podMinimum: { cpu: `${podMinimum.millicores}m`, memory: `${podMinimum.mebibytes}Mi` },
+    period: periodMs === undefined ? 'month' : singleUnitDuration(periodMs),
+    window: singleUnitDuration(windowMs),
+    grace: singleUnitDuration(graceMs),
+  };
+}
