@@ -20,6 +20,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { Report } from '../report/collect.ts';
 import { Progress } from '../report/progress.ts';
+import { timeOf } from '../report/row.ts';
 import { ALL_CHANGES } from '../report/scope.ts';
 import { RecordingSource } from '../report/source/recording-source.ts';
 import { writeFolder } from '../../core/terminal/files.ts';
@@ -95,7 +96,7 @@ export async function exportPeriod(
   }
   writeFolder(out, files);
   rmSync(drafts, { recursive: true });
-  const [since, until] = [proven.sinceMs, proven.untilMs].map((ms) => new Date(ms).toISOString());
+  const [since, until] = [proven.sinceMs, proven.untilMs].map(timeOf);
   await printOutcome(terminal, options, `period/${since}/${until}`, `with ${records} records exported to ${out}`, {
     genesis: chain.genesisHash,
     since,
@@ -109,7 +110,7 @@ export async function exportPeriod(
     terminal.stderr(`note: the period has not ended yet; the export reaches to ${until}\n`);
   const fromMs = Math.max(0, asked.sinceMs ?? 0);
   const toMs = Math.max(fromMs, Math.min(asked.untilMs ?? Infinity, proven.untilMs));
-  return `--since ${new Date(fromMs).toISOString()} --until ${new Date(toMs).toISOString()}`;
+  return `--since ${timeOf(fromMs)} --until ${timeOf(toMs)}`;
 }
 
 /** Completes the drafts. If one does not fit the layout, `out` is left empty for the next attempt. */

@@ -67,6 +67,8 @@ export interface Verification {
   readonly reason: string;
 }
 
+export type Verdict = Omit<Verification, 'subject' | 'record'>;
+
 export const outcomeCode: Readonly<Record<Outcome, number>> = {
   VALID: exitCode.ok, MATCH: exitCode.ok, TAMPERED: exitCode.refused, DRIFT: exitCode.refused, NOT_LOGGED: exitCode.refused,
   RETRACTED: exitCode.refused, UNPROVEN: exitCode.couldNot, INCOMPLETE: exitCode.couldNot, TOO_NEW: exitCode.couldNot,

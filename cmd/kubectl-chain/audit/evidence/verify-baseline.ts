@@ -18,7 +18,7 @@ import { writeRequest } from '../../core/prediction/predict-request.ts';
 import { controlPlaneWrites, type ObjectName } from '../../core/records/latest-change.ts';
 import { openFindings } from '../findings/findings.ts';
 import { mayChangeUnrecorded } from './harmless-change.ts';
-import type { Verification } from './verification.ts';
+import type { Verdict } from './verification.ts';
 
 export const adoptedText = ({ adopted, proposal }: ApprovedResult): string =>
   `as adopted when policy ${adopted?.policy} began (${proposal === 0 ? 'genesis' : `proposal/${proposal}`})`;
@@ -45,7 +45,7 @@ export async function verifyBaseline(
   object: ObjectName,
   records: readonly VerifiedRecord[],
   options: KeyOptions,
-): Promise<Omit<Verification, 'subject' | 'record'> | undefined> {
+): Promise<Verdict | undefined> {
   const baseline = await evaluateOnState(session.reader, (docs) => baselineOf(docs, nativeBackend.sha256, object));
   if (baseline === undefined) return undefined;
   const { cluster, namespace, name } = object;

@@ -34,6 +34,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Payload } from '../../../../src/types/transaction.ts';
 import { durationOption, type Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
+import { timeOf } from '../report/row.ts';
 import { approvalText } from './approval-text.ts';
 import { currentAmendment, ifReachable, retractedIn } from './since-export.ts';
 import { RECORD_FOLDER } from './export.ts';
@@ -41,7 +42,7 @@ import { UNFINISHED_FOLDER, type PeriodOptions } from './export-period.ts';
 import { hasHiddenValues, reviewOf, withAccountAsRecorded, comparedForm } from './as-recorded.ts';
 import { Approvals } from './verify-approvals.ts';
 import { verifyPeriod } from './verify-period.ts';
-import { withAmendment, type Verification } from './verification.ts';
+import { withAmendment, type Verdict, type Verification } from './verification.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { canonicaliseLocally, equalIgnoringRedacted } from '../../core/prediction/canonical.ts';
@@ -57,8 +58,6 @@ export interface BundleOptions extends GlobalOptions, PeriodOptions {
   readonly file?: string;
   readonly offline?: boolean;
 }
-
-type Verdict = Pick<Verification, 'outcome' | 'reason'>;
 
 export const isPeriod = (folder: string): boolean =>
   Object.values(PERIOD).some((name) => existsSync(join(folder, name)));
@@ -119,7 +118,7 @@ export async function verifyBundleIn(
   const amendment = record && documentOf<Amendment>(current ?? proven.values, amendmentKey(record.index));
   // A sender can leave an amendment out, or send a bundle from before it.
   const unchecked = record !== undefined && current === undefined ? '; later amendments were not checked' : '';
-  const stale: Verdict = { outcome: 'STALE', reason: `the bundle says what was on the log on ${timeText(atMs)}` };
+  const stale: Verdict = { outcome: 'STALE', reason: `the bundle says what was on the log on ${timeOf(atMs)}` };
   const found: Verification = {
     subject: record === undefined ? folder : `record/${record.index}`,
     record: record?.index ?? null,
@@ -129,8 +128,8 @@ export async function verifyBundleIn(
     ...(hasApprovals && { approval: approval ?? null }),
     proven: {
       chain: proven.genesis.hash,
-      asOf: timeText(atMs),
-      time: record === undefined ? null : timeText(record.timeMs),
+      asOf: timeOf(atMs),
+      time: record === undefined ? null : timeOf(record.timeMs),
       actor: record === undefined ? null : actorOf(record.transaction.payload),
       decision: record?.leaf.result.decision ?? null,
     },
@@ -180,14 +179,14 @@ async function verifyAbsence({ values, atMs }: Proven, { file }: BundleOptions):
   const isOther = file !== undefined && !values.has(fileKey((await digestOf(file)).sha256));
   if (isOther) return { outcome: 'DRIFT', reason: 'the bundle is about other content than this file' };
   const content = [...values.keys()].join(', ');
-  return { outcome: 'NOT_LOGGED', reason: `nobody had notarised ${content} up to ${timeText(atMs)}` };
+  return { outcome: 'NOT_LOGGED', reason: `nobody had notarised ${content} up to ${timeOf(atMs)}` };
 }
 
 async function verifyPresence(proven: Proven, record: ProvenRecord, { file }: BundleOptions): Promise<Verdict> {
   const { transaction, timeMs } = record;
   const { payload } = transaction;
   if (payload.kind === 'mutation') return verifyMutation(proven, record, payload, file);
-  const by = `${actorOf(payload)} on ${timeText(timeMs)}`;
+  const by = `${actorOf(payload)} on ${timeOf(timeMs)}`;
   if (payload.kind !== 'notarisation') {
     if (file !== undefined)
       throw new ChainError('CLI_USAGE', {
@@ -217,7 +216,7 @@ function verifyMutation(
   const key = objectKey(nativeBackend.sha256, attributes);
   const newest = documentOf<{ readonly leaf: number }>(values, key)?.leaf ?? record.index;
   const later = newest > record.index ? `; record ${newest} is about the same object and newer` : '';
-  const what = `${attributes.operation} ${subjectNameOf(attributes)} by ${attributes.user} on ${timeText(record.timeMs)}: ${decisionText(record)}${later}`;
+  const what = `${attributes.operation} ${subjectNameOf(attributes)} by ${attributes.user} on ${timeOf(record.timeMs)}: ${decisionText(record)}${later}`;
   const isErased = values.get(tombstoneKey(bodyHash)) !== undefined;
   const erased = 'the record is proven; the committee voted to erase its content';
   if (body === undefined) {
@@ -261,7 +260,7 @@ function settled({ values, atMs }: Proven, statement: Statement, { file }: Bundl
   const { cluster, period, transfers, tariff } = statement;
   const { disputes, corrections } = documentOf<Remarks>(values, remarksKey(cluster, period)) ?? NO_REMARKS;
   const payments = transfers.map(({ from, to, amount }) => `${from} pays ${to} ${amount} ${tariff.currency}`);
-  const remarks = `${counted(disputes.length, 'dispute')} and ${counted(corrections.length, 'correction')} up to ${timeText(atMs)}`;
+  const remarks = `${counted(disputes.length, 'dispute')} and ${counted(corrections.length, 'correction')} up to ${timeOf(atMs)}`;
   return {
     outcome: 'MATCH',
     reason: `statement ${period} of cluster ${cluster} adds up: ${payments.join(', ') || 'nobody pays'}; ${remarks}`,
@@ -276,8 +275,6 @@ function actText(payload: Payload): string {
     return `proposal of ${[payload.title, ...payload.config.map(configTitle)].filter(Boolean).join(', ')}`;
   return 'proposal' in payload ? `${payload.kind} on proposal/${payload.proposal}` : payload.kind;
 }
-
-const timeText = (ms: number): string => new Date(ms).toISOString();
 
 /** The decision, with its reason if there is one: a change without votes was admitted too. */
 function decisionText({ leaf }: ProvenRecord): string {

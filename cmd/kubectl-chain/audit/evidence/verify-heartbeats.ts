@@ -9,18 +9,18 @@ import { LOSSES_KEY } from '../../../../src/modules/gaps/state-keys.ts';
 import type { DataLoss } from '../../../../src/modules/gaps/types.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
+import { mapConcurrently } from '../../core/chain/concurrency.ts';
 import { openSession } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { counted } from '../../core/config/change-review.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { timeOf } from '../report/row.ts';
 import { savedHeartbeats, type SavedHeartbeat } from './saved-heartbeats.ts';
-import type { Verification } from './verification.ts';
+import type { Verdict, Verification } from './verification.ts';
 
 /** Proofs that are requested at once. */
 const PROOFS_MAX = 16;
-
-type Verdict = Pick<Verification, 'outcome' | 'reason'>;
 
 /** A tree that a quorum has signed. */
 interface Signed {
@@ -29,8 +29,6 @@ interface Signed {
   readonly timeMs: number;
   readonly file: string;
 }
-
-const timeText = (ms: number): string => new Date(ms).toJSON();
 
 export async function verifyHeartbeats(
   terminal: Terminal,
@@ -68,7 +66,7 @@ async function verdictOn(reader: ChainReader, saved: readonly SavedHeartbeat[]):
   const [first] = missing;
   if (first === undefined) return withoutMissing(signed, unusable, size);
   const isCut = missing.every((one) => one.size > size);
-  const named = `the heartbeat of ${timeText(first.timeMs)} in ${first.file}`;
+  const named = `the heartbeat of ${timeOf(first.timeMs)} in ${first.file}`;
   const shorter = `it has ${size} entries, and ${named} signed ${first.size}`;
   if (isCut && !isFresh)
     return { outcome: 'STALE', reason: `the log was cut, or is not the newest: ${shorter}; ${whyOld}` };
@@ -77,7 +75,7 @@ async function verdictOn(reader: ChainReader, saved: readonly SavedHeartbeat[]):
   const parts = [
     `the log was ${isCut ? 'cut' : 'rewritten'}: ${what}`,
     `it contradicts ${missing.length} of ${counted(signed.length, 'heartbeat')}`,
-    ...(kept === undefined ? [] : [`it is intact up to ${timeText(kept.timeMs)} (${kept.size} entries)`]),
+    ...(kept === undefined ? [] : [`it is intact up to ${timeOf(kept.timeMs)} (${kept.size} entries)`]),
     ...(head === undefined ? [] : await lossesAt(reader, missing)),
   ];
   return { outcome: 'TAMPERED', reason: parts.join('; ') };
@@ -88,7 +86,7 @@ function withoutMissing(signed: readonly Signed[], unusable: readonly SavedHeart
   const proven =
     oldest &&
     newest &&
-    `the log continues ${counted(signed.length, 'heartbeat')} from ${timeText(oldest.timeMs)} to ${timeText(newest.timeMs)}: ${newest.size} of its ${size} entries are unchanged`;
+    `the log continues ${counted(signed.length, 'heartbeat')} from ${timeOf(oldest.timeMs)} to ${timeOf(newest.timeMs)}: ${newest.size} of its ${size} entries are unchanged`;
   if (unusable[0] === undefined) return { outcome: 'VALID', reason: proven ?? '' };
   // Never passed over: a rewritten log may have dropped the keys that signed them.
   const unproven = `${counted(unusable.length, 'heartbeat')} could not be checked, the first in ${unusable[0].file}: cut off, edited, of another chain, or signed with keys that this log does not have`;
@@ -116,12 +114,9 @@ async function missingFrom(
 ): Promise<readonly Signed[]> {
   if (head === undefined) return signed.filter(({ size }) => size > 0);
   const keyOf = ({ size, root }: Signed): string => `${size} ${root}`;
-  const trees = new Map(signed.map((one) => [keyOf(one), one])).entries();
-  const missing = new Set<string>();
-  const work = async (): Promise<void> => {
-    for (const [key, tree] of trees) if (!(await reader.continues(tree, head))) missing.add(key);
-  };
-  await Promise.all(Array.from({ length: PROOFS_MAX }, work));
+  const trees = [...new Map(signed.map((one) => [keyOf(one), one])).values()];
+  const areKept = await mapConcurrently(trees, PROOFS_MAX, (tree) => reader.continues(tree, head));
+  const missing = new Set(trees.filter((_, i) => !areKept[i]).map(keyOf));
   return signed.filter((one) => missing.has(keyOf(one)));
 }
 
