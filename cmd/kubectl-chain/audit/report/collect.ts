@@ -10,7 +10,7 @@ import { countsOf, type Counts } from './counts.ts';
 import { dataLosses } from './data-losses.ts';
 import { Decisions } from './decisions.ts';
 import { EarlyEnds } from './early-ends.ts';
-import { unenforcedTimes, type Span } from './gate/enforcement.ts';
+import { suspendedPolicies, unenforcedTimes, type UnenforcedTime } from './gate/enforcement.ts';
 import { eventsIn, opposedBy, oppositionOf } from './events.ts';
 import { Findings } from './findings.ts';
 import { Observers } from './observers.ts';
@@ -51,7 +51,7 @@ export interface Summary extends Counts {
   /** In force at the end of the period. */
   readonly policies: readonly VotedPolicy[];
   /** The parts of the period in which no policy refused anything that the report covers. */
-  readonly unenforced: readonly Span[];
+  readonly unenforced: readonly UnenforcedTime[];
   readonly refused: number;
   readonly controlPlaneWrites: number;
   /** Of the plugin. */
@@ -137,7 +137,9 @@ export class Report {
     const period = { from: await sizeAt(scope.sinceMs - 1), to: await sizeAt(scope.untilMs) };
     const read = { from: await sizeAt(scope.sinceMs - MARGIN_MS), to: await sizeAt(scope.untilMs + MARGIN_MS) };
     const clusters = configuration.clusters.allAt(scope.untilMs).filter(({ name }) => coversCluster(scope, name));
-    for (const { name } of clusters) this.#observers.set(name, new Observers(name, scope, period.from));
+    // A cluster that was added after the period had no gate in it.
+    const names = scope.cluster === null ? clusters.map(({ name }) => name) : [scope.cluster];
+    for (const name of names) this.#observers.set(name, new Observers(name, scope, period.from));
     const changes = new Changes(source, scope, this.decisions, (change) => this.#keep(change));
     await changes.recallEmergencies(period.from);
     for await (const { index, block, records } of source.blocks(read)) {
@@ -160,7 +162,7 @@ export class Report {
       since: timeOf(scope.sinceMs),
       until: timeOf(scope.untilMs),
       asOf: timeOf(scope.asOfMs),
-      clusters: clusters.map(({ name }) => name),
+      clusters: names,
       gates: Object.fromEntries(clusters.flatMap(({ name, namespaces }) => (namespaces ? [[name, namespaces]] : []))),
       openZones,
       namespace: scope.namespace,
@@ -231,6 +233,7 @@ export class Report {
       this.#problems.push(...absent.problems);
     }
     this.#others.push(...unrecorded.rows, ...(await this.#findings.rows(source, scope, findings)));
+    this.#others.push(...suspendedPolicies(configuration, scope));
     const lost = await dataLosses(source, scope);
     this.#others.push(...lost.rows);
     this.#problems.push(...unrecorded.problems, ...lost.problems);

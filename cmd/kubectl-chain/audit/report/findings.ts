@@ -43,10 +43,12 @@ export class Findings {
   }
 
   async rows(source: Source, scope: Scope, findings: readonly Finding[]): Promise<readonly Row[]> {
-    const knownMs = scope.head.header.timeMs;
+    const headMs = scope.head.header.timeMs;
     const rows: Row[] = [];
     for (const finding of findings) {
-      const { cluster, kind, subject, episode, openedMs, closedMs } = finding;
+      const { cluster, kind, subject, episode, openedMs, confirmedMs, closedMs } = finding;
+      // Observers report a reinstalled gate only when they are back.
+      const knownMs = scope.usesLaterReports === true && openedMs > headMs ? (confirmedMs ?? openedMs) : headMs;
       if (
         openedMs > knownMs ||
         !coversCluster(scope, cluster) ||

@@ -22,6 +22,7 @@ export function headline({
   return [
     `${counted(governed, 'governed change')}: ${withSecondPerson} with a second person${others}`,
     `exceptions: ${listed(exceptions) || 'none'}${open}`,
+    ...when(exceptions.finding > 0, 'changes that bypassed the log are not counted above: see the findings'),
     ...unenforced.map(
       ({ since, until }) => `no policy was enforced from ${shortTime(since)} to ${shortTime(until)} UTC`,
     ),

@@ -15,7 +15,7 @@ export async function recordingGaps(source: Source, scope: Scope): Promise<Searc
     for (const [i, row] of gap.entries())
       if (coversCluster(scope, row.cluster)) rows.push({ ...row, unresolved: i === 0 && untilMs > scope.untilMs });
   };
-  for (const record of count.isComplete ? [] : await source.gapMarks()) {
+  for (const record of count.isComplete ? [] : await source.search('gap-marks')) {
     count.add(record);
     const { payload } = record.transaction;
     const isLater = record.index >= scope.head.state.logSize;

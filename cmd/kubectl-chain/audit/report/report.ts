@@ -12,7 +12,7 @@ import { openZoneLimit } from './gate/open-zones.ts';
 import { diffLine } from './page/markup.ts';
 import { pagePieces, type Piece } from './page/page.ts';
 import { Progress } from './progress.ts';
-import type { Row } from './row.ts';
+import { EXCEPTIONS, UNGUARDED, type Row } from './row.ts';
 import { flagsOf, scopeOf, type ScopeOptions } from './scope.ts';
 import { NodeSource } from './source/node-source.ts';
 import { csvLines, jsonLines, tableLines } from './text-formats.ts';
@@ -61,12 +61,30 @@ export async function report(terminal: Terminal, options: ReportOptions): Promis
         if (output !== 'table') terminal.stderr(`note: to verify it: kubectl chain report ${flags} --verify FILE\n`);
         if (output === 'html' && identity === undefined && Number(maxDiffs) > 0)
           terminal.stderr('note: the page has no diffs: only members may read contents; use --key\n');
-      }
+      } else await warnOfLaterExceptions(session, made, progress);
       for (const cluster of made.summary.openZones) terminal.stderr(`note: ${openZoneLimit(cluster)}\n`);
       for (const problem of made.summary.problems) terminal.stderr(`warning: NOT PROVEN COMPLETE: ${problem}\n`);
       return made.summary.provenComplete ? verdict : exitCode.couldNot;
     });
   });
+}
+
+/** The maker of a report chooses --as-of, and could so leave out what the log learnt later about the period, such as an outage. */
+async function warnOfLaterExceptions({ reader, terminal }: Session, made: Report, progress: Progress): Promise<void> {
+  const { scope, summary } = made;
+  const head = await reader.head();
+  if (head === undefined || head.header.timeMs <= scope.asOfMs) return;
+  const source = new NodeSource(reader, head, progress);
+  const today = await Report.with(
+    source,
+    { ...scope, head, asOfMs: head.header.timeMs },
+    progress,
+    async (one) => one.summary,
+  );
+  if (EXCEPTIONS.some((kind) => today.exceptions[kind] > summary.exceptions[kind]))
+    terminal.stderr(
+      `warning: the log has learnt more about this period since --as-of. Today's report begins: ${headline(today).join('; ')}\n`,
+    );
 }
 
 /** Records of the first `max` changes with a content: those that needed votes before all others. */
@@ -122,10 +140,8 @@ function summaryNote({ summary }: Report): string {
   const gates = Object.entries(summary.gates).map(
     ([cluster, namespaces]) => `note: the gate of ${cluster} covers only the namespaces ${namespaces.join(', ')}\n`,
   );
-  const verdict =
-    summary.openZones.length + exceptions['gate-open'] === 0
-      ? ': proven complete'
-      : ': proven complete for the log only';
+  const isGuarded = summary.openZones.length === 0 && UNGUARDED.every((kind) => exceptions[kind] === 0);
+  const verdict = isGuarded ? ': proven complete' : ': proven complete for the log only';
   return [
     `note: ${counts} in ${where}, from ${since} to ${until}${provenComplete ? verdict : ''}\n`,
     controlPlaneWrites === 0

@@ -22,6 +22,9 @@ export const EXCEPTIONS = [
 ] as const;
 export type Exception = (typeof EXCEPTIONS)[number];
 
+/** The gate was absent or bypassed, or nobody can say that it was not. */
+export const UNGUARDED: readonly Exception[] = ['finding', 'gate-open', 'gap', 'unobserved'];
+
 /** Why a change got into the cluster. */
 export const BASIS_TEXT = {
   approval: 'first use of an approval',

@@ -36,7 +36,7 @@ export interface Scope {
   /** The log up to `head` has no record in that namespace, so its name may be misspelt. */
   readonly isNamespaceUnseen?: boolean;
   readonly withControlPlane: boolean;
-  /** Gaps, impersonations and changes with tickets also count if they reached the log after `head`. For an export, whose content cannot grow. */
+  /** Gaps, impersonations, reinstalled gates and changes with tickets also count if they reached the log after `head`. For an export, whose content cannot grow. */
   readonly usesLaterReports?: boolean;
 }
 

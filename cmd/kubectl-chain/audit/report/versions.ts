@@ -7,6 +7,11 @@ export interface Version<T> {
 export class Versions<T> {
   readonly #byName = new Map<string, Version<T>[]>();
 
+  /** Also of deleted documents. */
+  get names(): readonly string[] {
+    return [...this.#byName.keys()];
+  }
+
   /** Returns the version that it replaces. Calls must be in the order of time. */
   put(name: string, fromMs: number, value: T | undefined): T | undefined {
     const versions = this.#byName.get(name) ?? [];
@@ -25,6 +30,6 @@ export class Versions<T> {
   }
 
   allAt(timeMs: number): readonly T[] {
-    return [...this.#byName.keys()].flatMap((name) => this.at(name, timeMs) ?? []);
+    return this.names.flatMap((name) => this.at(name, timeMs) ?? []);
   }
 }

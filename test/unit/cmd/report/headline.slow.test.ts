@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Verification } from '../../../../cmd/kubectl-chain/audit/evidence/verification.ts';
 import type { ProposedChange } from '../../../../src/modules/proposals/types.ts';
-import type { OrgId, ValidatorId } from '../../../../src/types/brand.ts';
+import type { ClusterId, OrgId, ValidatorId } from '../../../../src/types/brand.ts';
 import {
   changeOf,
   CLUSTER,
@@ -191,6 +191,60 @@ describe('no page is green, and no verdict without exceptions,', () => {
     await expectClean(audited, down, false);
   });
 
+  test('for a time in which a reinstalled gate was gone, which observers learnt after the period', async () => {
+    const audited = found8();
+    const before = during(audited);
+    const coverage = { sinceMs: audited.chain.nowMs, compared: 0 };
+    const gone = during(audited);
+    audited.later(2 * HOUR_MS);
+    for (const org of ['beta', 'gamma'])
+      audited.chain.run(findingBy(org, { finding: 'unasked', subject: 'gate', coverage }));
+    await expectClean(audited, before, true);
+    await expectClean(audited, gone, false);
+    const { summary, err } = await audited.report(...gone);
+    expect(err).toMatch(/not counted above[^]*proven complete for the log only/);
+    expect((await offline(audited, gone)).account?.unresolved).toEqual(summary.unresolved);
+  });
+
+  test('while a policy that was enforced earlier only warns, although another one holds', async () => {
+    const spec = (namespace: string) => ({
+      clusters: ['*'],
+      match: [{ namespaces: [namespace] }],
+      require: { approvals: 2 },
+    });
+    const audited = found8({ policies: ['shop', 'pay'].map((name) => ({ name, spec: spec(name) })) });
+    const { chain } = audited;
+    const put = (more: object): unknown => {
+      const replaces = chain.policies().find(({ name }) => name === 'pay')?.digest ?? null;
+      return decide(chain, [{ type: 'policy-put', name: 'pay', spec: { ...spec('pay'), ...more }, replaces }]);
+    };
+    expect(put({ mode: 'warn' })).toBe('EXECUTED');
+    audited.later(DAY_MS);
+    const warning = during(audited);
+    expect(put({})).toBe('EXECUTED');
+    await expectClean(audited, warning, false);
+    expect(await banner(audited, [...warning, '-n=shop'])).toBe('good');
+    await expectClean(audited, during(audited), true);
+  });
+
+  test('for a change that a new policy only warned about', async () => {
+    const audited = found8();
+    await expectClean(
+      audited,
+      during(audited, () => audited.change('staging')),
+      false,
+    );
+  });
+
+  test('for a cluster that was added after the period', async () => {
+    const audited = found8();
+    const flags = during(audited);
+    const cluster = { ...audited.chain.genesis.clusters[0]!, name: 'depot' as ClusterId, uid: '' };
+    expect(decide(audited.chain, [{ type: 'cluster-put', cluster, replaces: null }])).toBe('EXECUTED');
+    expect((await audited.report(...flags, '--cluster-name=depot')).rows).toMatchObject([{ exception: 'gate-open' }]);
+    await expectClean(audited, flags, true);
+  });
+
   test('while an earlier access is open', async () => {
     const audited = found8();
     const access = grantAccess(audited.chain, { ...GRANT, forMs: 4 * HOUR_MS });
@@ -235,6 +289,47 @@ describe('no page is green, and no verdict without exceptions,', () => {
       writeFileSync(file, readFileSync(file, 'utf8').replace(new RegExp(`^.*"guard/${CLUSTER}".*\n`, 'm'), ''));
     });
     expect(verdict).toMatchObject({ outcome: 'MATCH', reason: having('exceptions: 1 unobserved') });
+  });
+});
+
+describe('an outage in which the member on call may repair', () => {
+  function outage(): { audited: Audited; down: string[] } {
+    const genesis = genesisOf({ appVersion: 9, policies: [] });
+    const zone = { failClosed: 'governed', recoveryUsers: ['bob@alpha'] } as const;
+    const audited = new Audited(...gated({ ...genesis, clusters: [{ ...genesis.clusters[0]!, ...zone }] }));
+    const { chain } = audited;
+    const report = (steps: Steps): unknown =>
+      chain.block(...ORGS.map((org) => chain.sign(reportBy(chain, org, steps))));
+    report([['proven', chain.nowMs]]);
+    const downMs = chain.advance(1_000).nowMs;
+    const down = during(audited);
+    report([['unproven', downMs], ['proven', chain.advance(1_000).nowMs]]); // prettier-ignore
+    return { audited, down };
+  }
+
+  test('is not said to concern only changes that need no votes', async () => {
+    const { audited, down } = outage();
+    const [gap] = (await audited.report(...down)).rows;
+    expect(gap?.notes).toContainEqual(having('bob@alpha could also change governed objects'));
+    expect((await audited.world.run('report', '-o=html', ...down)).out).toContain('is down, bob@alpha can change');
+  });
+
+  test('cannot be hidden by --as-of from somebody who verifies the report', async () => {
+    const { audited, down } = outage();
+    const file = join(audited.world.home, 'report.txt');
+    const verified = async (asOf: string) => {
+      const { out } = await audited.world.run('report', ...down, asOf);
+      writeFileSync(file, out);
+      return { report: out, ...(await audited.world.run('report', ...down, asOf, `--verify=${file}`)) };
+    };
+    expect(await verified(down[1]!.replace('until', 'as-of'))).toMatchObject({
+      report: having('exceptions: none'),
+      out: expect.stringMatching(/^MATCH/) as string,
+      err: expect.stringMatching(/warning: .*exceptions: 1 gap/) as string,
+    });
+    const asOf = new Date(audited.chain.nowMs).toISOString();
+    audited.later(60_000);
+    expect((await verified(`--as-of=${asOf}`)).err).not.toContain('warning');
   });
 });
 

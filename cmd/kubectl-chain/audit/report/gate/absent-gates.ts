@@ -4,9 +4,10 @@ import { factsOf } from '../../../../../src/modules/findings/finding-facts.ts';
 import { expectedHooksKey } from '../../../../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../../../../src/modules/findings/types.ts';
 import type { Decisions } from '../decisions.ts';
-import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row, type SearchedRows } from '../row.ts';
+import { newRow, UNKNOWN_AUTHOR, type Row, type SearchedRows } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';
 import { documentsOf, type Source } from '../source/source.ts';
+import { spanRow } from './span.ts';
 
 /** From this time on, the chain expects a webhook, or no longer does. */
 interface Turn {
@@ -40,7 +41,14 @@ export async function absentGates(
   }
   const rows = absences
     .filter(([sinceMs, untilMs]) => sinceMs < untilMs && overlapsPeriod(scope, sinceMs, untilMs - 1))
-    .map(([sinceMs, untilMs]) => ({ ...rowOf(cluster, sinceMs, untilMs), unresolved: untilMs > scope.untilMs }));
+    .map((span) =>
+      spanRow(scope, span, {
+        exception: 'gate-open',
+        cluster,
+        object: `observers had seen no gate in cluster ${cluster}`,
+        notes: ['any write may have been admitted without votes and without a record'],
+      }),
+    );
   return { rows, problems };
 }
 
@@ -75,7 +83,7 @@ async function turnsOf(
   if (turns.length === 0)
     return expected?.hooks.map(({ name }) => ({ hook: name, timeMs: expected.sinceMs, isSeen: true })) ?? [];
   const witnesses = new Map<string, Set<string>>();
-  for (const record of await source.gateSightings()) {
+  for (const record of await source.search('gate-sightings')) {
     const { payload } = record.transaction;
     if (payload.kind !== 'guard-seen' || payload.cluster !== cluster || record.leaf.result.decision !== 'DONE')
       continue;
@@ -90,20 +98,6 @@ async function turnsOf(
     }
   }
   return turns;
-}
-
-function rowOf(cluster: string, sinceMs: number, untilMs: number): Row {
-  return newRow('event', sinceMs, {
-    exception: 'gate-open',
-    author: UNKNOWN_AUTHOR,
-    cluster,
-    object: `observers had seen no gate in cluster ${cluster}`,
-    until: untilMs === Infinity ? null : timeOf(untilMs),
-    notes: [
-      untilMs === Infinity ? 'not ended' : `until ${timeText(untilMs)}`,
-      'any write may have been admitted without votes and without a record',
-    ],
-  });
 }
 
 const unknownRow = ({ untilMs }: Scope, cluster: string): Row =>

@@ -1,30 +1,48 @@
 import { matchesAnyGlob } from '../../../../../src/governance/pattern.ts';
-import type { Selector } from '../../../../../src/governance/policy.ts';
+import type { Policy, Selector } from '../../../../../src/governance/policy.ts';
 import type { Configuration } from '../configuration.ts';
-import { timeOf } from '../row.ts';
-import { coversCluster, isInPeriod, type Scope } from '../scope.ts';
+import { timeOf, type Row } from '../row.ts';
+import { coversCluster, isInPeriod, overlapsPeriod, type Scope } from '../scope.ts';
+import { spanRow, spansOf } from './span.ts';
 
-export interface Span {
+export interface UnenforcedTime {
   readonly since: string;
   readonly until: string;
 }
 
 /** The parts of the period in which no policy refused anything that the report covers. */
-export function unenforcedTimes(configuration: Configuration, scope: Scope): readonly Span[] {
+export function unenforcedTimes(configuration: Configuration, scope: Scope): readonly UnenforcedTime[] {
   const votesMs = configuration.changes.map(({ row }) => Date.parse(row.time)).filter((ms) => isInPeriod(scope, ms));
-  const spans: Span[] = [];
-  let sinceMs: number | undefined;
-  for (const timeMs of [scope.sinceMs, ...votesMs]) {
-    if (!isEnforced(configuration, scope, timeMs)) sinceMs ??= timeMs;
-    else if (sinceMs !== undefined) {
-      spans.push({ since: timeOf(sinceMs), until: timeOf(timeMs) });
-      sinceMs = undefined;
-    }
-  }
-  return sinceMs === undefined ? spans : [...spans, { since: timeOf(sinceMs), until: timeOf(scope.untilMs) }];
+  const steps = [scope.sinceMs, ...votesMs].map((atMs) => ({
+    atMs,
+    isOpen: !configuration.policies
+      .allAt(atMs)
+      .some((policy) => policy.spec.mode !== 'warn' && concerns(policy, configuration, scope, atMs)),
+  }));
+  return spansOf(steps).map(([sinceMs, untilMs]) => ({
+    since: timeOf(sinceMs),
+    until: timeOf(Math.min(untilMs, scope.untilMs)),
+  }));
 }
 
-function isEnforced({ policies, clusters }: Configuration, scope: Scope, timeMs: number): boolean {
+/** The times in which a policy that had been enforced only warned. A new policy on trial takes nothing away. A vote chose this, so it is not unresolved. */
+export function suspendedPolicies(configuration: Configuration, scope: Scope): readonly Row[] {
+  return configuration.policies.names.flatMap((name) => {
+    const versions = configuration.policies.of(name);
+    const first = versions.findIndex(({ value }) => value !== undefined && value.spec.mode !== 'warn');
+    const steps = versions.slice(first < 0 ? Infinity : first).map(({ fromMs, value }) => ({
+      atMs: fromMs,
+      isOpen: value?.spec.mode === 'warn' && concerns(value, configuration, scope, scope.untilMs),
+    }));
+    const object = `policy ${name} was no longer enforced: it only warned`;
+    return spansOf(steps)
+      .filter(([sinceMs, untilMs]) => overlapsPeriod(scope, sinceMs, untilMs - 1))
+      .map((span) => spanRow(scope, span, { exception: 'warned', unresolved: false, author: '', object }));
+  });
+}
+
+/** Whether the policy is about anything that the report covers. */
+function concerns({ spec }: Policy, { clusters }: Configuration, scope: Scope, timeMs: number): boolean {
   const { namespace } = scope;
   const gated = clusters
     .allAt(timeMs)
@@ -34,12 +52,5 @@ function isEnforced({ policies, clusters }: Configuration, scope: Scope, timeMs:
     );
   const reaches = ({ namespaces = ['*'], scopes }: Selector): boolean =>
     namespace === null || (scopes === undefined && matchesAnyGlob(namespaces, namespace));
-  return policies
-    .allAt(timeMs)
-    .some(
-      ({ spec }) =>
-        spec.mode !== 'warn' &&
-        gated.some(({ name }) => matchesAnyGlob(spec.clusters, name)) &&
-        spec.match.some(reaches),
-    );
+  return gated.some(({ name }) => matchesAnyGlob(spec.clusters, name)) && spec.match.some(reaches);
 }

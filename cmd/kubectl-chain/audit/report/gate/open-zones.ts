@@ -1,10 +1,12 @@
-import { gapsOf, type Gap } from '../../../../../src/modules/gaps/gaps.ts';
+import { gapsOf } from '../../../../../src/modules/gaps/gaps.ts';
 import { timelineKey } from '../../../../../src/modules/gaps/state-keys.ts';
 import type { CanaryReportPayload, CanaryTimeline, LoggedTimeline } from '../../../../../src/modules/gaps/types.ts';
+import { when } from '../../../core/config/change-review.ts';
 import type { Configuration } from '../configuration.ts';
-import { newRow, timeOf, timeText, UNKNOWN_AUTHOR, type Row } from '../row.ts';
+import type { Row } from '../row.ts';
 import { overlapsPeriod, type Scope } from '../scope.ts';
 import { documentsOf, type Source } from '../source/source.ts';
+import { spanRow, spansOf, type Span } from './span.ts';
 
 export const openZoneLimit = (cluster: string): string =>
   `cluster ${cluster} fails closed only for what policies govern: the log may lack other writes, above all during a gap`;
@@ -31,13 +33,30 @@ export async function openZoneGaps(
   const installed = [...timelines.values()].map(({ transitions }) =>
     transitions.map(({ atMs, state }) => ({ atMs, isOpen: state !== 'closed' })),
   );
-  const rows = gapsOf(timelines, sets, scope.asOfMs)
-    .filter(({ sinceMs, untilMs }) => overlapsPeriod(scope, sinceMs, untilMs ?? Infinity))
-    .map((gap) => ({ ...rowOf(cluster, gap), unresolved: (gap.untilMs ?? Infinity) > scope.untilMs }));
-  const wasOpen = [voted, ...installed].some((steps) =>
-    steps.some(({ atMs, isOpen }, i) => isOpen && overlapsPeriod(scope, atMs, steps[i + 1]?.atMs ?? Infinity)),
-  );
-  return wasOpen ? rows : undefined;
+  const isInPeriod = (span: Span): boolean => overlapsPeriod(scope, ...span);
+  if (![voted, ...installed].flatMap(spansOf).some(isInPeriod)) return undefined;
+  const gaps = gapsOf(timelines, sets, scope.asOfMs).map(({ sinceMs, untilMs }): Span => [
+    sinceMs,
+    untilMs ?? Infinity,
+  ]);
+  return gaps.filter(isInPeriod).map(([sinceMs, untilMs]) => {
+    const during = records.filter(
+      ({ fromMs }, i) => fromMs <= untilMs && (records[i + 1]?.fromMs ?? Infinity) > sinceMs,
+    );
+    const repairers = [...new Set(during.flatMap(({ value }) => value?.recoveryUsers ?? []))].join(', ');
+    return spanRow(scope, [sinceMs, untilMs], {
+      exception: 'gap',
+      cluster,
+      object: `gap in the open zone of cluster ${cluster}`,
+      notes: [
+        'writes outside the closed zone may have been admitted without a record',
+        ...when(
+          repairers !== '',
+          `${repairers} could also change governed objects; a later finding names such repairs`,
+        ),
+      ],
+    });
+  });
 }
 
 /**
@@ -64,17 +83,4 @@ async function reportAt(source: Source, index: number): Promise<CanaryReportPayl
   const { payload } = (await source.record(index)).transaction;
   if (payload.kind !== 'canary-report') throw new Error(`the state links to leaf ${index}, which is no canary report`);
   return payload;
-}
-
-function rowOf(cluster: string, { sinceMs, untilMs }: Gap): Row {
-  // The text has whole seconds, and must not end before the gap.
-  const end = untilMs === null ? 'not ended' : `until ${timeText(Math.ceil(untilMs / 1_000) * 1_000)}`;
-  return newRow('event', sinceMs, {
-    exception: 'gap',
-    author: UNKNOWN_AUTHOR,
-    cluster,
-    object: `gap in the open zone of cluster ${cluster}`,
-    until: untilMs === null ? null : timeOf(untilMs),
-    notes: [end, 'writes outside the closed zone may have been admitted without a record'],
-  });
 }

@@ -74,13 +74,14 @@ ${verifySection(report)}
   yield `</div>\n<script>${SCRIPT}</script>\n</body></html>\n`;
 }
 
-function verifySection({ summary, scope }: Report): string {
+function verifySection({ summary, scope, decisions }: Report): string {
+  const isOneCompany = decisions.configuration.validatorsAt(scope.untilMs).length === 1;
   const { since, until, genesis, log, asOf, version } = summary;
   const period = `--since ${since} --until ${until}`;
   return `<section id="verify"><h2>How to verify this page</h2>
-<p>Anybody can edit a file. This command makes the report again from the log, compares it with this file, saved as report.html, and prints MATCH if they are equal. It needs kubectl chain ${version} and access to a node of any organisation. If the page shows the contents of changes (diffs), it also needs a member's key (--key), and prints UNPROVEN without one.</p>
+<p>Anybody can edit a file. This command makes the report again from the log, compares it with this file, saved as report.html, and prints MATCH if they are equal. It needs kubectl chain ${version} and access to a node. If the page shows the contents of changes (diffs), it also needs a member's key (--key), and prints UNPROVEN without one.</p>
 <pre id="command">${html(`kubectl chain report ${flagsOf(scope)} -o html --verify report.html`)}</pre>
-<p>MATCH names the hash of the chain. Ask at least two organisations whether it is theirs:</p>
+<p>MATCH names the hash of the chain. Ask at least two ${isOneCompany ? 'members' : 'organisations'} whether it is theirs:</p>
 <pre>${genesis}</pre>
 <p>Without access to a node, ask a member to run the first of these commands. The second proves from its files, offline, the account as it stood at the end of the period.</p>
 <pre>kubectl chain export ${period} --out evidence

@@ -26,10 +26,9 @@ const AUTHOR_RULES = {
 } as const;
 
 export function policySection({ summary, scope, decisions: { configuration } }: Report): string {
-  const { validators = [] } = configuration.sets.findLast(({ fromMs }) => fromMs <= scope.untilMs) ?? {};
-  const voters = validators.map(
-    ({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`,
-  );
+  const voters = configuration
+    .validatorsAt(scope.untilMs)
+    .map(({ org }) => `${amount(configuration.votesRequired.at(org, scope.untilMs) ?? 1, 'member')} of ${org}`);
   const teams = configuration.teams.allAt(scope.untilMs);
   const rows = summary.policies.map(({ name, spec, origin, ...last }) => [
     `<b>${html(name)}</b><small>since ${voteText(origin)}</small>${last.proposal === origin.proposal ? '' : `<small>last changed ${voteText(last)}</small>`}`,
@@ -41,13 +40,18 @@ export function policySection({ summary, scope, decisions: { configuration } }: 
     `${spec.mode === 'warn' ? '<div class="caution">Not enforced: it only warns.</div>' : ''}${htmlLines([...approversOf(spec, teams, voters.length === 1), ...demandsOf(spec, voters)])}`,
     htmlLines(spec.exclude.map(selectorSentence)) || 'None.',
   ]);
+  const repairs = summary.clusters.flatMap((cluster) => {
+    const users = configuration.clusters.at(cluster, scope.untilMs)?.recoveryUsers ?? [];
+    const text = `While the gate of cluster ${cluster} is down, ${users.join(', ')} can change what the policies cover without approval. A vote must accept that afterwards.`;
+    return when(users.length > 0, `<p>${html(text)}</p>`);
+  });
   const content =
     rows.length === 0
       ? '<p>None at the end of the period: changes needed no approval.</p>'
       : `<p>At the end of the period. What no policy covers needs no approval, nor does the routine work of Kubernetes itself. A * stands for any text.</p>
 ${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
 <p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`;
-  return `<section id="policies"><h2>Policies in force</h2>\n${content}</section>`;
+  return `<section id="policies"><h2>Policies in force</h2>\n${content}${repairs.join('')}</section>`;
 }
 
 const voteText = ({ since, proposal }: VotedPolicy['origin']): string =>

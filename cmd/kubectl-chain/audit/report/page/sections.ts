@@ -2,7 +2,7 @@ import { when } from '../../../core/config/change-review.ts';
 import { sourceText } from '../../../core/proposals/source.ts';
 import { headline } from '../headline.ts';
 import { numberText } from '../progress.ts';
-import { BASIS_TEXT, ratificationText, shortTime, type Basis, type Exception, type Row } from '../row.ts';
+import { BASIS_TEXT, ratificationText, shortTime, UNGUARDED, type Basis, type Exception, type Row } from '../row.ts';
 import type { Summary } from '../collect.ts';
 import { linkTo, type Group, type Groups } from './groups.ts';
 import { html, htmlLines, table } from './markup.ts';
@@ -21,13 +21,10 @@ import {
 const UNRESOLVED_SHOWN_MAX = 100;
 const BASES = Object.keys(BASIS_TEXT) as readonly Basis[];
 
-/** The gate was absent or bypassed, or nobody can say that it was not. */
-const UNGUARDED: readonly (Exception | null)[] = ['finding', 'gate-open', 'gap', 'unobserved'];
-
-/** Whether this exception keeps a page from being green although it is settled: the gate did not hold, or it reaches beyond the period. */
+/** Whether this exception keeps a page from being green although it is settled: the gate or a policy did not hold, or it reaches beyond the period. */
 export function isCaveat({ exception, time, until }: Row, period: Pick<Summary, 'since' | 'until'>): boolean {
   const isBeyond = time < period.since || until === null || (until ?? time) > period.until;
-  return exception !== null && (UNGUARDED.includes(exception) || isBeyond);
+  return exception !== null && (UNGUARDED.includes(exception) || exception === 'warned' || isBeyond);
 }
 
 export const headlineSection = (summary: Summary): string =>
@@ -60,7 +57,7 @@ export function unresolvedSection(summary: Summary, groups: Groups, caveats: Rea
         : caveats.size > 0
           ? [
               'unguarded',
-              'The gate is not proven for all of the time, or an exception reaches beyond the period',
+              'The controls are not proven for the whole period',
               `See: ${named.join(', ')}. Nothing is unresolved. ${others}`,
             ]
           : ['good', 'Nothing unresolved at the end of the period', others];

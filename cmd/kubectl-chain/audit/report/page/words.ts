@@ -35,7 +35,7 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
   weakened: ['Weakened rules', 'A vote changed the rules so that they demand less than before.'],
   warned: [
     'Only warned',
-    'A policy asked for approval, but was set to warn only, so the change went through without it.',
+    'A policy asked for approval, but was set to warn only, so changes could go through without it.',
   ],
   exempt: [
     'Exempt',
@@ -45,10 +45,7 @@ export const EXPLAINED: Readonly<Record<Exception, Explained>> = {
     'Let in during an outage',
     'Too few organisations could be reached, so one of them let the change in and recorded it later, without its content.',
   ],
-  gap: [
-    'Gap in the records',
-    'Too few observers saw the gate answer, so changes that need no approval could be made without a record.',
-  ],
+  gap: ['Gap in the records', 'Too few observers saw the gate answer, so some changes could be made without a record.'],
   unobserved: [
     'Not observed',
     'The log shows that the cluster was not watched, so a bypass could have gone unnoticed.',

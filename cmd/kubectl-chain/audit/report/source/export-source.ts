@@ -27,7 +27,7 @@ import { SINCE_VERSION } from '../../../../../src/types/rules.ts';
 import type { BlockEnd } from '../scope.ts';
 import { DiskMap } from '../spool.ts';
 import { linesIn } from './log-file.ts';
-import { marksGap, type Source } from './source.ts';
+import { marksGap, type Sought, type Source } from './source.ts';
 
 const { sha256 } = nativeBackend;
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
@@ -50,8 +50,7 @@ export class ExportSource implements Source {
   readonly #ends: BlockEnd[] = [];
   /** Some ends of blocks in `log.jsonl`, with the first byte of their line. */
   readonly #marks: (BlockEnd & { readonly start: number })[] = [];
-  readonly #gapMarks = new Set<number>();
-  readonly #gateSightings = new Set<number>();
+  readonly #found = { 'gap-marks': new Set<number>(), 'gate-sightings': new Set<number>() };
 
   /** `checkLeaves` must have accepted the log. */
   static async with<T>(folder: string, period: Period, use: (source: ExportSource) => Promise<T>): Promise<T> {
@@ -121,17 +120,9 @@ export class ExportSource implements Source {
     return end.timeMs;
   }
 
-  gapMarks(): Promise<readonly LoggedRecord[]> {
-    return this.#recordsAt(this.#gapMarks);
-  }
-
-  gateSightings(): Promise<readonly LoggedRecord[]> {
-    return this.#recordsAt(this.#gateSightings);
-  }
-
-  async #recordsAt(indexes: ReadonlySet<number>): Promise<readonly LoggedRecord[]> {
+  async search(sought: Sought): Promise<readonly LoggedRecord[]> {
     const found: LoggedRecord[] = [];
-    for (const index of [...indexes].toSorted((a, b) => a - b)) found.push(await this.record(index));
+    for (const index of [...this.#found[sought]].toSorted((a, b) => a - b)) found.push(await this.record(index));
     return found;
   }
 
@@ -183,8 +174,8 @@ export class ExportSource implements Source {
   }
 
   #note(record: LoggedRecord): void {
-    if (marksGap(record)) this.#gapMarks.add(record.index);
-    if (record.transaction.payload.kind === 'guard-seen') this.#gateSightings.add(record.index);
+    if (marksGap(record)) this.#found['gap-marks'].add(record.index);
+    if (record.transaction.payload.kind === 'guard-seen') this.#found['gate-sightings'].add(record.index);
   }
 
   async #readAccount(): Promise<void> {

@@ -8,7 +8,7 @@ import { proposalKey } from '../../../../../src/modules/proposals/state-keys.ts'
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { Progress } from '../progress.ts';
 import { GapCount } from './gap-count.ts';
-import { documentsOf, marksGap, type Source } from './source.ts';
+import { documentsOf, marksGap, type Sought, type Source } from './source.ts';
 
 const READ_AHEAD = 50;
 const CACHED_MAX = 2_000;
@@ -78,7 +78,11 @@ export class NodeSource implements Source {
     return this.reader.archived(ids);
   }
 
-  async gateSightings(): Promise<readonly LoggedRecord[]> {
+  search(sought: Sought): Promise<readonly LoggedRecord[]> {
+    return sought === 'gap-marks' ? this.#gapMarks() : this.#gateSightings();
+  }
+
+  async #gateSightings(): Promise<readonly LoggedRecord[]> {
     const found: LoggedRecord[] = [];
     for (let before: number | null = this.head.state.logSize; before !== null;) {
       const page = await this.reader.records({ kind: 'guard-seen', before: String(before) });
@@ -89,7 +93,7 @@ export class NodeSource implements Source {
   }
 
   /** No index has them, so this reads the log up to the last one that the state counts. */
-  async gapMarks(): Promise<readonly LoggedRecord[]> {
+  async #gapMarks(): Promise<readonly LoggedRecord[]> {
     const count = await GapCount.of(this, this.head.header.timeMs);
     const head = (await this.reader.head()) ?? this.head;
     const found: LoggedRecord[] = [];

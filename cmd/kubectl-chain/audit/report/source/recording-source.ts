@@ -9,6 +9,7 @@ import { proposalKey } from '../../../../../src/modules/proposals/state-keys.ts'
 import { Spool } from '../spool.ts';
 import { linesIn } from './log-file.ts';
 import { NodeSource } from './node-source.ts';
+import type { Sought } from './source.ts';
 
 const PER_REQUEST = 100;
 
@@ -55,14 +56,8 @@ export class RecordingSource extends NodeSource {
     return header.timeMs;
   }
 
-  override async gapMarks(): Promise<readonly LoggedRecord[]> {
-    const found = await super.gapMarks();
-    for (const { index } of found) this.#keepLeaf(index);
-    return found;
-  }
-
-  override async gateSightings(): Promise<readonly LoggedRecord[]> {
-    const found = await super.gateSightings();
+  override async search(sought: Sought): Promise<readonly LoggedRecord[]> {
+    const found = await super.search(sought);
     for (const { index } of found) this.#keepLeaf(index);
     return found;
   }

@@ -4,6 +4,9 @@ import { documentOf, type StateValues } from '../../../../../src/client/state-va
 import type { LoadedGenesis } from '../../../../../src/ledger/index.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 
+/** The records that mark a gap of a spool, or those in which observers said that they saw a gate. */
+export type Sought = 'gap-marks' | 'gate-sightings';
+
 /** Everything that the account of a period reads: from nodes, or from an export. Each answer is proven. */
 export interface Source {
   /** An export of 0.3 or earlier, which has no proofs about gates, objections and late tickets. */
@@ -17,10 +20,8 @@ export interface Source {
   /** `object`: the audit key of an object whose earlier records will be asked for next. */
   record(index: number, object?: string): Promise<LoggedRecord>;
   timeOf(record: LoggedRecord): Promise<number>;
-  /** The records that mark a gap of a spool, oldest first. A source can omit some, so callers must compare them with the state. */
-  gapMarks(): Promise<readonly LoggedRecord[]>;
-  /** The records in which observers said that they saw a gate, oldest first. A source that omits one only makes a gate look absent for longer. */
-  gateSightings(): Promise<readonly LoggedRecord[]>;
+  /** Oldest first. A source can omit some: callers must compare gap marks with the state, and a missing sighting only makes a gate look absent for longer. */
+  search(sought: Sought): Promise<readonly LoggedRecord[]>;
   /** As of the last block or any later one, so callers must ignore what happened after that block. */
   state(keys: readonly string[]): Promise<StateValues['values']>;
   /** Like `state`, also for those that have left it; without those that the source lacks. */
