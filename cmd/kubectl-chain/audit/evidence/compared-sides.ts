@@ -17,6 +17,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { fetchBody } from '../../core/records/bodies.ts';
 import type { LatestChange } from '../../core/records/latest-change.ts';
+import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { comparedForm } from './as-recorded.ts';
 import { hasFreeReports } from './harmless-change.ts';
 
@@ -36,12 +37,9 @@ export async function comparedWithRecord(
     (await hasFreeReports(session, attributes)) ? [withoutReports(now), withoutReports(then)] : [now, then];
   if (!attributes.group.includes('.')) return attributes.resource === 'pods' ? intents(sides) : sides;
   const name = `${attributes.resource}.${attributes.group}`;
-  const definition = await new KubeApi(session.terminal, session.options)
-    .get(pathOf(DEFINITIONS, '', name))
-    .catch((error: unknown) => {
-      if (isChainError(error, 'CLI_KUBECTL') && error.message.includes('(Forbidden)')) return undefined;
-      throw error;
-    });
+  const definition = await ifPermitted(
+    new KubeApi(session.terminal, session.options).get(pathOf(DEFINITIONS, '', name)),
+  );
   if (definition === undefined) return sides;
   const place = { ...attributes, ...DEFINITIONS, namespace: '', name };
   const custom = new CustomResource(definition, await replacedSince(session, identity, place, record.index));

@@ -14,6 +14,7 @@ import { listOf } from '../../core/cluster/list-of.ts';
 import { MutatorReports } from '../../installation/gate/mutator-reports.ts';
 import { clusterReports } from '../../installation/gate/observer-reports.ts';
 import type { ObjectName } from '../../core/records/latest-change.ts';
+import { failedWith, ifReadable } from '../../core/terminal/api-status.ts';
 import { differingPods, type Deviation, type DifferingPod } from './differing-pods.ts';
 import type { Verification } from './verification.ts';
 
@@ -40,7 +41,7 @@ export async function withPods(session: Session, object: ObjectName, verified: V
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
     // An auditor may be allowed to read nothing but the workload.
-    const outcome = error.message.includes('(Forbidden)') ? 'MATCH' : 'UNPROVEN';
+    const outcome = failedWith(error, 'Forbidden') ? 'MATCH' : 'UNPROVEN';
     return { ...verified, outcome, reason: `${verified.reason}; its Pods were not compared: ${error.message}` };
   }
   if (differing.length === 0) return verified;
@@ -71,10 +72,7 @@ async function factsOf(session: Session, kube: KubeApi, namespace: string): Prom
   const record = await clusterOf(session);
   const needed = observersNeeded((await validatorsNow(session)).length, record);
   const mutators = await listMutatorObjects((path) => listOf(kube, path));
-  const live = await kube.get(`/api/v1/namespaces/${encodeURIComponent(namespace)}`).catch((error: unknown) => {
-    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-    return undefined;
-  });
+  const live = await ifReadable(kube.get(`/api/v1/namespaces/${encodeURIComponent(namespace)}`));
   const reports = (await reader.statuses())
     .flatMap(({ status }) => clusterReports(status))
     .filter(({ cluster, org }) => cluster === record.name && (record.observers as readonly string[]).includes(org));

@@ -18,6 +18,7 @@ import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals
 import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
 import { checkApplier, checkWindowOpen, isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { fetchBody } from '../../core/records/bodies.ts';
+import { failedWith } from '../../core/terminal/api-status.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -156,8 +157,7 @@ async function checkCreatable(kube: KubeApi, change: ProposedChange, body: Verif
     await sendRequest(kube, change, body, true);
   } catch (error) {
     // The old object still has the name, its share of a quota, and its ports.
-    const isTaken = /\(AlreadyExists\)|exceeded quota|already allocated/;
-    if (!isChainError(error, 'CLI_KUBECTL') || !isTaken.test(error.payload.reason)) throw error;
+    if (!failedWith(error, 'AlreadyExists', 'quota-exceeded', 'port-allocated')) throw error;
   }
 }
 

@@ -2,6 +2,7 @@ import { textAt } from '../../../../src/change/json.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { statusIn } from '../terminal/api-status.ts';
 import { objectsIn, type KubeApi, type ServedResource } from './kube-api.ts';
 
 /** What a namespace holds, as far as the user may list it. */
@@ -16,7 +17,6 @@ export interface Inventory {
 
 /** The gate never sees these. */
 const UNGOVERNED = ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'];
-const FORBIDDEN = /cannot list resource "([^"]*)" in API group "([^"]*)"/;
 
 const titleOf = (resource: string, group: string): string => (group === '' ? resource : `${resource}.${group}`);
 const errorsIn = (stderr: string): readonly string[] => stderr.split('\n').filter((line) => /^error/i.test(line));
@@ -41,11 +41,8 @@ export async function inventoryOf(kube: KubeApi, namespace: string): Promise<Inv
       const resource = byKind.get(`${textAt(object, 'apiVersion')}/${textAt(object, 'kind')}`);
       return resource === undefined ? [] : [{ resource, object }];
     }),
-    forbidden: errors.flatMap((line) => {
-      const [, resource, group = ''] = FORBIDDEN.exec(line) ?? [];
-      return resource === undefined ? [] : [titleOf(resource, group)];
-    }),
-    errors: errors.filter((line) => !FORBIDDEN.test(line)),
+    forbidden: statusIn(errors.join('\n')).unlisted.map(({ resource, group }) => titleOf(resource, group)),
+    errors: errors.filter((line) => statusIn(line).unlisted.length === 0),
   };
 }
 

@@ -1,10 +1,11 @@
 import { textAt } from '../../../../src/change/json.ts';
 import { canonicalText, parseJson, utf8Decode, utf8Encode } from '../../../../src/codec/index.ts';
 import { pathOf } from '../../../../src/codec/object-path.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { kubeContext, type KubeContext } from './kubeconfig.ts';
 import type { KubectlOptions } from '../output/options.ts';
+import { failedWith, statusIn } from '../terminal/api-status.ts';
 import type { KubectlFiles, KubectlResult, Terminal } from '../terminal/terminal.ts';
 
 /** A resource as the API server serves it. */
@@ -112,8 +113,14 @@ export class KubeApi {
   async #get(path: string): Promise<JsonObject | undefined> {
     const { code, stdout, stderr } = await this.#kubectl(['get', '--raw', path]);
     if (code === 0) return parseJson(stdout, answerMax) as JsonObject;
-    if (/\(NotFound\)|could not find the requested resource/.test(stderr)) return undefined;
+    const { reasons, causes } = statusIn(stderr);
+    if (reasons.includes('NotFound') || causes.includes('unknown-path')) return undefined;
     throw new ChainError('CLI_KUBECTL', { command: `get --raw ${path}`, reason: stderr.trim() });
+  }
+
+  /** The items of a list, by its path; none if the API server does not serve it. */
+  async items<T = JsonObject>(path: string): Promise<readonly T[]> {
+    return ((await this.get(path))?.['items'] ?? []) as T[];
   }
 
   /** Objects of a resource in a namespace by name, each as complete as the answer to a single request. */
@@ -181,7 +188,7 @@ export class KubeApi {
       const objects = objectsIn(await this.run(read, stdin));
       return selector === undefined ? objects : await this.#selected(objects, selector);
     } catch (error) {
-      if (!isChainError(error, 'CLI_KUBECTL') || !error.payload.reason.includes('no objects passed')) throw error;
+      if (!failedWith(error, 'no-objects')) throw error;
       const file = files.map((flag) => flag.replace(/^--filename=/, '')).join(' ');
       const which = selector === undefined ? 'object' : `object with the labels ${selector}`;
       throw new ChainError('CLI_FILE', { file, reason: `the file contains no ${which}` }, { cause: error });

@@ -1,17 +1,10 @@
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { ifReadable } from '../terminal/api-status.ts';
 import type { KubeApi } from './kube-api.ts';
 
 /** All objects of a list; undefined if the user may not read them, or the API server does not answer. */
-export async function listOf(kube: KubeApi, path: string): Promise<readonly JsonObject[] | undefined> {
-  try {
-    const list = await kube.get(path);
-    return (list?.['items'] ?? []) as JsonObject[];
-  } catch (error) {
-    if (isChainError(error, 'CLI_KUBECTL')) return undefined;
-    throw error;
-  }
-}
+export const listOf = (kube: KubeApi, path: string): Promise<readonly JsonObject[] | undefined> =>
+  ifReadable(kube.items(path));
 
 /** All objects of a list; undefined without permission to read them. */
 export type List = (path: string) => Promise<readonly JsonObject[] | undefined>;

@@ -1,4 +1,5 @@
 import { utf8Decode } from '../../../../src/codec/index.ts';
+import { statusIn } from '../terminal/api-status.ts';
 import type { KubeApi } from './kube-api.ts';
 
 /** Each takes a request, and some clusters have a thousand. */
@@ -44,7 +45,7 @@ export async function readOwnership(
     const [uid = '', owners = '', kind = '', ...name] = line.split('\t');
     return { uid, owners: owners.split(' ').filter((one) => one !== ''), kind, name: name.join('\t') };
   });
-  const forbidden = [...listed.stderr.matchAll(/cannot list resource "([^"]+)"/g)].map(([, name]) => name);
+  const forbidden = statusIn(listed.stderr).unlisted.map(({ resource }) => resource);
   const failure =
     forbidden.length === 0
       ? 'some kinds cannot be listed'

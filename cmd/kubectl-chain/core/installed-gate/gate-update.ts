@@ -7,10 +7,10 @@ import {
   REPLACES_ANNOTATION,
   textAt,
 } from '../../../../src/change/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { failedWith } from '../terminal/api-status.ts';
 import { ADMISSION, entriesOf } from './configurations.ts';
 import { applying, documents, FIELD_MANAGER, type Write } from './writes.ts';
 
@@ -68,16 +68,13 @@ export function gateWrite(gate: ValidatingWebhookConfiguration, installed: JsonO
   };
 }
 
-export const isConflict = (error: unknown): boolean =>
-  isChainError(error, 'CLI_KUBECTL') && error.message.includes('the object has been modified');
-
 /** `update` must read the gate again each time. */
 export async function retryOnConflict<T>(update: () => Promise<T>): Promise<T> {
   for (let conflicts = 0; ; conflicts += 1) {
     try {
       return await update();
     } catch (error) {
-      if (conflicts === CONFLICTS_MAX || !isConflict(error)) throw error;
+      if (conflicts === CONFLICTS_MAX || !failedWith(error, 'stale')) throw error;
     }
   }
 }

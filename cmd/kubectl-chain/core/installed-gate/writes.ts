@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { failedWith } from '../terminal/api-status.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -54,7 +55,7 @@ export async function gateVerdict(kube: KubeApi, { args, stdin }: Write): Promis
       : 'free';
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-    return /failed calling webhook "[^"]*\.gate\.kubectl-chain\.dev"/.test(error.message) ? 'hook-down' : 'free';
+    return failedWith(error, 'gate-hook-down') ? 'hook-down' : 'free';
   }
 }
 

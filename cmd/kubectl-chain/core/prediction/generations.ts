@@ -1,7 +1,7 @@
 import { textAt } from '../../../../src/change/json.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { ifPermitted } from '../terminal/api-status.ts';
 import type { LocatedObject } from './predict-request.ts';
 
 /** The suffix of kustomize's generators (api/hasher/hasher.go). */
@@ -32,11 +32,8 @@ export async function liveGenerations(
   for (const one of source) {
     const generator = generatorOf(one.object);
     if (generator === undefined) continue;
-    const live = await kube.list(one.resource, one.namespace).catch((error: unknown) => {
-      // Applying needs no permission to list.
-      if (isChainError(error, 'CLI_KUBECTL') && error.payload.reason.includes('(Forbidden)')) return [];
-      throw error;
-    });
+    // Applying needs no permission to list.
+    const live = (await ifPermitted(kube.list(one.resource, one.namespace))) ?? [];
     for (const [, object] of live) if (generatorOf(object) === generator) found.push({ ...one, object });
   }
   return found;

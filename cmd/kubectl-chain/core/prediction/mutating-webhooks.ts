@@ -1,8 +1,8 @@
 import { selectsLabels } from '../../../../src/change/index.ts';
 import { at, isList, member, textAt } from '../../../../src/change/json.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { ifReadable } from '../terminal/api-status.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { ANY_NAMESPACE } from './predict-request.ts';
 
@@ -35,9 +35,7 @@ export async function withWebhookWarnings(
     !isConfiguration(one) &&
     (one.isComputed === true || inSource.length > 0 || namespaces.has(one.namespace));
   if (!requests.some(isUnsure)) return requests;
-  const now = await kube.list(CONFIGURATIONS, '').catch((error: unknown) => {
-    if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-  });
+  const now = await ifReadable(kube.list(CONFIGURATIONS, ''));
   const later = new Map<string, JsonObject | null>([
     ...(now ?? []),
     ...inSource.map((one) => [one.name, one.object] as const),

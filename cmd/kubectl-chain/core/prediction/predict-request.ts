@@ -5,6 +5,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import type { KubeApi, ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import { failedWith } from '../terminal/api-status.ts';
 import {
   bindsNewRole,
   dryRunSubstitute,
@@ -211,8 +212,7 @@ export async function retryOnConflict<T>(kube: KubeApi, read: () => Promise<T>, 
     return await read();
   } catch (error) {
     const isChanged =
-      (isChainError(error, 'CLI_OBJECT') && error.payload.reason === CHANGED) ||
-      (isChainError(error, 'CLI_KUBECTL') && error.payload.reason.includes('(Conflict): error when replacing'));
+      (isChainError(error, 'CLI_OBJECT') && error.payload.reason === CHANGED) || failedWith(error, 'replace-conflict');
     if (!isChanged || attempt === ATTEMPTS_MAX) throw error;
     kube.readOnce();
     return retryOnConflict(kube, read, attempt + 1);

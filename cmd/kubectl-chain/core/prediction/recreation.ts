@@ -2,6 +2,7 @@ import { at, textAt } from '../../../../src/change/json.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
+import { failedWith } from '../terminal/api-status.ts';
 import { predictInBatches, type Predict } from './batches.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
@@ -97,8 +98,7 @@ async function whyImmutable(
 
 /** The message with which validation refused an object; empty for other errors. */
 function validationError(error: unknown): string {
-  const reason = isChainError(error, 'CLI_KUBECTL') ? error.payload.reason : '';
-  return / is invalid|denied the request.*immutable/is.test(reason) ? reason : '';
+  return isChainError(error, 'CLI_KUBECTL') && failedWith(error, 'invalid') ? error.payload.reason : '';
 }
 
 const LOST_ON_DELETION: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { statusIn } from './api-status.ts';
 import { UsageProblem } from './arguments.ts';
 import { exitCode } from './exit-code.ts';
 import type { Terminal } from './terminal.ts';
@@ -7,7 +8,7 @@ import type { Terminal } from './terminal.ts';
 const HOOK_DOWN =
   'The API server reaches no node of this webhook, so neither votes nor a ticket can admit a change. Start one, or renew its certificate: kubectl chain status names the cause, the repair, and who may change objects meanwhile.';
 
-const isHookDown = (error: Error): boolean => /failed calling webhook "[^"]*\.kubectl-chain\.dev"/.test(error.message);
+const isHookDown = (error: Error): boolean => statusIn(error.message).causes.includes('hook-down');
 
 /** Prints the error to stderr, and returns the exit code. */
 export function reportFailure(terminal: Terminal, failure: unknown, args: readonly string[]): number {

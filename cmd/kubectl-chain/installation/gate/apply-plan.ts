@@ -3,7 +3,7 @@ import { canaryNamespace, GUARD_NAME, guardManifests } from '../../../../src/cha
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { isGate } from '../../core/installed-gate/configurations.ts';
-import { gateWrite, hasSameEntries, isConflict } from '../../core/installed-gate/gate-update.ts';
+import { gateWrite, hasSameEntries } from '../../core/installed-gate/gate-update.ts';
 import {
   applying,
   deleting,
@@ -13,6 +13,7 @@ import {
   writeOnceLifted,
   type Write,
 } from '../../core/installed-gate/writes.ts';
+import { failedWith } from '../../core/terminal/api-status.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { accessChanges, roleIn, roleNamespaces, type AccessChange } from './access-changes.ts';
@@ -48,7 +49,7 @@ export async function applyPlan(
       report(await writeOnceLifted(terminal, kube, `'${GUARD_NAME}'`, gate));
     } catch (error) {
       // After a conflict the caller tries again, with the same roles.
-      if (!isConflict(error)) await undo(terminal, kube, plan, changes);
+      if (!failedWith(error, 'stale')) await undo(terminal, kube, plan, changes);
       throw error;
     }
   };

@@ -6,6 +6,7 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
 import { ADMISSION } from '../../core/installed-gate/configurations.ts';
 import { installedGuard } from '../../core/installed-gate/gate-update.ts';
+import { statusIn } from '../../core/terminal/api-status.ts';
 import type { Layer } from './layer.ts';
 
 /** The protection of the webhooks against removal. */
@@ -72,8 +73,6 @@ async function askStatic(kube: KubeApi, hook: string): Promise<'refused' | 'pass
     return 'passed';
   } catch (error) {
     if (!isChainError(error, 'CLI_KUBECTL')) throw error;
-    // Only the first name comes from the API server; the rest is the text of the webhook that refused.
-    const [, refusing] = /admission webhook "([^"]*)" denied the request/.exec(error.message) ?? [];
-    return refusing === staticGuardEntryName(hook) ? 'refused' : 'unknown';
+    return statusIn(error.payload.reason).deniedBy === staticGuardEntryName(hook) ? 'refused' : 'unknown';
   }
 }

@@ -17,6 +17,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { CONFIGURATIONS, entryOf, isGate, nameOf } from '../../core/installed-gate/configurations.ts';
 import { deleting, refusalOf, write } from '../../core/installed-gate/writes.ts';
+import { statusIn } from '../../core/terminal/api-status.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { InstallPlan } from './install-plan.ts';
@@ -109,7 +110,8 @@ class Probe {
 
   async untilLoaded(): Promise<void> {
     const isFinal = (answer: string): boolean =>
-      this.#isMarker(answer) || /cannot create resource|namespaces "[^"]*" not found/.test(answer);
+      this.#isMarker(answer) ||
+      statusIn(answer).causes.some((cause) => cause === 'may-not-create' || cause === 'unknown-namespace');
     const answer = await this.#poll(this.#name, this.#name, LOAD_MAX_MS, isFinal);
     if (!this.#isMarker(answer))
       throw new ChainError('CLI_INSTALL', {

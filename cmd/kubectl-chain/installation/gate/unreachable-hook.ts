@@ -5,6 +5,7 @@ import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { itemsOf } from '../../core/installed-gate/configurations.ts';
 import { urlOf } from '../../core/installed-gate/settings.ts';
+import { statusIn } from '../../core/terminal/api-status.ts';
 
 /** `answer`: the API server's refusal of the canary; '' if it was admitted. */
 export async function unreachableHook(
@@ -29,9 +30,10 @@ export async function unreachableHook(
 function remedyFor(answer: string, hook: string, target: string): string {
   if (answer === '')
     return `The address must lead to nodes of webhook ${hook}, and they must run release 0.3 or later.`;
-  if (answer.includes('x509:'))
+  const { causes } = statusIn(answer);
+  if (causes.includes('untrusted-certificate'))
     return "--webhook-ca must contain the CA of each node, and the nodes' certificates must name this host.";
-  if (answer.includes('could not find the requested resource'))
+  if (causes.includes('unknown-path'))
     return 'The path of the address is wrong: compare it with webhook.pathSecretFile of the nodes.';
   return `Check that the nodes are ready, and that every firewall, security group and NetworkPolicy lets the control plane reach TCP ${target}: see "Firewalls" in docs/install/manual.md.`;
 }

@@ -1,5 +1,5 @@
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { failedWith } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -55,11 +55,10 @@ export async function write(
       await run([before === undefined ? 'create' : 'replace', '--field-manager=kubectl-chain'], object);
       return;
     } catch (error) {
-      const reason = isChainError(error, 'CLI_KUBECTL') ? error.payload.reason : '';
       // Nodes that are installed at the same time race for the objects that they share.
-      if (isShared && reason.includes('(AlreadyExists)')) return;
+      if (isShared && failedWith(error, 'AlreadyExists')) return;
       // kubectl fetches a resourceVersion itself, and a controller may write a status before the update arrives.
-      if (!reason.includes('(Conflict)') || attempt === WRITE_ATTEMPTS_MAX) throw error;
+      if (!failedWith(error, 'Conflict') || attempt === WRITE_ATTEMPTS_MAX) throw error;
     }
   }
 }

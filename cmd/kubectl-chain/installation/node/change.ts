@@ -4,6 +4,7 @@ import { visibleLines } from '../../../../src/codec/visible-text.ts';
 import { version } from '../../../../src/version.ts';
 import { durationOption } from '../../core/chain/session.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { statusIn } from '../../core/terminal/api-status.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -164,7 +165,7 @@ async function recover(
       error.message,
       'The gate is down. To repair this node, run `kubectl chain node set` or `node upgrade` with --bypass-gate.',
     );
-  if (error.message.includes('(GOVERNANCE_VOTES_'))
+  if (statusIn(error.message).codes.some((code) => code.startsWith('GOVERNANCE_VOTES_')))
     refuse(
       error.message,
       'A policy governs this object. After the votes, run the same command again: it resumes here.',

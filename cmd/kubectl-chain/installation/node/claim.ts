@@ -1,8 +1,8 @@
 /** The PersistentVolumeClaim of a node's volume. Its size can differ from the setting, which is that of the StatefulSet's template. */
 import { quantityThousandths } from '../../../../src/codec/quantity.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { PersistentVolumeClaim } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { failedWith } from '../../core/terminal/api-status.ts';
 import { getObjects } from './installed.ts';
 import type { NodeSpec } from './values.ts';
 
@@ -37,7 +37,7 @@ export async function requestSize(
     await kube.run(['patch', ...claimTarget(node), '--type=merge', `--patch=${patch}`, ...flags]);
     return true;
   } catch (error) {
-    if (isChainError(error, 'CLI_KUBECTL') && error.payload.reason.includes('must support resize')) return false;
+    if (failedWith(error, 'not-expandable')) return false;
     throw error;
   }
 }

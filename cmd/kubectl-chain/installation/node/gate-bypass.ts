@@ -1,10 +1,10 @@
 /** With `failClosed: all`, the gate refuses the repair of a node that it needs. Kubernetes never sends changes of a webhook configuration to webhooks. */
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import { failedWith } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { uninterrupted } from '../../core/terminal/signals.ts';
@@ -18,9 +18,7 @@ export const ROLLBACK_NOTE =
   'note: a pod that does not become ready is rolled back. If the gate is down then and refuses that (failClosed: all), the rollback bypasses it\n';
 
 /** True if a write failed because the chain cannot decide, never because it decided against the write. */
-export const isGateDown = (error: unknown): boolean =>
-  isChainError(error, 'CLI_KUBECTL') &&
-  /failed calling webhook "[^"]*\.kubectl-chain\.dev"|\(NO_QUORUM\)/.test(error.payload.reason);
+export const isGateDown = (error: unknown): boolean => failedWith(error, 'hook-down', 'NO_QUORUM');
 
 /** API servers learn of a new endpoint, or of a new webhook configuration, with a delay. */
 export async function untilGateAnswers(terminal: Terminal, kube: KubeApi, namespace: string): Promise<void> {

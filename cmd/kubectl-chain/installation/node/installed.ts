@@ -1,10 +1,10 @@
 /** Finds the nodes that run as pods of a cluster. It needs a kubeconfig, but no trusted chain, and no node that answers. */
 import { at, textAt } from '../../../../src/change/json.ts';
 import { canonicalText, utf8Decode } from '../../../../src/codec/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { ConfigMap, Service, StatefulSet } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { storedRelease } from '../../core/prediction/helm-release.ts';
+import { failedWith, ifPermitted } from '../../core/terminal/api-status.ts';
 import { documentIn, liveValues } from './live-values.ts';
 import { mergePatch } from './merge.ts';
 import { MANAGER_LABEL, type KubeObject } from './objects/parts.ts';
@@ -23,9 +23,6 @@ export interface NodeChoice {
 }
 
 export const NODE_SELECTOR = '--selector=app.kubernetes.io/name=kubectl-chain,app.kubernetes.io/instance';
-
-export const isForbidden = (error: unknown): boolean =>
-  isChainError(error, 'CLI_KUBECTL') && error.payload.reason.includes('(Forbidden)');
 
 export const isReady = ({ statefulSet: { status } }: InstalledNode): boolean => (status?.readyReplicas ?? 0) > 0;
 
@@ -52,7 +49,7 @@ export async function installedNodes(
   try {
     objects = await getObjects(kube, ['statefulsets,configmaps,services', scope, NODE_SELECTOR]);
   } catch (error) {
-    if (namespace !== undefined || !isForbidden(error)) throw error;
+    if (namespace !== undefined || !failedWith(error, 'Forbidden')) throw error;
     return installedNodes(kube, 'chain', name);
   }
   const wanted = objects.filter(({ metadata }) => name === undefined || metadata.name === name);
@@ -80,12 +77,7 @@ const isHelmManaged = ({ metadata }: StatefulSet): boolean => metadata.labels?.[
 async function earlierValues(kube: KubeApi, set: StatefulSet): Promise<unknown> {
   if (!isHelmManaged(set)) return { networkPolicy: { enabled: false } };
   const { name, namespace = '', annotations } = set.metadata;
-  const release = await storedRelease(kube, annotations?.['meta.helm.sh/release-name'] ?? name, namespace).catch(
-    (error: unknown) => {
-      if (isForbidden(error)) return undefined;
-      throw error;
-    },
-  );
+  const release = await ifPermitted(storedRelease(kube, annotations?.['meta.helm.sh/release-name'] ?? name, namespace));
   // The values of a parent chart have another shape.
   if (textAt(release, 'chart', 'metadata', 'name') !== 'kubectl-chain') return {};
   return mergePatch(DEFAULT_VALUES, JSON.parse(canonicalText(at(release, 'config') ?? {})));

@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { getObjects, installedNodes, isForbidden, NODE_SELECTOR } from './installed.ts';
+import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { getObjects, installedNodes, NODE_SELECTOR } from './installed.ts';
 import { mergePatch, mergeThreeWay, omit } from './merge.ts';
 import { nodeObjects } from './objects/all.ts';
 import { PROMETHEUS_API } from './objects/monitoring.ts';
@@ -133,11 +134,8 @@ async function sharedWrites(kube: KubeApi, node: NodeSpec): Promise<readonly Wri
   const budget = disruptionBudget(node, new Set([name, ...sets.map(({ metadata }) => metadata.name)]).size);
   const { hook } = values.cluster;
   const ofHook = when(hook, ...hookObjects(namespace, hook, randomBytes(20).toString('hex')));
-  const live = await getAll(kube, [budget, ...ofHook]).catch(async (error: unknown) => {
-    if (!isForbidden(error)) throw error;
-    // For a user who may not read Secrets, the chain creator has created those of the webhooks.
-    return [...(await getAll(kube, [budget])), ...ofHook];
-  });
+  // For a user who may not read Secrets, the chain creator has created those of the webhooks.
+  const live = (await ifPermitted(getAll(kube, [budget, ...ofHook]))) ?? [...(await getAll(kube, [budget])), ...ofHook];
   const before = sameIn(live, budget);
   const isOurs =
     before === undefined || Object.entries(NODE_LABEL).every(([key, value]) => before.metadata.labels?.[key] === value);

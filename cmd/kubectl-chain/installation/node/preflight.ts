@@ -4,10 +4,11 @@ import { nodeConfigSchema } from '../../../../src/config/config.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Pod } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { getObjects, isForbidden } from './installed.ts';
+import { getObjects } from './installed.ts';
 import { nodeConfig } from './objects/node-config.ts';
 import { containerSettings, imageOf, podSettings, when } from './objects/parts.ts';
 import { checkReceivers } from './receivers.ts';
@@ -51,14 +52,9 @@ export async function checkSettings(kube: KubeApi, node: NodeSpec, before: NodeV
 }
 
 /** False for a user who may not know. */
-function isMissing(kube: KubeApi, namespace: string, resource: string, name: string): Promise<boolean> {
-  return kube.get(`/api/v1/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}`).then(
-    (object) => object === undefined,
-    (error: unknown) => {
-      if (isForbidden(error)) return false;
-      throw error;
-    },
-  );
+async function isMissing(kube: KubeApi, namespace: string, resource: string, name: string): Promise<boolean> {
+  const read = kube.get(`/api/v1/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}`);
+  return (await ifPermitted(read.then((object) => object === undefined))) ?? false;
 }
 
 /** Runs the image once, in a pod of its own. Throws CLI_NODE. */

@@ -5,7 +5,8 @@ import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { decodeText } from '../../../../src/files/text.ts';
 import type { Secret } from '../../../../src/kube/objects.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { getObjects, isForbidden } from './installed.ts';
+import { ifPermitted } from '../../core/terminal/api-status.ts';
+import { getObjects } from './installed.ts';
 import { statefulSet } from './objects/stateful-set.ts';
 import { refuse } from './refuse.ts';
 import type { NodeSpec } from './values.ts';
@@ -46,12 +47,8 @@ async function mountedFile(kube: KubeApi, node: NodeSpec, path: string): Promise
     );
   const { secretName, items } = volumes.find(({ name }) => name === mount.name)?.secret ?? {};
   if (secretName === undefined || items !== undefined || mount.subPath !== undefined) return undefined;
-  const [secret] = await getObjects<Secret>(kube, [`secret/${secretName}`, `--namespace=${node.namespace}`]).catch(
-    (error: unknown) => {
-      if (isForbidden(error)) return [];
-      throw error;
-    },
-  );
+  const target = [`secret/${secretName}`, `--namespace=${node.namespace}`];
+  const [secret] = (await ifPermitted(getObjects<Secret>(kube, target))) ?? [];
   if (secret === undefined) return undefined;
   const data = new Map(Object.entries(secret.data ?? {}));
   const key = posix.relative(mount.mountPath, path);

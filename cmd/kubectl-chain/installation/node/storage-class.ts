@@ -1,7 +1,7 @@
-import { listAt, textAt } from '../../../../src/change/json.ts';
+import { textAt } from '../../../../src/change/json.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { isForbidden } from './installed.ts';
+import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { refuse } from './refuse.ts';
 
 /** Drivers that serve only NFS or SMB. */
@@ -23,11 +23,7 @@ const nameOf = (one: Json): string => textAt(one, 'metadata', 'name');
 
 /** Empty for a user who may not list them. */
 async function itemsAt(kube: KubeApi, path: string): Promise<readonly Json[]> {
-  const list = await kube.get(path).catch((error: unknown) => {
-    if (isForbidden(error)) return undefined;
-    throw error;
-  });
-  return listAt(list, 'items');
+  return (await ifPermitted(kube.items(path))) ?? [];
 }
 
 /** Without a name, the default. Of several defaults, Kubernetes takes the newest. */

@@ -1,8 +1,8 @@
 /** Asks the API server about the pods of a chain whose nodes do not answer, as far as this user may read. */
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../../src/kube/objects.ts';
 import type { Genesis } from '../../../../src/types/chain.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { ifReadable } from '../../core/terminal/api-status.ts';
 import { outageCause, type NodeFacts, type OutageCause } from './outage-cause.ts';
 
 interface Named {
@@ -35,12 +35,12 @@ export async function nodeCauses(
   nowMs: number,
 ): Promise<readonly (OutageCause | undefined)[]> {
   const inNamespace = (path: string, group = 'api'): string => `/${group}/v1/namespaces/${namespace}/${path}`;
-  const list = async <T>(path: string): Promise<readonly T[]> => ((await kube.get(path))?.['items'] ?? []) as T[];
-  const pods = await list<Pod>(inNamespace(`pods?${NODES}`));
+
+  const pods = await kube.items<Pod>(inNamespace(`pods?${NODES}`));
   const [sets, claims, warnings, services] = await Promise.all([
-    ifReadable(list<StatefulSet>(inNamespace(`statefulsets?${NODES}`, 'apis/apps'))),
-    ifReadable(list<PersistentVolumeClaim>(inNamespace('persistentvolumeclaims'))),
-    ifReadable(list<Warning>(inNamespace('events?fieldSelector=type%3DWarning'))),
+    ifReadable(kube.items<StatefulSet>(inNamespace(`statefulsets?${NODES}`, 'apis/apps'))),
+    ifReadable(kube.items<PersistentVolumeClaim>(inNamespace('persistentvolumeclaims'))),
+    ifReadable(kube.items<Warning>(inNamespace('events?fieldSelector=type%3DWarning'))),
     Promise.all(orgs.map((org) => ifReadable(kube.get(inNamespace(`services/${org}`))))),
   ]);
   const names = new Set([
@@ -64,9 +64,3 @@ export async function nodeCauses(
 /** Null if the list lacks it, undefined if there is no list. */
 const named = <T extends Named>(objects: readonly T[] | undefined, name: string): T | null | undefined =>
   objects && (objects.find(({ metadata }) => metadata?.name === name) ?? null);
-
-export const ifReadable = <T>(read: Promise<T>): Promise<T | undefined> =>
-  read.catch((error: unknown) => {
-    if (isChainError(error, 'CLI_KUBECTL')) return undefined;
-    throw error;
-  });

@@ -7,8 +7,9 @@ import type { Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { entriesOf, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
 import { installedZone } from '../../core/installed-gate/planned-zone.ts';
+import { ifReadable } from '../../core/terminal/api-status.ts';
 import { printable } from '../../core/terminal/printable.ts';
-import { ifReadable, namespaceOfNodes, nodeCauses } from './node-pods.ts';
+import { namespaceOfNodes, nodeCauses } from './node-pods.ts';
 import type { OutageCause } from './outage-cause.ts';
 
 export interface InstalledGate {

@@ -6,6 +6,7 @@ import { readServiceAccount, type ClusterConfig } from '../../../../src/kube/kub
 import { flagsOf, KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
 import type { KubectlOptions } from '../../core/output/options.ts';
+import { statusIn } from '../../core/terminal/api-status.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 const KUBECTL_VERBS: Readonly<Record<string, string>> = { POST: 'create', PUT: 'replace' };
@@ -32,9 +33,8 @@ function kubectlTransport(kube: KubeApi): Transport {
       return { status: 200, text: utf8Decode(stdout) };
     } catch (cause) {
       if (!isChainError(cause, 'CLI_KUBECTL')) throw cause;
-      const { reason } = cause.payload;
-      const message = reason.replace(/^Error from server( \(\w+\))?: /m, '');
-      if (/^Error from server \(NotFound\)/m.test(reason)) return { status: 404, text: JSON.stringify({ message }) };
+      const { reasons, message } = statusIn(cause.payload.reason);
+      if (reasons.includes('NotFound')) return { status: 404, text: JSON.stringify({ message }) };
       throw new Error(message, { cause });
     }
   };

@@ -1,7 +1,7 @@
 import { changeTitle } from '../../../../../src/codec/change-title.ts';
 import { canonicalText } from '../../../../../src/codec/index.ts';
 import { pathOf } from '../../../../../src/codec/object-path.ts';
-import { ChainError, isChainError } from '../../../../../src/errors/chain-error.ts';
+import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import type { JsonObject } from '../../../../../src/types/json.ts';
 import type { Identity } from '../../../core/chain/identity.ts';
@@ -10,6 +10,7 @@ import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { PredictedRequest } from '../../../core/prediction/canonical.ts';
 import type { ClusterRequests } from '../../../core/prediction/cluster-requests.ts';
 import { isTerminating, optionsApproved } from '../../../core/prediction/deletion.ts';
+import { failedWith } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { poll, pollUntil } from '../../../core/terminal/poll.ts';
 import { printable } from '../../../core/terminal/printable.ts';
@@ -24,8 +25,15 @@ const ESTABLISHED_WAIT_MS = 30_000;
 const HELD_POLL_MS = 10_000;
 const HELD_WAIT_MS = 180_000;
 /** Somebody else applies the same change, or the node of a webhook has an earlier release and is a block behind. */
-const TRANSIENT =
-  /\((AlreadyExists|Conflict|NotFound|GOVERNANCE_(APPROVAL_IN_USE|AUTHOR_UNKNOWN|VOTES_MISSING|BODIES_MISSING))\)/;
+const TRANSIENT = [
+  'AlreadyExists',
+  'Conflict',
+  'NotFound',
+  'GOVERNANCE_APPROVAL_IN_USE',
+  'GOVERNANCE_AUTHOR_UNKNOWN',
+  'GOVERNANCE_VOTES_MISSING',
+  'GOVERNANCE_BODIES_MISSING',
+] as const;
 
 /** The requests that were proposed in one cluster. */
 export interface Target extends ClusterRequests {
@@ -65,7 +73,7 @@ export async function applyApproved(
       }
       return sent.size;
     } catch (error) {
-      if (attempt === ATTEMPTS_MAX || !isChainError(error, 'CLI_KUBECTL') || !TRANSIENT.test(error.payload.reason)) {
+      if (attempt === ATTEMPTS_MAX || !failedWith(error, ...TRANSIENT)) {
         terminal.stderr('note: the same command continues with what is not applied yet\n');
         throw error;
       }

@@ -5,9 +5,10 @@ import { renameDurably } from '../../../../../src/files/durable-file.ts';
 import type { Pod } from '../../../../../src/kube/objects.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
 import type { GlobalOptions } from '../../../core/output/options.ts';
+import { ifPermitted } from '../../../core/terminal/api-status.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { claimOf, largerOf, requestedSize } from '../claim.ts';
-import { findNode, getObjects, installedNodes, isForbidden, type NodeChoice } from '../installed.ts';
+import { findNode, getObjects, installedNodes, type NodeChoice } from '../installed.ts';
 import { backedUpSecrets } from '../objects/node-config.ts';
 import { isOpenShift } from '../plan.ts';
 import { refuse } from '../refuse.ts';
@@ -59,10 +60,7 @@ function create(partial: string, file: string): number {
 async function takeBackup(kube: KubeApi, node: NodeSpec, stdout: number): Promise<void> {
   const { name, namespace, values } = node;
   // A claim that was grown by hand, or under Helm, is larger than the setting says.
-  const claim = await claimOf(kube, node).catch((error: unknown) => {
-    if (isForbidden(error)) return undefined;
-    throw error;
-  });
+  const claim = await ifPermitted(claimOf(kube, node));
   const size = largerOf(values.storage.size, requestedSize(claim));
   const state: ClusterState = {
     name,
@@ -87,10 +85,7 @@ async function takeBackup(kube: KubeApi, node: NodeSpec, stdout: number): Promis
 
 /** The roles of observers and clients, and their bindings to people. */
 async function rbacIn(kube: KubeApi, namespace: string): Promise<ClusterState['rbac']> {
-  const all = await getObjects(kube, ['roles,rolebindings', `--namespace=${namespace}`]).catch((error: unknown) => {
-    if (isForbidden(error)) return [];
-    throw error;
-  });
+  const all = (await ifPermitted(getObjects(kube, ['roles,rolebindings', `--namespace=${namespace}`]))) ?? [];
   return all.filter((one) => {
     const role = (valueAt(one, ['roleRef', 'name']) as string | undefined) ?? one.metadata.name;
     return role.startsWith('kubectl-chain-') && one.metadata.labels?.['app.kubernetes.io/instance'] === undefined;

@@ -2,12 +2,13 @@ import { ChainError } from '../../../../../src/errors/chain-error.ts';
 import { describeBackup } from '../../../../../src/files/backup-archive.ts';
 import { isLossReason, LOSS_REASON_RULE } from '../../../../../src/modules/gaps/types.ts';
 import { KubeApi } from '../../../core/cluster/kube-api.ts';
+import { failedWith } from '../../../core/terminal/api-status.ts';
 import { confirm } from '../../../core/terminal/confirm.ts';
 import { printable } from '../../../core/terminal/printable.ts';
 import type { Terminal } from '../../../core/terminal/terminal.ts';
 import { applyNode, createIfAbsent } from '../apply.ts';
 import { isGateDown, untilGateAnswers, withGateBypassed } from '../gate-bypass.ts';
-import { findNode, isForbidden } from '../installed.ts';
+import { findNode } from '../installed.ts';
 import { titleOf } from '../plan.ts';
 import { refuse } from '../refuse.ts';
 import { untilReady } from '../rollout.ts';
@@ -66,7 +67,7 @@ export async function restore(terminal: Terminal, file: string, options: Restore
   const steps = async (): Promise<void> => {
     for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects])
       await createIfAbsent(terminal, kube, object).catch((error: unknown) => {
-        if (!isForbidden(error) || isGateDown(error)) throw error;
+        if (!failedWith(error, 'Forbidden') || isGateDown(error)) throw error;
         terminal.stderr(
           `warning: you may not create ${printable(titleOf(object))}; an administrator must check that it exists\n`,
         );
