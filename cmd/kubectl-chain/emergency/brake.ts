@@ -6,7 +6,7 @@ import type { Brake } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
 import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
-import { documentOf } from '../core/chain/state-documents.ts';
+import { readDocument } from '../core/chain/state-documents.ts';
 import { scopesOf, scopeText } from '../core/cluster/scope.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import { humanDuration } from '../core/output/age.ts';
@@ -71,8 +71,7 @@ export function proposeBrake(terminal: Terminal, options: BrakeVoteOptions): Pro
     throw new ChainError('CLI_USAGE', { problem: '--for belongs to --extend' });
   const moreMs = durationOption('--for', options.for, hourMs);
   return proposeConfig(terminal, options, async ({ reader }): Promise<readonly ConfigChange[]> => {
-    const { values } = await reader.state([BRAKES_KEY]);
-    const found = documentOf<readonly Brake[]>(values, BRAKES_KEY)?.find(({ org }) => org === name);
+    const found = (await readDocument<readonly Brake[]>(reader, BRAKES_KEY))?.find(({ org }) => org === name);
     if (found === undefined || found.untilMs <= terminal.nowMs())
       throw new ChainError('CLI_NOT_FOUND', { what: `a brake of ${name} that has not ended` });
     const untilMs = release === undefined ? found.untilMs + moreMs : 0;

@@ -1,11 +1,8 @@
-import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { userBindingKey, userBindingsKey } from '../../../src/execution/state-keys.ts';
 import { EMERGENCY_REASON_MAX } from '../../../src/schema/limits.ts';
-import type { UserBinding } from '../../../src/types/chain.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import type { Session } from '../core/chain/session.ts';
-import { listedDocuments } from '../core/chain/state-documents.ts';
+import { userBindings } from '../core/chain/state-documents.ts';
 
 /** The reference of an incident. Throws CLI_USAGE. */
 export function incidentOption(flag: string, given = ''): string {
@@ -23,9 +20,7 @@ export async function boundUsers(
   cluster: string,
   { org, member }: Identity,
 ): Promise<readonly string[]> {
-  const bindings = await listedDocuments<UserBinding>(reader, userBindingsKey(cluster), (user) =>
-    userBindingKey(nativeBackend.sha256, cluster, user),
-  );
+  const bindings = await userBindings(reader, cluster);
   const users = bindings.filter((one) => one.org === org && one.member === member.name).map(({ user }) => user);
   if (users.length === 0)
     throw new ChainError('CLI_USAGE', {

@@ -3,7 +3,7 @@ import { KEY } from '../../../src/execution/state-keys.ts';
 import type { ProposalState } from '../../../src/modules/proposals/types.ts';
 import { openSession, type Session } from '../core/chain/session.ts';
 import { keyNames } from '../core/chain/signing-key.ts';
-import { documentOf } from '../core/chain/state-documents.ts';
+import { readDocument } from '../core/chain/state-documents.ts';
 import type { GlobalOptions } from '../core/output/options.ts';
 import { loadProposals, proposalIds } from '../core/proposals/proposal.ts';
 import { homeFolder, readHomeConfig } from '../core/terminal/home.ts';
@@ -17,7 +17,7 @@ type Source = (session: Session, typed: string) => Promise<readonly string[]>;
 const listed =
   (key: string): Source =>
   async ({ reader }) =>
-    documentOf<string[]>((await reader.state([key])).values, key) ?? [];
+    (await readDocument<string[]>(reader, key)) ?? [];
 
 /** Live proposals, as `7` or, if the user has begun so, as `proposal/7`. */
 const proposals =

@@ -5,7 +5,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
 import { findingKey, findingOfKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
 import { ageOf } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
 import type { RecordJson } from '../../core/records/record.ts';
@@ -85,7 +85,7 @@ export async function impersonationOf(
 ): Promise<FindingJson | undefined> {
   if (record.type !== 'mutation' || record.actor === '') return undefined;
   const key = findingOfKey(nativeBackend.sha256, record.cluster, 'impersonation', record.actor);
-  const id = documentOf<{ readonly id: number }>((await reader.state([key])).values, key)?.id;
+  const id = (await readDocument<{ readonly id: number }>(reader, key))?.id;
   if (id === undefined) return undefined;
   const findings = [await findingById(reader, record.cluster, id), ...(await openFindings(reader, [record.cluster]))];
   const isOfIt = ({ group, resource, namespace, name }: Finding['objects'][number]): boolean =>
@@ -99,8 +99,7 @@ export async function impersonationOf(
 /** Throws CLI_NOT_FOUND. */
 export async function findingById(reader: ChainReader, cluster: string, id: number): Promise<Finding> {
   const key = findingKey(cluster, id);
-  const { values } = await reader.state([key]);
-  const found = documentOf<Finding>(values, key);
+  const found = await readDocument<Finding>(reader, key);
   if (found === undefined) throw new ChainError('CLI_NOT_FOUND', { what: `finding/${id} of cluster ${cluster}` });
   return found;
 }

@@ -1,11 +1,10 @@
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { A_DURATION, parseDurationFlag } from '../../../../src/files/duration.ts';
 import { parseTime, type TimeSpan } from '../../../../src/files/time.ts';
-import { KEY, orgKey, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
-import type { Organisation, UserBinding } from '../../../../src/types/chain.ts';
+import { KEY, orgKey } from '../../../../src/execution/state-keys.ts';
+import type { Organisation } from '../../../../src/types/chain.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { documentOf, userBindings } from '../../core/chain/state-documents.ts';
 import { proposalIds } from '../../core/proposals/proposal.ts';
 import { decisions } from '../../core/records/decisions.ts';
 import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../core/records/transaction-views.ts';
@@ -54,8 +53,7 @@ export async function actorsOf(session: Session, name: string): Promise<readonly
     throw new ChainError('CLI_USAGE', { problem: `--actor ${name}: the members are ${members.join(', ')}` });
   const users: Required<Actor>[] = [];
   for (const cluster of documentOf<string[]>(values, KEY.clusters) ?? []) {
-    const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, cluster, user);
-    for (const binding of await listedDocuments<UserBinding>(reader, userBindingsKey(cluster), keyOf))
+    for (const binding of await userBindings(reader, cluster))
       if (binding.org === org && binding.member === member) users.push({ name: binding.user, cluster });
   }
   const bound = [...new Set(users.map((user) => user.name))].join(', ');

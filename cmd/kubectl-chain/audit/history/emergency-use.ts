@@ -5,7 +5,7 @@ import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { breakGlassKey } from '../../../../src/modules/emergency/state-keys.ts';
 import type { BreakGlass } from '../../../../src/modules/emergency/types.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { recordByIndex } from '../../core/records/record-reference.ts';
 
 export interface EmergencyUse {
@@ -24,7 +24,7 @@ export async function emergencyUseOf(session: Session, record: VerifiedRecord): 
     return { incident, ratification: `accepted by proposal/${ratification.id}` };
   }
   const key = breakGlassKey(org ?? '');
-  const glass = documentOf<BreakGlass>((await session.reader.state([key])).values, key);
+  const glass = await readDocument<BreakGlass>(session.reader, key);
   const waiting = glass && waitingIn(glass, uses);
   if (waiting === undefined) return { incident: '', ratification: 'none' };
   if (!('proposal' in waiting))

@@ -4,7 +4,7 @@ import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
@@ -27,8 +27,7 @@ export function proposeAmendment(terminal: Terminal, word: string, options: Amen
   const record = recordIndex(word);
   return proposeConfig(terminal, options, async (session) => {
     await recordByIndex(session, record);
-    const { values } = await session.reader.state([amendmentKey(record)]);
-    const before = documentOf<Amendment>(values, amendmentKey(record));
+    const before = await readDocument<Amendment>(session.reader, amendmentKey(record));
     if (before?.action === action && before.text === text) return [];
     const replaces = before === undefined ? null : versionHash(nativeBackend.sha256, before);
     return [{ type: 'amendment-put', record, action, text, replaces }];

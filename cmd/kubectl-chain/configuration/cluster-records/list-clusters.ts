@@ -1,9 +1,8 @@
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { clusterKey, KEY, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import type { ClusterRecord, UserBinding } from '../../../../src/types/chain.ts';
 import { clusterNameOf, withReadSession } from '../../core/chain/session.ts';
-import { listedDocuments } from '../../core/chain/state-documents.ts';
+import { listedDocuments, userBindings } from '../../core/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -56,9 +55,7 @@ const bindingView: View<{ readonly spec: UserBinding }> = {
 export async function bindings(terminal: Terminal, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async (session) => {
     const cluster = await clusterNameOf(session);
-    const found = await listedDocuments<UserBinding>(session.reader, userBindingsKey(cluster), (user) =>
-      userBindingKey(nativeBackend.sha256, cluster, user),
-    );
+    const found = await userBindings(session.reader, cluster);
     await printList(
       terminal,
       options,

@@ -1,25 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { decodeWith } from '../../../../src/codec/index.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { hasZoneFields } from '../../../../src/ledger/genesis-rules.ts';
-import { clusterKey, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import { clusterKey } from '../../../../src/execution/state-keys.ts';
 import { namespacesProblem } from '../../../../src/modules/committee/clusters.ts';
 import { gateScopeShape, operatorSchema } from '../../../../src/schema/chain.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
-import {
-  FAIL_CLOSED_MODES,
-  type ClusterRecord,
-  type OperatorWrites,
-  type UserBinding,
-} from '../../../../src/types/chain.ts';
+import { FAIL_CLOSED_MODES, type ClusterRecord, type OperatorWrites } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
-import { organisations } from '../../core/chain/identity.ts';
 import { clusterOf, type Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { documentOf } from '../../core/chain/state-documents.ts';
 import { choosePlatform, missingExemptions } from './choose-platform.ts';
 import { checkOperators } from './operator-exemptions.ts';
 import { chosenRecoveryUsers, type RepairOptions } from './recovery-users.ts';
@@ -35,6 +28,7 @@ import {
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { peopleOf } from '../../core/who-can/facts.ts';
 
 /** Fields that the document omits stay unchanged. */
 function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
@@ -107,15 +101,11 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
       ...(chainNamespace !== undefined && { chainNamespace }),
       ...(platform !== undefined && { operators: await withPlatform(terminal, before, options) }),
     };
-    const users = repairers && { recoveryUsers: chosenRecoveryUsers(after, await peopleOf(session, after), options) };
+    const users = repairers && {
+      recoveryUsers: chosenRecoveryUsers(after, await peopleOf(session, after.name), options),
+    };
     return clusterPut(before, { ...after, ...users }, await appVersionInForce(session.reader));
   });
-}
-
-async function peopleOf(session: Session, { name }: ClusterRecord) {
-  const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, name, user);
-  const bindings = await listedDocuments<UserBinding>(session.reader, userBindingsKey(name), keyOf);
-  return { orgs: await organisations(session), bindings };
 }
 
 /** Where the validators run, if their addresses are Services. A wildcard policy must not keep their pods from starting. */

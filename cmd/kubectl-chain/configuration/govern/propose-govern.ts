@@ -18,7 +18,7 @@ import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { listedDocuments, readDocument } from '../../core/chain/state-documents.ts';
 import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
 import { missingIn } from '../../core/config/change-review.ts';
 import { proposeConfig, putIfChanged } from '../../core/config/propose-config.ts';
@@ -78,7 +78,7 @@ export function proposeGovern(terminal: Terminal, words: readonly string[], opti
       orgs,
       cluster: withNamespaces(cluster, drafts),
       others,
-      storeCluster: documentOf<StoreRecord>((await session.reader.state([STORE_KEY])).values, STORE_KEY)?.cluster,
+      storeCluster: (await readDocument<StoreRecord>(session.reader, STORE_KEY))?.cluster,
       continued: options.replace === true ? [] : inForce,
       appVersion: version,
       people: await peopleOf(session, cluster.name),

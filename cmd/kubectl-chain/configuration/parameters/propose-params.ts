@@ -9,7 +9,7 @@ import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { rulesOf, type Rules } from '../../core/chain/app-version.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
 import {
   documentHeader,
   proposeConfig,
@@ -78,7 +78,7 @@ export function proposeReceipts(terminal: Terminal, options: SigningOptions): Pr
   return proposeConfig(terminal, options, async (session) => {
     const rules = await rulesOf(session.reader);
     if (rules.hasReceipts) throw new ChainError('CLI_NOTHING', { what: 'the chain already has receipts' });
-    const before = documentOf<ChainParams>((await session.reader.state([KEY.params])).values, KEY.params);
+    const before = await readDocument<ChainParams>(session.reader, KEY.params);
     return withUpgradeNote(terminal, session, paramsPut(before, receiptsOn(rules)));
   });
 }

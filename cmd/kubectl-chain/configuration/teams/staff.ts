@@ -6,7 +6,7 @@ import { TEAMS_KEY } from '../../../../src/modules/committee/state-keys.ts';
 import type { Organisation, Team } from '../../../../src/types/chain.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { listedDocuments, readDocument } from '../../core/chain/state-documents.ts';
 
 /** The part of the configuration that decides who approves. */
 export interface Staff {
@@ -16,7 +16,7 @@ export interface Staff {
 }
 
 export async function readTeams({ reader }: Session): Promise<readonly Team[]> {
-  return documentOf<readonly Team[]>((await reader.state([TEAMS_KEY])).values, TEAMS_KEY) ?? [];
+  return (await readDocument<readonly Team[]>(reader, TEAMS_KEY)) ?? [];
 }
 
 export async function readStaff(session: Session): Promise<Staff> {

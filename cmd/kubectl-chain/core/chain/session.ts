@@ -8,7 +8,6 @@ import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { PublishedNodes } from './published-nodes.ts';
-import { documentOf } from './state-documents.ts';
 import { flagsOf } from '../cluster/kube-api.ts';
 import { kubeContext, type KubeContext } from '../cluster/kubeconfig.ts';
 import type { GlobalOptions, KubectlOptions } from '../output/options.ts';
@@ -26,6 +25,7 @@ import {
 } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { readDocument } from './state-documents.ts';
 
 const requestTimeoutDefaultMs = 15_000;
 /** A longer timer of Node.js fires at once. */
@@ -210,8 +210,9 @@ export function withClusterContext(session: Session, clusterName = session.optio
 
 /** The same for a write to this cluster. Throws CLI_USAGE instead of using a kube context that is known to be that of another cluster of the chain. */
 export async function sessionForWrite(session: Session, clusterName: string): Promise<Session> {
-  const { values } = await session.reader.state([KEY.clusters]);
-  const others = (documentOf<ClusterId[]>(values, KEY.clusters) ?? []).filter((name) => name !== clusterName);
+  const others = ((await readDocument<ClusterId[]>(session.reader, KEY.clusters)) ?? []).filter(
+    (name) => name !== clusterName,
+  );
   if (others.length === 0) return session;
   const there = withClusterContext(session, clusterName);
   const { name: context } = there.context;
@@ -228,8 +229,7 @@ export async function sessionForWrite(session: Session, clusterName: string): Pr
 
 /** Name of the registered cluster for this command. Throws CLI_CLUSTER if it is ambiguous. */
 export async function clusterNameOf(session: Session): Promise<ClusterId> {
-  const { values } = await session.reader.state([KEY.clusters]);
-  const names = documentOf<ClusterId[]>(values, KEY.clusters) ?? [];
+  const names = (await readDocument<ClusterId[]>(session.reader, KEY.clusters)) ?? [];
   const asked = session.options.clusterName ?? session.chain.cluster;
   const name = asked === undefined && names.length === 1 ? names[0] : names.find((each) => each === asked);
   const clusters = names.join(', ') || 'none';
@@ -241,8 +241,7 @@ export async function clusterNameOf(session: Session): Promise<ClusterId> {
 /** Record of the cluster. Throws CLI_CLUSTER. */
 export async function clusterOf(session: Session): Promise<ClusterRecord> {
   const name = await clusterNameOf(session);
-  const { values } = await session.reader.state([clusterKey(name)]);
-  const found = documentOf<ClusterRecord>(values, clusterKey(name));
+  const found = await readDocument<ClusterRecord>(session.reader, clusterKey(name));
   if (found === undefined)
     throw new ChainError('CLI_CLUSTER', { problem: `cluster ${name} is not registered`, clusters: name });
   return found;

@@ -1,8 +1,16 @@
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { documentOf } from '../../../../src/client/state-values.ts';
+import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
+import { userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import type { UserBinding } from '../../../../src/types/chain.ts';
 
 export { documentOf };
+
+/** One document of the proven state; undefined if it does not exist. */
+export async function readDocument<T>(reader: Pick<ChainReader, 'state'>, key: string): Promise<T | undefined> {
+  return documentOf<T>((await reader.state([key])).values, key);
+}
 
 /** All documents that a list in the state names, such as every policy in force. */
 export async function listedDocuments<T>(
@@ -10,11 +18,15 @@ export async function listedDocuments<T>(
   list: string,
   keyOf: (name: string) => string,
 ): Promise<readonly T[]> {
-  const names = documentOf<readonly string[]>((await reader.state([list])).values, list) ?? [];
+  const names = (await readDocument<readonly string[]>(reader, list)) ?? [];
   if (names.length === 0) return [];
   const { values } = await reader.state(names.map(keyOf));
   return names.flatMap((name) => documentOf<T>(values, keyOf(name)) ?? []);
 }
+
+/** The Kubernetes users of a cluster that are mapped to members. */
+export const userBindings = (reader: Pick<ChainReader, 'state'>, cluster: string): Promise<readonly UserBinding[]> =>
+  listedDocuments(reader, userBindingsKey(cluster), (user) => userBindingKey(nativeBackend.sha256, cluster, user));
 
 /** Runs a rule of the chain on proven state. `rule` is called again whenever it has asked for documents that were not read yet. */
 export async function evaluateOnState<T>(

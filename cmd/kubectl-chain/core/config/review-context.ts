@@ -7,7 +7,7 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { readDocument } from '../chain/state-documents.ts';
 
 /** A node answers for 500 records a second, so a search ends after this many. */
 const SEARCHED_MAX = 2_000;
@@ -39,7 +39,7 @@ export class ReviewContext {
   }
 
   async document<T>(key: string): Promise<T | undefined> {
-    return documentOf<T>((await this.session.reader.state([key])).values, key);
+    return readDocument<T>(this.session.reader, key);
   }
 
   /** Records from before the proposal, newest first. A node could leave some out, so they serve only to find what a hash names. */

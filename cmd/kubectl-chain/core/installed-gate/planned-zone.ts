@@ -16,7 +16,7 @@ import type { Zone, ZoneRule } from '../../../../src/types/zone.ts';
 import { recordOnCall } from '../chain/gate-scopes.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import type { Session } from '../chain/session.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { readDocument } from '../chain/state-documents.ts';
 import { loadProposals, proposalIds } from '../proposals/proposal.ts';
 import { entriesOf } from './configurations.ts';
 
@@ -35,8 +35,7 @@ export const installedZone = (gate: JsonObject | undefined): Zone | undefined =>
   entriesOf(gate).flatMap((entry) => withoutZone(entry).zone ?? [])[0];
 
 export async function expectedHooks({ reader }: Session, { name }: ClusterRecord): Promise<readonly ExpectedHook[]> {
-  const { values } = await reader.state([expectedHooksKey(name)]);
-  return documentOf<ExpectedHooks>(values, expectedHooksKey(name))?.hooks ?? [];
+  return (await readDocument<ExpectedHooks>(reader, expectedHooksKey(name)))?.hooks ?? [];
 }
 
 /** Undefined with `failClosed: all`. `submitted`: a proposal that the node which answers may not have yet. */

@@ -8,7 +8,7 @@ import type { Hash } from '../../../../src/types/brand.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { readDocument } from '../chain/state-documents.ts';
 import { hidesCommandLine, withCommandLine } from './exec-command.ts';
 
 /** Bodies that are requested at the same time. */
@@ -71,7 +71,7 @@ async function readableDiff(
 ): Promise<readonly string[]> {
   if (proposal === null || !hidesCommandLine(attested, body)) return renderDiff(body);
   const key = proposalKey(proposal);
-  const { kind } = documentOf<Proposal>((await session.reader.state([key])).values, key) ?? {};
+  const { kind } = (await readDocument<Proposal>(session.reader, key)) ?? {};
   if (kind !== 'change')
     return [...renderDiff(body), '  (the command line is not kept: nodes have it only for a vote on that one command)'];
   try {

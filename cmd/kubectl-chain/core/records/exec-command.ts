@@ -10,7 +10,7 @@ import type { Json } from '../../../../src/types/json.ts';
 import { validatorsNow } from '../chain/committee-nodes.ts';
 import { signedRequest, type Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
-import { documentOf } from '../chain/state-documents.ts';
+import { readDocument } from '../chain/state-documents.ts';
 
 export const hidesCommandLine = ({ attributes }: Attested, { whole }: VerifiedBody): boolean =>
   attributes.operation === 'CONNECT' && whole.new !== null && isRedacted(whole.new['command']);
@@ -66,8 +66,7 @@ async function nodesWithClusterKey(
   cluster: string,
 ): Promise<{ readonly endpoints: readonly string[]; readonly needed: number }> {
   const validators = await validatorsNow(session);
-  const { values } = await session.reader.state([clusterKey(cluster)]);
-  const record = documentOf<ClusterRecord>(values, clusterKey(cluster));
+  const record = await readDocument<ClusterRecord>(session.reader, clusterKey(cluster));
   const orgs = new Set([...(record?.hooks.flatMap((hook) => hook.orgs) ?? []), ...(record?.observers ?? [])]);
   const knowing = validators.filter(({ org }) => orgs.has(org));
   const needed = Math.max(1, Math.min(faultyMax(validators.length) + 1, knowing.length));

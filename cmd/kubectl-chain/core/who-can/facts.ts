@@ -1,8 +1,6 @@
 /** All that the analysis reads. The API server and the chain state it, never a proposer. */
 import { at, listAt, textAt } from '../../../../src/change/json.ts';
 import { utf8Decode } from '../../../../src/codec/index.ts';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
 import { ACCOUNT_PREFIX } from '../../../../src/governance/accounts.ts';
 import { TOKEN_SECRET } from '../../../../src/governance/rights.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
@@ -10,7 +8,7 @@ import type { Member, UserBinding } from '../../../../src/types/chain.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import { organisations } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
-import { listedDocuments } from '../chain/state-documents.ts';
+import { userBindings } from '../chain/state-documents.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
 import type { Survey } from '../cluster/survey.ts';
@@ -44,8 +42,7 @@ export interface Facts extends Survey {
 }
 
 export async function peopleOf(session: Session, cluster: ClusterId): Promise<People> {
-  const keyOf = (user: string): string => userBindingKey(nativeBackend.sha256, cluster, user);
-  const bindings = await listedDocuments<UserBinding>(session.reader, userBindingsKey(cluster), keyOf);
+  const bindings = await userBindings(session.reader, cluster);
   return { orgs: await organisations(session), bindings };
 }
 

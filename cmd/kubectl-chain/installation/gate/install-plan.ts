@@ -8,9 +8,9 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ValidatingWebhookConfiguration } from '../../../../src/types/kubernetes.ts';
 import type { Zone } from '../../../../src/types/zone.ts';
 import { clusterOf, durationOption, type Session } from '../../core/chain/session.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
 import { choosePlatform, type ChosenPlatform } from '../../configuration/cluster-records/choose-platform.ts';
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
+import { readDocument } from '../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import {
   chooseGate,
@@ -144,7 +144,7 @@ export async function isOutdated(session: Session, { record, gate }: InstallPlan
 
 /** Until observers have reported a gate, nothing tells it from that of another cluster. */
 async function hasOneCluster({ reader }: Session): Promise<boolean> {
-  return documentOf<readonly string[]>((await reader.state([KEY.clusters])).values, KEY.clusters)?.length === 1;
+  return (await readDocument<readonly string[]>(reader, KEY.clusters))?.length === 1;
 }
 
 const coversZone = (outer: Zone | undefined, inner: Zone | undefined): boolean =>

@@ -5,7 +5,7 @@ import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { taskKey, TASKS_KEY } from '../../../../src/modules/tasks/state-keys.ts';
 import { countedResult, type Task } from '../../../../src/modules/tasks/task.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
-import { documentOf } from '../../core/chain/state-documents.ts';
+import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
 import { ageOf } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
 
@@ -47,8 +47,7 @@ export async function tasksIn(reader: ChainReader, ids: readonly number[]): Prom
 }
 
 export async function newestTasks(reader: ChainReader): Promise<readonly TaskJson[]> {
-  const { values } = await reader.state([TASKS_KEY]);
-  return tasksIn(reader, documentOf<readonly number[]>(values, TASKS_KEY) ?? []);
+  return tasksIn(reader, (await readDocument<readonly number[]>(reader, TASKS_KEY)) ?? []);
 }
 
 function describe(id: number, task: Task, proposals: readonly Proposal[]): TaskJson {
