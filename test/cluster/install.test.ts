@@ -4,12 +4,8 @@ import { createServer, type AddressInfo } from 'node:net';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import {
-  CONFIGURATIONS,
-  entriesOf,
-  itemsOf,
-  nameOf,
-} from '../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { CONFIGURATIONS, entriesOf, itemsOf } from '../../cmd/kubectl-chain/core/installed-gate/configurations.ts';
+import { nameOf } from '../../cmd/kubectl-chain/core/cluster/objects.ts';
 import { installedZone } from '../../cmd/kubectl-chain/core/installed-gate/planned-zone.ts';
 import { canaryName } from '../../src/change/index.ts';
 import { TICKET_REQUEST } from '../../src/codec/ticket-request.ts';

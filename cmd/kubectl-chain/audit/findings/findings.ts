@@ -6,6 +6,7 @@ import type { OpenFindings } from '../../../../src/modules/findings/finding.ts';
 import { findingKey, findingOfKey, openFindingsKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { Finding } from '../../../../src/modules/findings/types.ts';
 import { documentOf, readDocument } from '../../core/chain/state-documents.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { ageOf } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
 import type { RecordJson } from '../../core/records/record.ts';
@@ -154,7 +155,7 @@ export function findingText(finding: FindingJson): string {
     ...(objectCount === 0 ? [] : [`Objects:    ${objectCount}, ${objects.length} listed`]),
     ...objects.map(
       ({ group, resource, namespace, name, reason, by, reportedMs }) =>
-        `  ${resource}${group === '' ? '' : `.${group}`} ${namespace === '' ? '' : `${namespace}/`}${name}: ${reason} (${by.join(',')})` +
+        `  ${qualifiedResource({ group, resource })} ${namespace === '' ? '' : `${namespace}/`}${name}: ${reason} (${by.join(',')})` +
         (reportedMs === undefined ? '' : ` at ${new Date(reportedMs).toISOString()}`),
     ),
   ];

@@ -6,6 +6,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import { describeWrites } from './operator-exemptions.ts';
 import { PLATFORMS, type Platform, type PlatformMarkers } from './platforms.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { objectsAt } from '../../core/coverage/listing.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
@@ -76,14 +77,13 @@ async function markersOf(kube: KubeApi): Promise<PlatformMarkers> {
     kube.get(path).catch(() => undefined),
   );
   const [version, apis, nodes] = await Promise.all(asked);
-  const itemsOf = (object: JsonObject | undefined, key: string): readonly JsonObject[] =>
-    (object?.[key] ?? []) as JsonObject[];
+
   const keysOf = (node: JsonObject, key: string): readonly string[] =>
     Object.keys(((node['metadata'] as JsonObject | undefined)?.[key] ?? {}) as object);
   return {
     version: textAt(version, 'gitVersion'),
-    apiGroups: itemsOf(apis, 'groups').map((group) => textAt(group, 'name')),
-    nodes: itemsOf(nodes, 'items').map((node) => ({
+    apiGroups: objectsAt(apis, 'groups').map((group) => textAt(group, 'name')),
+    nodes: objectsAt(nodes, 'items').map((node) => ({
       name: textAt(node, 'metadata', 'name'),
       labels: keysOf(node, 'labels'),
       annotations: keysOf(node, 'annotations'),

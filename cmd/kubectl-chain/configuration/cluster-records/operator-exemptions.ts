@@ -3,6 +3,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { operatorProblem } from '../../../../src/governance/operators.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import type { OperatorWrites } from '../../../../src/types/chain.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 
 /** Reports exemptions that the chain would refuse, with the reason, and those that it does not know. Throws GOVERNANCE_CONFIG_INVALID. */
 export function checkOperators(operators: readonly OperatorWrites[]): void {
@@ -24,7 +25,7 @@ export function describeWrites({
   namespaces,
   ownerKinds,
 }: OperatorWrites): string {
-  const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(',');
+  const what = resources.map((resource) => qualifiedResource({ group, resource })).join(',');
   const where = namespaces === undefined ? '' : ` in ${namespaces.join(',')}`;
   return `${operations.join(',')} ${what}${names === undefined ? '' : ` ${names.join(',')}`}${ownerKinds === undefined ? '' : ` owned by ${ownerKinds.join(',')}`}${where}`;
 }

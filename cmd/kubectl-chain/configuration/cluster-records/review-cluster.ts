@@ -6,6 +6,7 @@ import { recoveryNamespaces, requiredScope } from '../../../../src/governance/zo
 import { clusterKey, KEY, userBindingKey } from '../../../../src/execution/state-keys.ts';
 import { votedCluster } from '../../../../src/modules/committee/clusters.ts';
 import type { ClusterRecord, OperatorWrites, UserBinding } from '../../../../src/types/chain.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { counted, missingIn, when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare, versionOf } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
@@ -152,7 +153,7 @@ export function exemption({
   ownerKinds,
   credential,
 }: OperatorWrites): string {
-  const what = resources.map((resource) => (group === '' ? resource : `${resource}.${group}`)).join(', ');
+  const what = resources.map((resource) => qualifiedResource({ group, resource })).join(', ');
   const which = names === undefined ? '' : ` named ${names.join(', ')}`;
   const owned = ownerKinds === undefined ? '' : ` owned by a ${ownerKinds.join(' or ')}`;
   const where = namespaces === undefined ? 'all namespaces' : namespaces.join(', ');

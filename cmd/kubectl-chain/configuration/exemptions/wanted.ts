@@ -1,5 +1,4 @@
 /** The entries that the arguments of `propose exemption` ask for, checked against the cluster. */
-import { textAt } from '../../../../src/change/json.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
@@ -14,6 +13,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { inventoryOf } from '../../core/cluster/inventory.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
 import { checkNames } from '../policies/served-resources.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -145,7 +145,7 @@ async function warnOfNamespaces({ session, kube, namespaces }: Request): Promise
   if (namespaces.length === 0) return;
   const list = await kube.get('/api/v1/namespaces').catch(orUndefined);
   if (list === undefined) return;
-  const known = (list['items'] as readonly JsonObject[]).map((item) => textAt(item, 'metadata', 'name'));
+  const known = (list['items'] as readonly JsonObject[]).map(nameOf);
   for (const namespace of namespaces)
     if (!known.some((name) => matchesGlob(namespace, name)))
       session.terminal.stderr(`warning: the namespace ${namespace} does not exist${didYouMean(namespace, known)}\n`);

@@ -1,10 +1,10 @@
-import { textAt } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { matchesGlob } from '../../../../src/governance/pattern.ts';
 import { CONFIGURATION_POLICY } from '../../../../src/governance/policy.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
 import { describeDriver } from '../../installation/gate/driver-layer.ts';
 import { detectDrivers } from '../../installation/gate/drivers.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
@@ -39,7 +39,7 @@ export function checkGovernable(namespaces: readonly string[], recovery: readonl
 /** A policy for a misspelt namespace protects nothing. It is no error, because the namespace may be created later. */
 export async function warnOfMissing(terminal: Terminal, kube: KubeApi, patterns: readonly string[]): Promise<void> {
   if (patterns.length === 0) return;
-  const names = (await listOf(kube, '/api/v1/namespaces'))?.map((one) => textAt(one, 'metadata', 'name'));
+  const names = (await listOf(kube, '/api/v1/namespaces'))?.map(nameOf);
   for (const pattern of patterns) {
     const exists = names?.some((name) => matchesGlob(pattern, name)) ?? (await existsByName(kube, pattern));
     const absent = pattern.includes('*')

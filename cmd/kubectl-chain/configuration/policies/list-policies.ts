@@ -15,6 +15,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { baselineStatus } from './baseline-notes.ts';
 import { fewestApprovals } from '../../../../src/governance/approvers.ts';
 import { namesIn } from '../../../../src/governance/teams/roster.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 
 interface PolicyJson {
   readonly name: string;
@@ -46,14 +47,7 @@ const policyView: View<PolicyJson> = {
     {
       header: 'RESOURCES',
       cell: ({ spec }) =>
-        [
-          ...new Set(
-            spec.match.flatMap(
-              ({ resources }) =>
-                resources?.map(({ group, resource }) => (group === '' ? resource : `${resource}.${group}`)) ?? ['*'],
-            ),
-          ),
-        ].join(','),
+        [...new Set(spec.match.flatMap(({ resources }) => resources?.map(qualifiedResource) ?? ['*']))].join(','),
     },
     { header: 'SINCE', cell: ({ sinceHeight }) => String(sinceHeight) },
     { header: 'MODE', cell: ({ spec }) => spec.mode ?? 'enforce' },

@@ -4,6 +4,7 @@ import type { PolicySpec, ResourcePattern, Selector } from '../../../../src/gove
 import { strictest } from '../../../../src/governance/requirement.ts';
 import { counted, missingIn, when } from '../../core/config/change-review.ts';
 import { approversText, impliesApprovers } from '../../../../src/governance/approvers.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { controllerLines, isCopied } from '../../core/coverage/powers.ts';
 import { deployerLines, namesDeployers } from '../../core/coverage/deployers.ts';
 
@@ -160,6 +161,6 @@ export function selectorText(selector: Selector): string {
 
 function listed(entries: readonly (string | ResourcePattern)[] | undefined): string {
   const text = (entry: string | ResourcePattern): string =>
-    typeof entry === 'string' ? entry : `${entry.resource}${entry.group === '' ? '' : `.${entry.group}`}`;
+    typeof entry === 'string' ? entry : qualifiedResource(entry);
   return entries === undefined ? 'any' : `[${entries.map(text).join(', ')}]`;
 }

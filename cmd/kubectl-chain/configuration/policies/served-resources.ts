@@ -6,6 +6,7 @@ import type { UnreachablePart } from '../../../../src/modules/committee/policy-r
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { clusterNameOf, withClusterContext, type Session } from '../../core/chain/session.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { objectsAt } from '../../core/coverage/listing.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
 import { unknownNames, type NameCheck } from './unknown-names.ts';
@@ -121,7 +122,7 @@ function problemOf(
   served: readonly Served[],
   groups: readonly string[],
 ): string | undefined {
-  const title = group === '' ? resource : `${resource}.${group}`;
+  const title = qualifiedResource({ group, resource });
   if (served.length === 0)
     return `the API server has no API group ${group}${didYouMean(group, groups)}: the rule matches nothing until the group is installed`;
   const found = served.filter(({ name }) => fits(resource, name));

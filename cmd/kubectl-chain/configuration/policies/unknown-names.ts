@@ -5,7 +5,7 @@ import type { PolicySpec } from '../../../../src/governance/policy.ts';
 import type { UnreachablePart } from '../../../../src/modules/committee/policy-reach.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { listOf } from '../../core/cluster/list-of.ts';
-import { nameOf, namespaceOf } from '../../core/coverage/listing.ts';
+import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
 
 const ACCOUNTS_OF = 'system:serviceaccounts:';

@@ -4,6 +4,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { statusIn } from '../terminal/api-status.ts';
 import { objectsIn, type KubeApi, type ServedResource } from './kube-api.ts';
+import { qualifiedResource } from './objects.ts';
 
 /** What a namespace holds, as far as the user may list it. */
 export interface Inventory {
@@ -18,7 +19,6 @@ export interface Inventory {
 /** The gate never sees these. */
 const UNGOVERNED = ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'];
 
-const titleOf = (resource: string, group: string): string => (group === '' ? resource : `${resource}.${group}`);
 const errorsIn = (stderr: string): readonly string[] => stderr.split('\n').filter((line) => /^error/i.test(line));
 
 /** Two runs of kubectl, however many resources the cluster has. Throws CLI_KUBECTL if the API server does not answer. */
@@ -41,7 +41,7 @@ export async function inventoryOf(kube: KubeApi, namespace: string): Promise<Inv
       const resource = byKind.get(`${textAt(object, 'apiVersion')}/${textAt(object, 'kind')}`);
       return resource === undefined ? [] : [{ resource, object }];
     }),
-    forbidden: statusIn(errors.join('\n')).unlisted.map(({ resource, group }) => titleOf(resource, group)),
+    forbidden: statusIn(errors.join('\n')).unlisted.map(qualifiedResource),
     errors: errors.filter((line) => statusIn(line).unlisted.length === 0),
   };
 }
@@ -56,5 +56,5 @@ function resourcesIn(table: string): readonly ServedResource[] {
       kind,
       isNamespaced: true,
     }))
-    .filter(({ resource, group }) => !UNGOVERNED.includes(titleOf(resource, group)));
+    .filter((one) => !UNGOVERNED.includes(qualifiedResource(one)));
 }

@@ -7,6 +7,7 @@ import { kubeContext, type KubeContext } from './kubeconfig.ts';
 import type { KubectlOptions } from '../output/options.ts';
 import { failedWith, statusIn } from '../terminal/api-status.ts';
 import type { KubectlFiles, KubectlResult, Terminal } from '../terminal/terminal.ts';
+import { asList, qualifiedResource } from './objects.ts';
 
 /** A resource as the API server serves it. */
 export interface ServedResource {
@@ -174,7 +175,7 @@ export class KubeApi {
     if (command === 'apply') shown.push('--openapi-patch=false');
     // Only `kubectl apply` refuses unknown fields; other tools send them to the API server, which drops them.
     else shown.push('--validate=warn');
-    const list = canonicalText({ apiVersion: 'v1', kind: 'List', items: objects });
+    const list = canonicalText(asList(objects));
     return objectsIn(await this.run([command, ...shown, ...flags, '--filename=-'], list));
   }
 
@@ -203,7 +204,7 @@ export class KubeApi {
       metadata: { name: String(i), labels: (metadata as JsonObject | undefined)?.['labels'] ?? {} },
     }));
     const select = ['create', '--dry-run=client', '--validate=false', '--output=name', `--selector=${selector}`];
-    const list = canonicalText({ apiVersion: 'v1', kind: 'List', items });
+    const list = canonicalText(asList(items));
     const names = utf8Decode(await this.run([...select, '--filename=-'], list)).split('\n');
     return objects.filter((_, i) => names.includes(`configmap/${i}`));
   }
@@ -232,7 +233,7 @@ export class KubeApi {
       if (found !== undefined) return found;
     }
     throw new ChainError('CLI_OBJECT', {
-      object: group === '' ? resource : `${resource}.${group}`,
+      object: qualifiedResource({ group, resource }),
       reason: 'the API server does not serve it',
     });
   }

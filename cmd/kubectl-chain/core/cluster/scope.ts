@@ -1,4 +1,5 @@
 import type { Scope } from '../../../../src/modules/emergency/types.ts';
+import { qualifiedResource } from './objects.ts';
 import { checkNamespace, resourceType, typeAndName } from './resource-types.ts';
 
 /** The changes of these objects, with their subresources: `TYPE` or `TYPE/NAME`, in these namespaces. Without types: of all objects. */
@@ -20,10 +21,9 @@ export function scopesOf(words: readonly string[], namespaces: readonly string[]
 export function scopeText(scopes: readonly Scope[]): string {
   return scopes
     .map(({ resources, namespaces, names }) => {
-      const types = resources?.map(({ group, resource }) => {
-        const plain = resource.replace(/\/\*$/, '');
-        return group === '' ? plain : `${plain}.${group}`;
-      });
+      const types = resources?.map(({ group, resource }) =>
+        qualifiedResource({ group, resource: resource.replace(/\/\*$/, '') }),
+      );
       const what = types === undefined ? 'everything' : types.join(', ');
       const which = names === undefined ? '' : `/${names.join(',')}`;
       const where =

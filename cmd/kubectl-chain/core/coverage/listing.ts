@@ -1,11 +1,10 @@
-import { at, textAt } from '../../../../src/change/json.ts';
+import { at } from '../../../../src/change/json.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { listOf } from '../cluster/list-of.ts';
+import { namespaceOf } from '../cluster/objects.ts';
 
-export const nameOf = (object: JsonObject): string => textAt(object, 'metadata', 'name');
-export const namespaceOf = (object: JsonObject): string => textAt(object, 'metadata', 'namespace');
 export const objectsAt = (value: Json | undefined, ...keys: readonly string[]): readonly JsonObject[] =>
   (at(value, ...keys) ?? []) as JsonObject[];
 

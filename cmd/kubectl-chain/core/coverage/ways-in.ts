@@ -6,10 +6,11 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { listOf } from '../cluster/list-of.ts';
+import { nameOf } from '../cluster/objects.ts';
 import { BUILT_IN_WORKLOADS } from './acts.ts';
 import { accountCover, backendCover, ownerCover, RBAC_COVER, volumeCover, type Place } from './covers.ts';
 import { holesIn } from './holes.ts';
-import { listedIn, nameOf, objectsAt, someOf, workloadsIn } from './listing.ts';
+import { listedIn, objectsAt, someOf, workloadsIn } from './listing.ts';
 import { ANY, enforcer, overlaps, requestOf, WRITE, type Probe, type Rules } from './requests.ts';
 
 export const COVERS = ['accounts', 'rbac', 'volumes', 'backends', 'owners'] as const;

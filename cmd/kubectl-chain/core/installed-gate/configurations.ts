@@ -3,12 +3,11 @@ import { hookEntryName, textAt } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { nameOf } from '../cluster/objects.ts';
 
 export const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 export const CONFIGURATIONS = `${ADMISSION}/validatingwebhookconfigurations`;
 export const DEFAULT_GATE_NAME = 'kubectl-chain';
-
-export const nameOf = (object: JsonObject): string => textAt(object, 'metadata', 'name');
 
 export const itemsOf = (list: JsonObject | undefined): readonly JsonObject[] => (list?.['items'] ?? []) as JsonObject[];
 
@@ -22,8 +21,7 @@ export const entryOf = (configuration: JsonObject | undefined, hook: string): Js
 export const isGate = (configuration: JsonObject): boolean =>
   entriesOf(configuration).some((entry) => textAt(entry, 'name').endsWith(hookEntryName('')));
 
-export const webhookConfigurations = async (kube: KubeApi): Promise<readonly JsonObject[]> =>
-  itemsOf(await kube.get(CONFIGURATIONS));
+export const webhookConfigurations = (kube: KubeApi): Promise<readonly JsonObject[]> => kube.items(CONFIGURATIONS);
 
 /** Names of the webhook configurations with the gate. Empty without permission to list them. */
 export async function installedGates(kube: KubeApi): Promise<readonly string[]> {

@@ -275,7 +275,7 @@ async function revisionSecrets(
 ): Promise<readonly JsonObject[]> {
   const secrets = pathOf({ group: '', version: 'v1', resource: 'secrets' }, storage, '');
   const selector = encodeURIComponent(`owner=helm,name=${release},${labels}`);
-  const found = ((await kube.get(`${secrets}?labelSelector=${selector}`))?.['items'] ?? []) as readonly JsonObject[];
+  const found = await kube.items(`${secrets}?labelSelector=${selector}`);
   return found.toSorted((a, b) => versionOf(a) - versionOf(b));
 }
 

@@ -1,6 +1,7 @@
 import { at, textAt } from '../../../../src/change/json.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { qualifiedResource } from '../cluster/objects.ts';
 import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
 import { failedWith } from '../terminal/api-status.ts';
 import { predictInBatches, type Predict } from './batches.ts';
@@ -9,8 +10,7 @@ import { deletionRequest } from './deletion.ts';
 import { dryRunAsNew, manifestOf, writeRequest, type ApplyContext, type ObjectWithLive } from './predict-request.ts';
 
 const nameOf = ({ object }: ObjectWithLive): string => textAt(object, 'metadata', 'name');
-const titleOf = (one: ObjectWithLive): string =>
-  `${[one.resource.resource, one.resource.group].filter(Boolean).join('.')}/${nameOf(one)}`;
+const titleOf = (one: ObjectWithLive): string => `${qualifiedResource(one.resource)}/${nameOf(one)}`;
 
 /** The requests that `predict` finds, and a DELETE and a CREATE for each object that no UPDATE can change as wanted. Throws CLI_RECREATION. */
 export async function withRecreations(

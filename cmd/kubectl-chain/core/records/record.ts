@@ -10,6 +10,7 @@ import type { ClusterRecord, Validator } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import type { Payload, TxResult } from '../../../../src/types/transaction.ts';
 import { documentOf } from '../chain/state-documents.ts';
+import { qualifiedResource } from '../cluster/objects.ts';
 import { ageOf } from '../output/age.ts';
 import type { View } from '../output/print.ts';
 import { proposalFields, type ProposalFields } from './proposal-fields.ts';
@@ -322,5 +323,5 @@ export function resourceCell({
   subresource,
 }: Pick<RecordJson, 'resource' | 'group' | 'subresource'>): string {
   if (resource === '') return '';
-  return `${resource}${group === '' ? '' : `.${group}`}${subresource === '' ? '' : `/${subresource}`}`;
+  return `${qualifiedResource({ group, resource })}${subresource === '' ? '' : `/${subresource}`}`;
 }

@@ -11,9 +11,10 @@ import type { Session } from '../chain/session.ts';
 import { userBindings } from '../chain/state-documents.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { listerOf } from '../cluster/list-of.ts';
+import { nameOf } from '../cluster/objects.ts';
 import type { Survey } from '../cluster/survey.ts';
 import type { Rules } from '../coverage/requests.ts';
-import { ADMISSION, CONFIGURATIONS, entriesOf, isGate, nameOf } from '../installed-gate/configurations.ts';
+import { ADMISSION, CONFIGURATIONS, entriesOf, isGate } from '../installed-gate/configurations.ts';
 
 export interface People {
   readonly orgs: readonly {

@@ -3,6 +3,7 @@ import { textAt } from '../../../../src/change/json.ts';
 import type { Pod } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { asList, nameOf } from '../../core/cluster/objects.ts';
 import { applyNode } from '../node/apply.ts';
 import { changeNode } from '../node/change.ts';
 import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
@@ -33,7 +34,7 @@ export const kubelet: PodRuntime = { prepare: preparePod, configure: configurePo
 
 export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
   const args = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
-  await kube.run(args, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await kube.run(args, JSON.stringify(asList(items)));
 }
 
 export const namespaceManifest = (name: string): object => ({
@@ -64,7 +65,7 @@ export function preparedValues(settings: PodSettings): object {
 /** Starts the pod, which waits for its genesis, and returns its descriptor. */
 async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettings): Promise<string> {
   const { org, namespace } = settings;
-  const classes = ((await kube.get('/apis/storage.k8s.io/v1/storageclasses'))?.['items'] ?? []) as JsonObject[];
+  const classes = await kube.items('/apis/storage.k8s.io/v1/storageclasses');
   checkStorageClass(classes, settings.storageClass);
   await refuseNetworkStorage(kube, settings.storageClass);
   const [installed] = await installedNodes(kube, namespace, org);
@@ -89,7 +90,7 @@ async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettin
 
 /** The class of a volume cannot be corrected afterwards. */
 function checkStorageClass(classes: readonly JsonObject[], wanted: string | undefined): void {
-  const names = classes.map((one) => textAt(one, 'metadata', 'name'));
+  const names = classes.map(nameOf);
   const isDefault = (one: JsonObject): boolean =>
     textAt(one, 'metadata', 'annotations', 'storageclass.kubernetes.io/is-default-class') === 'true';
   if (wanted === undefined ? !classes.some(isDefault) : !names.includes(wanted))

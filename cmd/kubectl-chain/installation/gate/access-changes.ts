@@ -4,7 +4,8 @@ import type { CustomResourceDefinition, Namespace, RoleBinding } from '../../../
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { itemsOf, nameOf } from '../../core/installed-gate/configurations.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
+import { itemsOf } from '../../core/installed-gate/configurations.ts';
 import { metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { deleting, documents, type Write } from '../../core/installed-gate/writes.ts';
 import { observerAccess, observerRole, type AccessManifest } from '../../core/installed-gate/observer-rbac.ts';
@@ -74,7 +75,7 @@ export async function movedBindings(kube: KubeApi, record: ClusterRecord): Promi
   if (record.chainNamespace === undefined || record.namespaces !== undefined) return [];
   const namespace = canaryNamespace(record);
   const bindings = async (path: string): Promise<readonly JsonObject[]> =>
-    itemsOf(await kube.get(`${RBAC}/${path}`)).filter(
+    (await kube.items(`${RBAC}/${path}`)).filter(
       (binding) => textAt(binding, 'roleRef', 'name') === observerRole && nameOf(binding) !== observerRole,
     );
   const present = await bindings(`namespaces/${namespace}/rolebindings`);

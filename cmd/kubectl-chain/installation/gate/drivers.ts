@@ -2,8 +2,8 @@
  * The controllers without which no pod starts, so no pod of the chain either. They are recognised by names, images and mounts, which whoever
  * deploys a workload can choose: the result is advice that people read, and exempts nothing by itself.
  */
-import { at, isList, textAt } from '../../../../src/change/json.ts';
-import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { at, listAt, textAt } from '../../../../src/change/json.ts';
+import type { JsonObject } from '../../../../src/types/json.ts';
 import type { List } from '../../core/cluster/list-of.ts';
 
 interface DriverType {
@@ -76,11 +76,11 @@ function driverIn(workload: JsonObject): readonly Driver[] {
   const name = textAt(workload, 'metadata', 'name');
   const namespace = textAt(workload, 'metadata', 'namespace');
   const pod = at(workload, 'spec', 'template', 'spec');
-  const itemsOf = (field: string): readonly Json[] => [at(pod, field)].filter(isList).flat();
+
   const marks = [
     name,
-    ...itemsOf('containers').flatMap((container) => [textAt(container, 'name'), textAt(container, 'image')]),
-    ...itemsOf('volumes').map((volume) => textAt(volume, 'hostPath', 'path')),
+    ...listAt(pod, 'containers').flatMap((container) => [textAt(container, 'name'), textAt(container, 'image')]),
+    ...listAt(pod, 'volumes').map((volume) => textAt(volume, 'hostPath', 'path')),
   ];
   const [, type] = typesByMark.find(([pattern]) => marks.some((mark) => pattern.test(mark))) ?? [];
   const user = `system:serviceaccount:${namespace}:${textAt(pod, 'serviceAccountName') || 'default'}`;

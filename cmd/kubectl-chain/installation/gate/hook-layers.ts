@@ -18,9 +18,9 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { GateScopes } from '../../../../src/types/zone.ts';
 import { describeWrites } from '../../configuration/cluster-records/operator-exemptions.ts';
 import type { List } from '../../core/cluster/list-of.ts';
+import { CONFIGURATIONS } from '../../core/installed-gate/configurations.ts';
 import type { Layer } from './layer.ts';
 
-const CONFIGURATIONS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 /** Shorter parts of a path can be guessed. */
 const secretLength = 32;
 

@@ -12,12 +12,8 @@ import { choosePlatform, type ChosenPlatform } from '../../configuration/cluster
 import { PLATFORMS } from '../../configuration/cluster-records/platforms.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import {
-  chooseGate,
-  DEFAULT_GATE_NAME,
-  nameOf,
-  webhookConfigurations,
-} from '../../core/installed-gate/configurations.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
+import { chooseGate, DEFAULT_GATE_NAME, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
 import { installedGuard, metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { expectedHooks, installedZone, plannedZone } from '../../core/installed-gate/planned-zone.ts';
 import {

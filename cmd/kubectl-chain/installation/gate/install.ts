@@ -2,6 +2,7 @@ import { guardManifests, staticGuardManifest } from '../../../../src/change/inde
 import { withSession, withUnconfirmedSession, type Session } from '../../core/chain/session.ts';
 import { describePlatform } from '../../configuration/cluster-records/choose-platform.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { asList } from '../../core/cluster/objects.ts';
 import { installedGates } from '../../core/installed-gate/configurations.ts';
 import { announced, retryOnConflict } from '../../core/installed-gate/gate-update.ts';
 import { hookEndpoints } from '../../core/installed-gate/settings.ts';
@@ -65,7 +66,7 @@ export async function install(terminal: Terminal, options: InstallOptions): Prom
 function printManifests(terminal: Terminal, plan: InstallPlan, { output }: InstallOptions): void {
   const { access, gate, installed, guard } = plan;
   const items = [...access, ...(guard === 'none' ? [gate] : [announced(gate, installed), ...guardManifests()])];
-  const list = { apiVersion: 'v1', kind: 'List', items };
+  const list = asList(items);
   terminal.stdout(output === 'json' ? `${JSON.stringify(list, null, 2)}\n` : documents(items));
   terminal.stderr(`put it in with: kubectl ${APPLY.join(' ')} -f FILE\n\n`);
 }

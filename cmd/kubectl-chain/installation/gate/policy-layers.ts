@@ -6,11 +6,12 @@ import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import { BEYOND_POLICIES, holeLines, isEvictionFree } from '../../core/coverage/hole-lines.ts';
 import { coveredNamespaces, isCircumvented } from '../../core/coverage/holes.ts';
-import { listedIn, nameOf, namespaceOf, someOf, workloadsIn } from '../../core/coverage/listing.ts';
+import { listedIn, someOf, workloadsIn } from '../../core/coverage/listing.ts';
 import type { Rules } from '../../core/coverage/requests.ts';
 import { waysIn } from '../../core/coverage/ways-in.ts';
 import { openToEditors } from '../../configuration/policies/open-to-editors.ts';
 import { checkNames } from '../../configuration/policies/served-resources.ts';
+import { nameOf, namespaceOf } from '../../core/cluster/objects.ts';
 import { selects } from '../../core/prediction/mutating-webhooks.ts';
 import type { Layer } from './layer.ts';
 

@@ -15,7 +15,8 @@ import {
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { CONFIGURATIONS, entryOf, isGate, nameOf } from '../../core/installed-gate/configurations.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
+import { CONFIGURATIONS, entryOf, isGate } from '../../core/installed-gate/configurations.ts';
 import { deleting, refusalOf, write } from '../../core/installed-gate/writes.ts';
 import { statusIn } from '../../core/terminal/api-status.ts';
 import { poll } from '../../core/terminal/poll.ts';

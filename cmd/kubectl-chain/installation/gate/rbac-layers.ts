@@ -3,6 +3,7 @@ import { accountOf } from '../../../../src/governance/accounts.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import { MASTERS, type Permission, type Rbac } from '../../core/cluster/rbac.ts';
 import type { Facts } from '../../core/who-can/facts.ts';
 import { impersonating } from '../../core/who-can/stand-ins.ts';
@@ -106,11 +107,10 @@ function authors(rbac: Rbac | undefined, policies: readonly Policy[], users: rea
 
 /** A write with an actor's own credentials looks like its work: with access to these credentials, nobody needs the permission to impersonate. */
 function credentials(rbac: Rbac | undefined, open: readonly CredentialRoute[]): Layer {
-  const nameOf = ({ group, resource }: CredentialRoute): string => (group === '' ? resource : `${resource}.${group}`);
   const votes =
     open.length === 0
       ? 'votes are asked for every token and Pod of kube-system, and for certificates'
-      : `no policy asks everybody for votes on ${open.map(nameOf).join(', ')} of kube-system`;
+      : `no policy asks everybody for votes on ${open.map(qualifiedResource).join(', ')} of kube-system`;
   const permissions = CREDENTIAL_ROUTES.map(({ group, resource, operations }) => {
     const verbs = operations.includes('UPDATE') ? ['create', 'update', 'patch'] : ['create'];
     return { verbs, group, resources: [resource] };

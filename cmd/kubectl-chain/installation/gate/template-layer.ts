@@ -1,6 +1,7 @@
 import { coversCreation, mutatorsOf, TEMPLATED } from '../../../../src/change/index.ts';
 import { listMutatorObjects } from '../../core/cluster/mutators.ts';
 import type { List } from '../../core/cluster/list-of.ts';
+import { qualifiedResource } from '../../core/cluster/objects.ts';
 import type { Layer } from './layer.ts';
 import type { MutatorReports } from './mutator-reports.ts';
 
@@ -22,7 +23,7 @@ export async function templateLayer(list: List, reports: MutatorReports): Promis
   const kinds = TEMPLATED.map((templated) => {
     const [group = '', resource = ''] = templated.split('/');
     const by = mutatorsOf(objects).filter((mutator) => coversCreation(mutator, { group, resource }));
-    return { title: group === '' ? resource : `${resource}.${group}`, by };
+    return { title: qualifiedResource({ group, resource }), by };
   });
   const open = kinds.filter(({ by }) => by.length > 0);
   const whole = kinds.filter(({ by }) => by.length === 0).map(({ title }) => title);

@@ -1,7 +1,8 @@
 import { canaryNamespace, GUARD_NAME, hookEntryName } from '../../../../src/change/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
-import { installedGates, isGate, nameOf, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
+import { installedGates, isGate, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
 import { deleting, write, writeOnceLifted, type Write } from '../../core/installed-gate/writes.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { printOutcome } from '../../core/output/outcome.ts';

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { listAt, textAt } from '../../../../src/change/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { asList } from '../../core/cluster/objects.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { getObjects, installedNodes, NODE_SELECTOR } from './installed.ts';
 import { mergePatch, mergeThreeWay, omit } from './merge.ts';
@@ -89,7 +90,7 @@ async function served(
 }
 
 async function getAll(kube: KubeApi, items: readonly KubeObject[]): Promise<readonly KubeObject[]> {
-  const found = await getObjects(kube, ['--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  const found = await getObjects(kube, ['--filename=-'], JSON.stringify(asList(items)));
   return found.map((object) => omit(object, ['status']) as KubeObject);
 }
 

@@ -1,6 +1,7 @@
 import { textAt } from '../../../../src/change/json.ts';
 import type { Json } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { refuse } from './refuse.ts';
 
@@ -19,7 +20,6 @@ interface StorageClass {
 const driverOf = (volume: Json): string => textAt(volume, 'spec', 'csi', 'driver');
 const isDefault = (one: Json): boolean =>
   textAt(one, 'metadata', 'annotations', 'storageclass.kubernetes.io/is-default-class') === 'true';
-const nameOf = (one: Json): string => textAt(one, 'metadata', 'name');
 
 /** Empty for a user who may not list them. */
 async function itemsAt(kube: KubeApi, path: string): Promise<readonly Json[]> {

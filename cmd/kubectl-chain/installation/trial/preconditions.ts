@@ -4,11 +4,11 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { SelfSubjectAccessReview } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { asList, nameOf } from '../../core/cluster/objects.ts';
 import { installedGates } from '../../core/installed-gate/configurations.ts';
 import { refuseNetworkStorage } from '../node/storage-class.ts';
 import { readHomeConfig } from '../../core/terminal/home.ts';
 import { keyFiles, pinnedAs, type Trial } from './layout.ts';
-import { itemsOf } from './readiness.ts';
 
 const defaultClass = 'storageclass.kubernetes.io/is-default-class';
 
@@ -48,11 +48,11 @@ export async function checkCluster(kube: KubeApi, trial: Trial, asked: TrialRequ
     );
   await checkRights(kube);
   const [namespaces, gates, classes] = await Promise.all([
-    itemsOf(kube, '/api/v1/namespaces'),
+    kube.items('/api/v1/namespaces'),
     installedGates(kube),
-    itemsOf(kube, '/apis/storage.k8s.io/v1/storageclasses'),
+    kube.items('/apis/storage.k8s.io/v1/storageclasses'),
   ]);
-  const names = namespaces.map((namespace) => textAt(namespace, 'metadata', 'name'));
+  const names = namespaces.map(nameOf);
   if (names.includes(trial.namespace)) refuse(`the namespace ${trial.namespace} already exists`, removeFirst(trial));
   if (gates.length > 0)
     refuse(
@@ -78,7 +78,7 @@ async function checkRights(kube: KubeApi): Promise<void> {
     spec: { resourceAttributes: { group, resource, verb: 'create' } },
   }));
   const shown = '--output=jsonpath={.spec.resourceAttributes.resource}={.status.allowed} ';
-  const text = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: reviews });
+  const text = JSON.stringify(asList(reviews));
   const answers = Buffer.from(await kube.run(['create', shown, '--filename=-'], text)).toString('utf8');
   const missing = made.filter(([, resource]) => !answers.split(' ').includes(`${resource}=true`));
   if (missing.length > 0)
@@ -105,7 +105,7 @@ function checkGuarded(names: readonly string[], trial: Trial, { guard, made: nam
 }
 
 function checkClasses(classes: readonly JsonObject[], wanted: string | undefined): void {
-  const names = classes.map((one) => textAt(one, 'metadata', 'name')).join(', ') || 'none';
+  const names = classes.map(nameOf).join(', ') || 'none';
   if (wanted !== undefined && !classes.some((one) => textAt(one, 'metadata', 'name') === wanted))
     refuse(`--storage-class ${wanted}: the cluster has ${names}`, 'Choose one of these.');
   if (wanted === undefined && !classes.some((one) => textAt(one, 'metadata', 'annotations', defaultClass) === 'true'))

@@ -26,7 +26,7 @@ interface PodStatus {
 export async function untilNodesReady(terminal: Terminal, kube: KubeApi, trial: Trial, image: string): Promise<void> {
   let reported = -1;
   await poll(terminal, POLL_EVERY_MS, async ({ elapsedMs }) => {
-    const pods = await itemsOf(kube, `/api/v1/namespaces/${trial.namespace}/pods`);
+    const pods = await kube.items(`/api/v1/namespaces/${trial.namespace}/pods`);
     const ready = pods.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True').length;
     if (ready === organisations.length) return true;
     if (ready !== reported) terminal.stderr(`  ${ready} of ${organisations.length} nodes are ready\n`);
@@ -85,12 +85,8 @@ function imageHelp(image: string): string {
 const conditionOf = (pod: JsonObject, type: string): NonNullable<PodStatus['conditions']>[number] | undefined =>
   ((pod['status'] ?? {}) as PodStatus).conditions?.find((condition) => condition.type === type);
 
-export async function itemsOf(kube: KubeApi, path: string): Promise<readonly JsonObject[]> {
-  return ((await kube.get(path))?.['items'] ?? []) as readonly JsonObject[];
-}
-
 async function warningsIn(kube: KubeApi, { namespace }: Trial): Promise<string> {
-  const events = await itemsOf(kube, `/api/v1/namespaces/${namespace}/events`);
+  const events = await kube.items(`/api/v1/namespaces/${namespace}/events`);
   const lines = events
     .filter((event) => textAt(event, 'type') === 'Warning')
     .map((event) => `${textAt(event, 'involvedObject', 'name')}: ${textAt(event, 'message')}`);

@@ -4,8 +4,9 @@ import { textAt } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
 import { uninstall } from '../gate/uninstall.ts';
-import { installedGates } from '../../core/installed-gate/configurations.ts';
+import { entriesOf, installedGates, webhookConfigurations } from '../../core/installed-gate/configurations.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import {
   configFile,
@@ -17,9 +18,6 @@ import {
 } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { gateName, keyFiles, label, pinnedAs, type Trial } from './layout.ts';
-import { itemsOf } from './readiness.ts';
-
-const admission = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 
 /**
  * Removes everything of a trial from the cluster, also after an incomplete start, and does not depend on its pods. Deletes the webhooks first: without
@@ -39,7 +37,7 @@ export async function removeFromCluster(
       remedy: 'Nothing was removed. Set --namespace to the namespace of the trial.',
     });
   const removed: string[] = [];
-  const webhooks = await itemsOf(kube, admission);
+  const webhooks = await webhookConfigurations(kube);
   const gate = webhooks.find((each) => callsNamespace(each, namespace));
   // Without any gate, other objects may still exist: an earlier removal was interrupted.
   if (gate !== undefined || (own !== undefined && (await installedGates(kube)).length === 0)) {
@@ -61,19 +59,18 @@ export async function removeFromCluster(
 }
 
 function callsNamespace(gate: JsonObject, namespace: string): boolean {
-  const entries = (gate['webhooks'] ?? []) as readonly JsonObject[];
-  return entries.some((entry) => textAt(entry, 'clientConfig', 'service', 'namespace') === namespace);
+  return entriesOf(gate).some((entry) => textAt(entry, 'clientConfig', 'service', 'namespace') === namespace);
 }
 
 async function retained(kube: KubeApi, namespace: string): Promise<readonly string[]> {
-  const volumes = await itemsOf(kube, '/api/v1/persistentvolumes');
+  const volumes = await kube.items('/api/v1/persistentvolumes');
   return volumes
     .filter(
       (volume) =>
         textAt(volume, 'spec', 'claimRef', 'namespace') === namespace &&
         textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain',
     )
-    .map((volume) => textAt(volume, 'metadata', 'name'));
+    .map(nameOf);
 }
 
 /**

@@ -5,6 +5,7 @@ import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts'
 import { version } from '../../../../src/version.ts';
 import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { kubeContext } from '../../core/cluster/kubeconfig.ts';
+import { asList } from '../../core/cluster/objects.ts';
 import { install } from '../gate/install.ts';
 import { addTrust } from '../../keys/trust.ts';
 import { hookHost } from '../node/objects/parts.ts';
@@ -18,7 +19,7 @@ import { createKeysAndGenesis } from './keys-and-genesis.ts';
 import { gateName, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
 import { namespaceManifest, networkManifests, nodeManifests } from './manifests.ts';
 import { checkCluster } from './preconditions.ts';
-import { itemsOf, untilNodesReady } from './readiness.ts';
+import { untilNodesReady } from './readiness.ts';
 import { removeFromCluster, removeFromHome } from './removal.ts';
 
 export interface TrialOptions extends GlobalOptions {
@@ -129,14 +130,14 @@ async function createTrial(
   const step = (text: string): void =>
     terminal.stderr(`${String(Math.round((terminal.nowMs() - startedMs) / 1000)).padStart(3)} s  ${text}\n`);
   const apply = (manifests: readonly object[]): Promise<Uint8Array> =>
-    kube.run(['create', '--filename=-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests }));
+    kube.run(['create', '--filename=-'], JSON.stringify(asList(manifests)));
   // Written before anything is created in the cluster: --delete uses it to find the trial, whatever the current context is then.
   writePrivately(contextFile(chosen), context);
 
   step('creating the namespaces, the keys and the genesis');
   const made = guard === undefined ? guarded.map((name) => namespaceManifest(chosen, name)) : [];
   await apply([...made, ...networkManifests(chosen)]);
-  const services = await itemsOf(kube, `/api/v1/namespaces/${chosen.namespace}/services`);
+  const services = await kube.items(`/api/v1/namespaces/${chosen.namespace}/services`);
   const addresses = services.map(
     (service) => [textAt(service, 'metadata', 'name'), textAt(service, 'spec', 'clusterIP')] as const,
   );
