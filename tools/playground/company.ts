@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { clientAccess } from '../../cmd/kubectl-chain/core/cluster/client-access.ts';
 import type { KubeApi } from '../../cmd/kubectl-chain/core/cluster/kube-api.ts';
+import { applyAll } from '../../cmd/kubectl-chain/core/installed-gate/writes.ts';
 import { hookPath } from '../../cmd/kubectl-chain/installation/founding/cluster-side.ts';
 import { withHeartbeat } from '../../cmd/kubectl-chain/installation/founding/heartbeat.ts';
 import { kubeconfigOf } from '../../cmd/kubectl-chain/installation/founding/host-node.ts';
 import { init, type InitOptions } from '../../cmd/kubectl-chain/installation/founding/init.ts';
 import { dutyValues, type PodSettings } from '../../cmd/kubectl-chain/installation/founding/layout.ts';
 import {
-  applyAll,
   namespaceManifest,
   preparedValues,
   type PodRuntime,

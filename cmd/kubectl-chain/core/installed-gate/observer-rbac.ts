@@ -1,5 +1,6 @@
 import { canaryName, canaryNamespace, soleNamespace } from '../../../../src/change/index.ts';
 import { MIRROR_GROUP, MIRROR_RESOURCES } from '../../../../src/change/mirror-resources.ts';
+import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import { START_TIME_PATH } from '../../../../src/kube/api-server-process.ts';
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '../../../../src/kube/objects.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
@@ -11,6 +12,21 @@ const labels = { 'app.kubernetes.io/name': 'kubectl-chain' };
 
 /** A role or binding in the applied form. */
 export type AccessManifest = ClusterRole | ClusterRoleBinding | Role | RoleBinding;
+
+/** Gives the observers' ClusterRole or Role to an account; by default, to their group. */
+export const observerBinding = (
+  kind: 'ClusterRole' | 'Role',
+  metadata: RoleBinding['metadata'],
+  account?: { readonly name: string; readonly namespace: string },
+): ClusterRoleBinding | RoleBinding => ({
+  apiVersion: `${RBAC_GROUP}/v1`,
+  kind: `${kind}Binding`,
+  metadata,
+  roleRef: { apiGroup: RBAC_GROUP, kind, name: observerRole },
+  subjects: [
+    account ? { kind: 'ServiceAccount', ...account } : { apiGroup: RBAC_GROUP, kind: 'Group', name: observersGroup },
+  ],
+});
 
 const READ = ['list', 'watch'];
 const EVERYTHING = { apiGroups: ['*'], resources: ['*'], verbs: READ };
@@ -52,13 +68,7 @@ export function observerAccess(record: ClusterRecord, hasMirrors: boolean): read
         ...(hasMirrors ? [MIRRORS] : []),
       ],
     },
-    {
-      apiVersion,
-      kind: 'ClusterRoleBinding',
-      metadata,
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: observerRole },
-      subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name: observersGroup }],
-    },
+    observerBinding('ClusterRole', metadata),
     // The canaries, each by its exact name: they are only used in dry runs, and never stored.
     {
       apiVersion,
@@ -74,12 +84,6 @@ export function observerAccess(record: ClusterRecord, hasMirrors: boolean): read
         },
       ],
     },
-    {
-      apiVersion,
-      kind: 'RoleBinding',
-      metadata: { ...metadata, namespace },
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: observerRole },
-      subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name: observersGroup }],
-    },
+    observerBinding('Role', { ...metadata, namespace }),
   ];
 }

@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { utf8Decode } from '../../../../src/codec/index.ts';
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
+import { asList } from '../cluster/objects.ts';
 import { failedWith } from '../terminal/api-status.ts';
 import { poll } from '../terminal/poll.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -34,6 +35,10 @@ export const deleting = (...args: readonly string[]): Write => ({
 /** Returns the output of kubectl. Throws CLI_KUBECTL. */
 export const write = async (kube: KubeApi, { args, stdin }: Write): Promise<string> =>
   utf8Decode(await kube.run(args, stdin));
+
+export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
+  await kube.run([...APPLY, '--filename=-'], JSON.stringify(asList(items)));
+}
 
 /** The message of kubectl if the write fails. */
 export function refusalOf(attempt: Promise<unknown>): Promise<string | undefined> {

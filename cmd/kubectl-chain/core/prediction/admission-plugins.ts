@@ -1,4 +1,5 @@
 import { at, isList, jsonEqual, member, textAt, withMember } from '../../../../src/change/json.ts';
+import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { ServedResource } from '../cluster/kube-api.ts';
 
@@ -231,18 +232,16 @@ const defaultClass =
 
 type SourceObject = EarlierObject & { readonly old: JsonObject | null };
 
-const RBAC = 'rbac.authorization.k8s.io';
-
 /**
  * Whether it binds a role of the same source. A user without the right to bind any role needs all rights of the role, which the API server cannot check before the role exists.
  */
 export function bindsNewRole({ object, resource, namespace }: SourceObject, all: readonly SourceObject[]): boolean {
-  if (resource.group !== RBAC || !resource.resource.endsWith('rolebindings')) return false;
+  if (resource.group !== RBAC_GROUP || !resource.resource.endsWith('rolebindings')) return false;
   const [kind, name] = [textAt(object, 'roleRef', 'kind'), textAt(object, 'roleRef', 'name')];
   return all.some(
     (one) =>
       one.old === null &&
-      one.resource.group === RBAC &&
+      one.resource.group === RBAC_GROUP &&
       one.resource.kind === kind &&
       textAt(one.object, 'metadata', 'name') === name &&
       (kind === 'ClusterRole' || one.namespace === namespace),
@@ -256,10 +255,10 @@ export function withBindingDefaults(binding: JsonObject): JsonObject {
   const named = (subject: JsonObject): JsonObject =>
     textAt(subject, 'apiGroup') !== '' || textAt(subject, 'kind') === 'ServiceAccount'
       ? subject
-      : withMember(subject, 'apiGroup', RBAC);
+      : withMember(subject, 'apiGroup', RBAC_GROUP);
   return {
     ...binding,
-    roleRef: { ...roleRef, apiGroup: RBAC },
+    roleRef: { ...roleRef, apiGroup: RBAC_GROUP },
     ...(isList(subjects) ? { subjects: subjects.map((one) => named(one as JsonObject)) } : {}),
   };
 }

@@ -6,7 +6,8 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import type { HookGroup } from '../../configuration/committee/genesis-plan.ts';
 import { authoritiesOf } from '../gate/founded-gate.ts';
-import { observerRole } from '../../core/installed-gate/observer-rbac.ts';
+import { observerBinding, observerRole } from '../../core/installed-gate/observer-rbac.ts';
+import { applyAll } from '../../core/installed-gate/writes.ts';
 import {
   hookName,
   podWebhookPort,
@@ -22,9 +23,8 @@ import { DEFAULT_VALUES } from '../node/values.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { refuse, type NodeSecrets } from './exchange.ts';
-import { applyAll, namespaceManifest } from './pod-node.ts';
+import { namespaceManifest } from './pod-node.ts';
 
-const rbac = 'rbac.authorization.k8s.io';
 const TOKEN_MAX_MS = 60_000;
 
 export interface ClusterSide {
@@ -190,18 +190,13 @@ export async function bindObservers(
   canaries: string,
   orgs: readonly string[],
 ): Promise<void> {
-  const binding = (kind: string, org: string): object => ({
-    apiVersion: `${rbac}/v1`,
-    kind: `${kind}Binding`,
-    metadata: {
-      name: `${observerRole}-${namespace}-${org}`,
-      labels: NODE_LABEL,
-      ...(kind === 'Role' && { namespace: canaries }),
-    },
-    roleRef: { apiGroup: rbac, kind, name: observerRole },
-    subjects: [{ kind: 'ServiceAccount', name: org, namespace }],
+  const bindings = orgs.flatMap((org) => {
+    const metadata = { name: `${observerRole}-${namespace}-${org}`, labels: NODE_LABEL };
+    return [
+      observerBinding('ClusterRole', metadata, { name: org, namespace }),
+      observerBinding('Role', { ...metadata, namespace: canaries }, { name: org, namespace }),
+    ];
   });
-  const bindings = orgs.flatMap((org) => [binding('ClusterRole', org), binding('Role', org)]);
   if (bindings.length > 0) await applyAll(kube, bindings);
 }
 

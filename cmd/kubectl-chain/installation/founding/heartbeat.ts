@@ -3,6 +3,7 @@ import { isSafeAddress } from '../../../../src/config/receiver.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { firstLineOf } from '../../../../src/files/text.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
+import { applyAll } from '../../core/installed-gate/writes.ts';
 import { patched, type NodeSpec, type NodeValues } from '../node/values.ts';
 import { readText } from '../../core/terminal/files.ts';
 
@@ -26,9 +27,7 @@ export async function withHeartbeat(
   if (url === undefined) return values;
   const secret = values.notify.secret || `${name}-notify`;
   const data = { heartbeat: Buffer.from(url).toString('base64') };
-  const manifest = { apiVersion: 'v1', kind: 'Secret', metadata: { name: secret, namespace }, data };
-  const apply = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
-  await kube.run(apply, JSON.stringify(manifest));
+  await applyAll(kube, [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: secret, namespace }, data }]);
   const { receivers } = values.notify;
   const hasIt = receivers.some((receiver) => 'urlFile' in receiver && receiver.urlFile === RECEIVER.urlFile);
   return patched(values, { notify: { secret, receivers: hasIt ? receivers : [...receivers, RECEIVER] } });

@@ -1,16 +1,15 @@
 /** The two steps in which `prepare` and `join` install a node as a pod. After the first, its settings are those in the cluster. */
-import { textAt } from '../../../../src/change/json.ts';
 import type { Pod } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
-import { asList, nameOf } from '../../core/cluster/objects.ts';
+import { nameOf } from '../../core/cluster/objects.ts';
 import { applyNode } from '../node/apply.ts';
 import { changeNode } from '../node/change.ts';
 import { installedNodes, isReady, type InstalledNode } from '../node/installed.ts';
 import { imageOf, portsFrom } from '../node/objects/parts.ts';
 import { testImage } from '../node/preflight.ts';
 import { failureOf, rolloutOf, START_TIMEOUT_MS } from '../node/rollout.ts';
-import { refuseNetworkStorage } from '../node/storage-class.ts';
+import { isDefaultClass, refuseNetworkStorage, STORAGE_CLASSES } from '../node/storage-class.ts';
 import { DEFAULT_VALUES, imageValues, patched, valuesWith, type NodeValues } from '../node/values.ts';
 import { pollUntil } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -31,11 +30,6 @@ export interface PodRuntime {
 }
 
 export const kubelet: PodRuntime = { prepare: preparePod, configure: configurePod };
-
-export async function applyAll(kube: KubeApi, items: readonly object[]): Promise<void> {
-  const args = ['apply', '--server-side', '--force-conflicts', '--field-manager=kubectl-chain', '--filename=-'];
-  await kube.run(args, JSON.stringify(asList(items)));
-}
 
 export const namespaceManifest = (name: string): object => ({
   apiVersion: 'v1',
@@ -65,7 +59,7 @@ export function preparedValues(settings: PodSettings): object {
 /** Starts the pod, which waits for its genesis, and returns its descriptor. */
 async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettings): Promise<string> {
   const { org, namespace } = settings;
-  const classes = await kube.items('/apis/storage.k8s.io/v1/storageclasses');
+  const classes = await kube.items(STORAGE_CLASSES);
   checkStorageClass(classes, settings.storageClass);
   await refuseNetworkStorage(kube, settings.storageClass);
   const [installed] = await installedNodes(kube, namespace, org);
@@ -91,9 +85,8 @@ async function preparePod(terminal: Terminal, kube: KubeApi, settings: PodSettin
 /** The class of a volume cannot be corrected afterwards. */
 function checkStorageClass(classes: readonly JsonObject[], wanted: string | undefined): void {
   const names = classes.map(nameOf);
-  const isDefault = (one: JsonObject): boolean =>
-    textAt(one, 'metadata', 'annotations', 'storageclass.kubernetes.io/is-default-class') === 'true';
-  if (wanted === undefined ? !classes.some(isDefault) : !names.includes(wanted))
+
+  if (wanted === undefined ? !classes.some(isDefaultClass) : !names.includes(wanted))
     refuse(
       `the cluster has no ${wanted === undefined ? 'default StorageClass' : `StorageClass ${wanted}`}, and the node needs a volume`,
       `Choose one with --storage-class; the cluster has: ${names.join(', ') || 'none'}.`,

@@ -1,5 +1,6 @@
 /** Compares the observers' roles and the mirrors with the cluster. What is there already is not written again: a policy may govern it. */
 import { at, canaryNamespace, jsonEqual, textAt } from '../../../../src/change/index.ts';
+import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import type { CustomResourceDefinition, Namespace, RoleBinding } from '../../../../src/kube/objects.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -10,7 +11,6 @@ import { metadataMap } from '../../core/installed-gate/gate-update.ts';
 import { deleting, documents, type Write } from '../../core/installed-gate/writes.ts';
 import { observerAccess, observerRole, type AccessManifest } from '../../core/installed-gate/observer-rbac.ts';
 
-const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const RBAC = `/apis/${RBAC_GROUP}/v1`;
 const CONTENT = [['kind'], ['rules'], ['roleRef'], ['subjects'], ['spec', 'versions']];
 

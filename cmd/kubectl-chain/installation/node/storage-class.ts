@@ -5,6 +5,8 @@ import { nameOf } from '../../core/cluster/objects.ts';
 import { ifPermitted } from '../../core/terminal/api-status.ts';
 import { refuse } from './refuse.ts';
 
+export const STORAGE_CLASSES = '/apis/storage.k8s.io/v1/storageclasses';
+
 /** Drivers that serve only NFS or SMB. */
 const NETWORK_DRIVER = /nfs|smb|cifs|\befs\b|filestore|file\.csi\.azure|azure-file|\bnas(plugin)?\.csi|\bfss\.csi/i;
 /** How the drivers that also serve block devices say so, in parameters and mount options. */
@@ -18,7 +20,7 @@ interface StorageClass {
 }
 
 const driverOf = (volume: Json): string => textAt(volume, 'spec', 'csi', 'driver');
-const isDefault = (one: Json): boolean =>
+export const isDefaultClass = (one: Json): boolean =>
   textAt(one, 'metadata', 'annotations', 'storageclass.kubernetes.io/is-default-class') === 'true';
 
 /** Empty for a user who may not list them. */
@@ -30,7 +32,7 @@ async function itemsAt(kube: KubeApi, path: string): Promise<readonly Json[]> {
 function chosenIn(classes: readonly Json[], name: string | undefined): Json | undefined {
   if (name !== undefined && name !== '') return classes.find((one) => nameOf(one) === name);
   const created = (one: Json): string => textAt(one, 'metadata', 'creationTimestamp');
-  return classes.filter(isDefault).toSorted((a, b) => created(b).localeCompare(created(a)))[0];
+  return classes.filter(isDefaultClass).toSorted((a, b) => created(b).localeCompare(created(a)))[0];
 }
 
 async function isNetworkClass(kube: KubeApi, one: Json): Promise<boolean> {
@@ -52,7 +54,7 @@ export async function refuseNetworkStorage(
   name: string | undefined,
   option = '--storage-class',
 ): Promise<void> {
-  const classes = await itemsAt(kube, '/apis/storage.k8s.io/v1/storageclasses');
+  const classes = await itemsAt(kube, STORAGE_CLASSES);
   const chosen = chosenIn(classes, name);
   if (chosen === undefined || !(await isNetworkClass(kube, chosen))) return;
   const others = [];

@@ -1,22 +1,21 @@
 import { existsSync } from 'node:fs';
 import { textAt } from '../../../../src/change/json.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
+import { RBAC_GROUP } from '../../../../src/governance/rights.ts';
 import type { SelfSubjectAccessReview } from '../../../../src/kube/objects.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { asList, nameOf } from '../../core/cluster/objects.ts';
 import { installedGates } from '../../core/installed-gate/configurations.ts';
-import { refuseNetworkStorage } from '../node/storage-class.ts';
+import { isDefaultClass, refuseNetworkStorage, STORAGE_CLASSES } from '../node/storage-class.ts';
 import { readHomeConfig } from '../../core/terminal/home.ts';
 import { keyFiles, pinnedAs, type Trial } from './layout.ts';
-
-const defaultClass = 'storageclass.kubernetes.io/is-default-class';
 
 /** Permissions that a trial needs. */
 const made: readonly (readonly [group: string, resource: string])[] = [
   ['', 'namespaces'],
-  ['rbac.authorization.k8s.io', 'clusterroles'],
-  ['rbac.authorization.k8s.io', 'clusterrolebindings'],
+  [RBAC_GROUP, 'clusterroles'],
+  [RBAC_GROUP, 'clusterrolebindings'],
   ['apiextensions.k8s.io', 'customresourcedefinitions'],
   ['admissionregistration.k8s.io', 'validatingwebhookconfigurations'],
 ];
@@ -50,7 +49,7 @@ export async function checkCluster(kube: KubeApi, trial: Trial, asked: TrialRequ
   const [namespaces, gates, classes] = await Promise.all([
     kube.items('/api/v1/namespaces'),
     installedGates(kube),
-    kube.items('/apis/storage.k8s.io/v1/storageclasses'),
+    kube.items(STORAGE_CLASSES),
   ]);
   const names = namespaces.map(nameOf);
   if (names.includes(trial.namespace)) refuse(`the namespace ${trial.namespace} already exists`, removeFirst(trial));
@@ -108,7 +107,7 @@ function checkClasses(classes: readonly JsonObject[], wanted: string | undefined
   const names = classes.map(nameOf).join(', ') || 'none';
   if (wanted !== undefined && !classes.some((one) => textAt(one, 'metadata', 'name') === wanted))
     refuse(`--storage-class ${wanted}: the cluster has ${names}`, 'Choose one of these.');
-  if (wanted === undefined && !classes.some((one) => textAt(one, 'metadata', 'annotations', defaultClass) === 'true'))
+  if (wanted === undefined && !classes.some(isDefaultClass))
     refuse(
       `the cluster has no default StorageClass (it has: ${names}), and the nodes need four volumes of 1 GiB`,
       'Choose a class with --storage-class.',

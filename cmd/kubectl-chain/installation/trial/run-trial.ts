@@ -14,6 +14,7 @@ import type { GlobalOptions } from '../../core/output/options.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, readIfExists, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { withoutOutput } from '../founding/prepare.ts';
 import { runDemo } from './demo.ts';
 import { createKeysAndGenesis } from './keys-and-genesis.ts';
 import { gateName, hooks, keyFiles, keyName, organisations, trialIn, type Trial } from './layout.ts';
@@ -149,7 +150,7 @@ async function createTrial(
   await untilNodesReady(terminal, kube, chosen, image);
 
   step('installing the webhook configuration');
-  const quiet: Terminal = { ...terminal, stdout: () => undefined, stderr: () => undefined };
+  const quiet = withoutOutput(terminal);
   const kubeContext = context === '' ? [] : [context];
   await addTrust(quiet, chosen.name, { genesis: genesisFile, caBundle: apiCaFile, kubeContext });
   await install(quiet, {

@@ -1,6 +1,6 @@
 import { canaryNamespace } from '../../../../../src/change/index.ts';
 import type { Service } from '../../../../../src/kube/objects.ts';
-import { observerRole } from '../../../core/installed-gate/observer-rbac.ts';
+import { observerBinding, observerRole } from '../../../core/installed-gate/observer-rbac.ts';
 import { omit } from '../merge.ts';
 import type { NodeSpec } from '../values.ts';
 import { brokerObjects } from './broker.ts';
@@ -19,8 +19,6 @@ import {
   type KubeObject,
 } from './parts.ts';
 import { statefulSet } from './stateful-set.ts';
-
-const RBAC = 'rbac.authorization.k8s.io';
 
 /** What the chart renders for these values, except `shared.yaml`. The StatefulSet is last, because the gate may be down after its update. */
 export function nodeObjects(node: NodeSpec): readonly KubeObject[] {
@@ -72,13 +70,9 @@ export function canariesOf({ namespace, values }: NodeSpec): string {
 /** `install` creates both roles. A vote can move the canaries to the node's own namespace. */
 function observerBindings(node: NodeSpec): readonly KubeObject[] {
   const name = `${observerRole}-${node.namespace}-${node.name}`;
-  const binding = (kind: string, namespace: string): KubeObject => ({
-    apiVersion: `${RBAC}/v1`,
-    kind: `${kind}Binding`,
-    metadata: { ...omit(metadataOf(node), ['namespace']), name, ...nonEmpty({ namespace }) },
-    roleRef: { apiGroup: RBAC, kind, name: observerRole },
-    subjects: [{ kind: 'ServiceAccount', name: node.name, namespace: node.namespace }],
-  });
+  const account = { name: node.name, namespace: node.namespace };
+  const binding = (kind: 'ClusterRole' | 'Role', namespace: string): KubeObject =>
+    observerBinding(kind, { ...omit(metadataOf(node), ['namespace']), name, ...nonEmpty({ namespace }) }, account);
   const namespaces = [...new Set([canariesOf(node), node.namespace])];
   return [binding('ClusterRole', ''), ...namespaces.map((namespace) => binding('Role', namespace))];
 }
