@@ -1,5 +1,4 @@
 import type * as z from 'zod';
-import { ChainError } from '../../../src/errors/chain-error.ts';
 import { readPolicies } from '../../../src/execution/active-config.ts';
 import { overriddenPolicies } from '../../../src/modules/access/coverage.ts';
 import { ACCESS_VERBS, accessNames, accessNamespaces } from '../../../src/modules/access/formats.ts';
@@ -12,6 +11,7 @@ import type { SigningOptions } from '../core/output/options.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { boundUsers, incidentOption } from './incident.ts';
 import { DEFAULT_REPLICAS } from '../../../src/change/index.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -24,21 +24,19 @@ export interface AccessOptions extends SigningOptions {
   readonly kubeUser?: string;
 }
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 /** The signer asks for access for its own Kubernetes user. */
 export async function proposeAccess(terminal: Terminal, options: AccessOptions): Promise<void> {
   const scope = scopeOf(options);
   const reason = incidentOption('--reason', options.reason);
   const forMs = durationOption('--for', options.for, HOUR_MS);
   if (forMs < 1 || forMs > ACCESS_MS_MAX)
-    throw usage(`--for ${options.for}: more than 0, and at most ${ACCESS_MS_MAX / HOUR_MS}h`);
+    throw usageError(`--for ${options.for}: more than 0, and at most ${ACCESS_MS_MAX / HOUR_MS}h`);
   await proposeConfig(terminal, { ...options, reason }, async (session, identity) => {
     const cluster = await clusterNameOf(session);
     const users = await boundUsers(session, cluster, identity);
     const user = options.kubeUser ?? (users.length === 1 ? users[0] : undefined);
     if (user === undefined || !users.includes(user))
-      throw usage(`--kube-user must be one of your Kubernetes users: ${users.join(', ')}`);
+      throw usageError(`--kube-user must be one of your Kubernetes users: ${users.join(', ')}`);
     const grant: AccessGrant = {
       type: 'access-grant',
       org: identity.org,
@@ -53,7 +51,9 @@ export async function proposeAccess(terminal: Terminal, options: AccessOptions):
       (one) => overriddenPolicies(policies, { ...grant, namespaces: [one] }).length === 0,
     );
     if (free !== undefined)
-      throw usage(`no enforced policy asks for votes on these requests in namespace ${free} of cluster ${cluster}`);
+      throw usageError(
+        `no enforced policy asks for votes on these requests in namespace ${free} of cluster ${cluster}`,
+      );
     return [grant];
   });
 }
@@ -64,9 +64,9 @@ function scopeOf({
   allow,
   replicas,
 }: AccessOptions): Pick<AccessGrant, 'namespaces' | 'names' | 'verbs' | 'replicas'> {
-  if (namespace === undefined) throw usage('name the namespace: -n shop');
+  if (namespace === undefined) throw usageError('name the namespace: -n shop');
   const verbs = verbsOf(allow);
-  if (replicas !== undefined && !verbs.includes('scale')) throw usage('--replicas needs scale in --allow');
+  if (replicas !== undefined && !verbs.includes('scale')) throw usageError('--replicas needs scale in --allow');
   return {
     namespaces: listOption('-n', namespace, accessNamespaces, 'names of namespaces, without *'),
     ...(name && { names: listOption('--name', name, accessNames, "names without their type, such as 'web*'") }),
@@ -82,19 +82,21 @@ const valuesOf = (flags: readonly string[]): readonly string[] => [
 function listOption(flag: string, given: readonly string[], schema: z.ZodType, expected: string): readonly string[] {
   const values = valuesOf(given);
   if (!schema.safeParse(values).success)
-    throw usage(`${flag} ${values.join(',')}: give at most ${SCOPE_LIST_MAX} ${expected}`);
+    throw usageError(`${flag} ${values.join(',')}: give at most ${SCOPE_LIST_MAX} ${expected}`);
   return values;
 }
 
 function verbsOf(allow: readonly string[] = ACCESS_VERBS): readonly AccessVerb[] {
   const asked = valuesOf(allow);
   const verbs = ACCESS_VERBS.filter((verb) => asked.includes(verb));
-  if (verbs.length < asked.length) throw usage(`--allow ${asked.join(',')}: choose from ${ACCESS_VERBS.join(', ')}`);
+  if (verbs.length < asked.length)
+    throw usageError(`--allow ${asked.join(',')}: choose from ${ACCESS_VERBS.join(', ')}`);
   return verbs;
 }
 
 function rangeOf(text: string): NonNullable<AccessGrant['replicas']> {
   const [, min, max = min] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(text) ?? [];
-  if (min === undefined || Number(min) > Number(max)) throw usage(`--replicas ${text}: give MIN-MAX, such as 0-20`);
+  if (min === undefined || Number(min) > Number(max))
+    throw usageError(`--replicas ${text}: give MIN-MAX, such as 0-20`);
   return { min: Number(min), max: Number(max) };
 }

@@ -14,6 +14,7 @@ import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 const hourMs = 3_600_000;
 
@@ -28,14 +29,12 @@ export async function brake(terminal: Terminal, words: readonly string[], option
   const match = scopesOf(words, options.namespace);
   const forMs = durationOption('--for', options.for, hourMs);
   if (forMs < 1 || forMs > hourMs)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--for ${options.for}: an organisation alone can stop changes for at most 1h; a vote can extend it: kubectl chain propose brake --extend ORG`,
-    });
+    throw usageError(
+      `--for ${options.for}: an organisation alone can stop changes for at most 1h; a vote can extend it: kubectl chain propose brake --extend ORG`,
+    );
   const reason = (options.reason ?? '').trim();
   if (reason === '' || reason.length > 500 || /\p{Cc}/u.test(reason))
-    throw new ChainError('CLI_USAGE', {
-      problem: 'give the others a reason, in one line of at most 500 characters: --reason TEXT',
-    });
+    throw usageError('give the others a reason, in one line of at most 500 characters: --reason TEXT');
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const clusters = options.allClusters === true ? ['*'] : [await clusterNameOf(session)];
@@ -66,9 +65,8 @@ export function proposeBrake(terminal: Terminal, options: BrakeVoteOptions): Pro
   const { release, extend } = options;
   const name = release ?? extend;
   if (name === undefined || (release !== undefined && extend !== undefined))
-    throw new ChainError('CLI_USAGE', { problem: 'use either --release ORG, or --extend ORG with --for DURATION' });
-  if (release !== undefined && options.for !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--for belongs to --extend' });
+    throw usageError('use either --release ORG, or --extend ORG with --for DURATION');
+  if (release !== undefined && options.for !== undefined) throw usageError('--for belongs to --extend');
   const moreMs = durationOption('--for', options.for, hourMs);
   return proposeConfig(terminal, options, async ({ reader }): Promise<readonly ConfigChange[]> => {
     const found = (await readDocument<readonly Brake[]>(reader, BRAKES_KEY))?.find(({ org }) => org === name);

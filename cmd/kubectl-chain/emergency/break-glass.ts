@@ -1,4 +1,3 @@
-import { ChainError } from '../../../src/errors/chain-error.ts';
 import { scopeProblem } from '../../../src/governance/emergency.ts';
 import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts';
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
@@ -9,6 +8,7 @@ import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 import { boundUsers, incidentOption } from './incident.ts';
 
 const hourMs = 3_600_000;
@@ -30,13 +30,13 @@ export async function openBreakGlass(
 ): Promise<void> {
   const match = scopesOf(words, options.namespace);
   const problem = scopeProblem(match);
-  if (problem !== undefined) throw new ChainError('CLI_USAGE', { problem: `break-glass: ${problem}` });
+  if (problem !== undefined) throw usageError(`break-glass: ${problem}`);
   const incident = incidentOption('--incident', options.incident);
   const forMs = durationOption('--for', options.for, hourMs);
-  if (forMs < 1 || forMs > hourMs) throw new ChainError('CLI_USAGE', { problem: `--for ${options.for}: at most 1h` });
+  if (forMs < 1 || forMs > hourMs) throw usageError(`--for ${options.for}: at most 1h`);
   const uses = Number(options.uses ?? usesDefault);
   if (!Number.isInteger(uses) || uses < 1 || uses > usesMax)
-    throw new ChainError('CLI_USAGE', { problem: `--uses ${options.uses}: must be from 1 to ${usesMax}` });
+    throw usageError(`--uses ${options.uses}: must be from 1 to ${usesMax}`);
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { org, member } = identity;

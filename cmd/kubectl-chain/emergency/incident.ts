@@ -1,16 +1,14 @@
-import { ChainError } from '../../../src/errors/chain-error.ts';
 import { EMERGENCY_REASON_MAX } from '../../../src/schema/limits.ts';
 import type { Identity } from '../core/chain/identity.ts';
 import type { Session } from '../core/chain/session.ts';
 import { userBindings } from '../core/chain/state-documents.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 /** The reference of an incident. Throws CLI_USAGE. */
 export function incidentOption(flag: string, given = ''): string {
   const incident = given.trim();
   if (incident === '' || incident.length > EMERGENCY_REASON_MAX || /\p{Cc}/u.test(incident))
-    throw new ChainError('CLI_USAGE', {
-      problem: `name the incident, in one line of at most ${EMERGENCY_REASON_MAX} characters: ${flag} INC-7`,
-    });
+    throw usageError(`name the incident, in one line of at most ${EMERGENCY_REASON_MAX} characters: ${flag} INC-7`);
   return incident;
 }
 
@@ -23,8 +21,8 @@ export async function boundUsers(
   const bindings = await userBindings(reader, cluster);
   const users = bindings.filter((one) => one.org === org && one.member === member.name).map(({ user }) => user);
   if (users.length === 0)
-    throw new ChainError('CLI_USAGE', {
-      problem: `no Kubernetes user of cluster ${cluster} belongs to ${org}/${member.name}: kubectl chain propose binding --kube-user USER --member ${org}/${member.name}`,
-    });
+    throw usageError(
+      `no Kubernetes user of cluster ${cluster} belongs to ${org}/${member.name}: kubectl chain propose binding --kube-user USER --member ${org}/${member.name}`,
+    );
   return users;
 }

@@ -25,6 +25,7 @@ import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 import { NO_TICKETS } from './emergencies.ts';
 
 const dayMs = 86_400_000;
@@ -44,18 +45,17 @@ export interface TicketOptions extends SigningOptions {
 export function issueTickets(terminal: Terminal, words: readonly string[], options: TicketOptions): Promise<void> {
   const match = scopesOf(words, options.namespace);
   const problem = scopeProblem(match);
-  if (problem !== undefined) throw new ChainError('CLI_USAGE', { problem: `tickets: ${problem}` });
+  if (problem !== undefined) throw usageError(`tickets: ${problem}`);
   const forMs = durationOption('--for', options.for, 90 * dayMs);
-  if (forMs > 365 * dayMs) throw new ChainError('CLI_USAGE', { problem: `--for ${options.for}: at most 365d` });
+  if (forMs > 365 * dayMs) throw usageError(`--for ${options.for}: at most 365d`);
   const asked = options.count === undefined ? undefined : Number(options.count);
   if (asked !== undefined && (!Number.isInteger(asked) || asked < 1 || asked > countMax))
-    throw new ChainError('CLI_USAGE', { problem: `--count ${options.count}: must be from 1 to ${countMax}` });
+    throw usageError(`--count ${options.count}: must be from 1 to ${countMax}`);
   const [, org, member] = /^([^/]+)\/(.+)$/.exec(options.member ?? '') ?? [];
   if (options.member !== undefined && org === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `--member ${options.member}: must be ORG/NAME` });
+    throw usageError(`--member ${options.member}: must be ORG/NAME`);
   return proposeConfig(terminal, options, async (session): Promise<readonly ConfigChange[]> => {
-    if ((await session.reader.validatorSets()).at(-1)?.validators.length === 1)
-      throw new ChainError('CLI_USAGE', { problem: NO_TICKETS });
+    if ((await session.reader.validatorSets()).at(-1)?.validators.length === 1) throw usageError(NO_TICKETS);
     const own = org === undefined ? await identityOf(session, options) : undefined;
     const owner = { org: own?.org ?? (org as OrgId), member: own?.member.name ?? (member as string) };
     const { name: cluster, hooks } = await clusterOf(session);

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { ChainError } from '../../../src/errors/chain-error.ts';
 import { decisions } from '../core/records/decisions.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
+import { usageError } from '../core/terminal/usage-error.ts';
 
 /** cobra's directive "no files", which kubectl's own completion understands from `kubectl_complete-chain`. */
 const noFiles = ':4';
@@ -36,10 +36,7 @@ compdef _kubectl_chain kubectl-chain
 
 export async function completion(terminal: Terminal, shell: string): Promise<void> {
   const script = scripts[shell];
-  if (script === undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `completion ${shell}: must be one of ${Object.keys(scripts).join(', ')}`,
-    });
+  if (script === undefined) throw usageError(`completion ${shell}: must be one of ${Object.keys(scripts).join(', ')}`);
   terminal.stdout(script);
 }
 

@@ -9,6 +9,7 @@ import { RETRY_MS } from '../report/object-history.ts';
 import { NodeSource } from '../report/source/node-source.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { FeedFolder, lockFolder } from './feed-folder.ts';
 import { isAfter, parseCursor, type Cursor, type Line } from './lines.ts';
 import { Narrator } from './narrator.ts';
@@ -39,11 +40,8 @@ export async function feed(terminal: Terminal, options: FeedOptions): Promise<vo
   const { out, after, since } = options;
   const given = after === undefined ? undefined : parseCursor(after);
   if (after !== undefined && given === undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--after ${after}: must be the cursor of a line, such as b8a551406cd10372:42:0`,
-    });
-  if (after !== undefined && since !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: 'give --after or --since, not both' });
+    throw usageError(`--after ${after}: must be the cursor of a line, such as b8a551406cd10372:42:0`);
+  if (after !== undefined && since !== undefined) throw usageError('give --after or --since, not both');
   const { sinceMs } = periodOf(options, terminal.nowMs());
   const lock = out === undefined ? undefined : await lockFolder(out);
   try {
@@ -72,7 +70,7 @@ async function stream(
   let cursor = after;
   const chain = session.chain.genesisHash.slice(0, 16);
   if (cursor !== undefined && cursor.chain !== chain)
-    throw new ChainError('CLI_USAGE', { problem: `the cursor belongs to the chain ${cursor.chain}, not to ${chain}` });
+    throw usageError(`the cursor belongs to the chain ${cursor.chain}, not to ${chain}`);
   let position: Position | undefined;
   const catchUp = async (): Promise<void> => {
     const head = await reader.head();

@@ -11,6 +11,7 @@ import { ageOf } from '../../core/output/age.ts';
 import type { View } from '../../core/output/print.ts';
 import type { RecordJson } from '../../core/records/record.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Findings read at once: a node answers at most this many keys. */
 const pageMax = 50;
@@ -108,8 +109,7 @@ export async function findingById(reader: ChainReader, cluster: string, id: numb
 /** `7` or `finding/7`. Throws CLI_USAGE. */
 export function findingNumber(text: string): number {
   const number = /^(?:findings?\/)?([1-9]\d{0,14})$/.exec(text)?.[1];
-  if (number === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `"${text}" is not a finding: write finding/7 or 7` });
+  if (number === undefined) throw usageError(`"${text}" is not a finding: write finding/7 or 7`);
   return Number(number);
 }
 

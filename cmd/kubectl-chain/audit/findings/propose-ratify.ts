@@ -12,6 +12,7 @@ import { emergencies } from '../../emergency/emergencies.ts';
 import { findingById, findingNumber } from './findings.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -24,9 +25,7 @@ export function proposeRatification(
   const glass = words.map((word) => /^breakglass\/(\d{1,15})$/.exec(word)?.[1]);
   if (glass[0] !== undefined && words.length === 1) return ratifyBreakGlass(terminal, Number(glass[0]), options);
   if (glass.some((id) => id !== undefined))
-    throw new ChainError('CLI_USAGE', {
-      problem: 'propose each breakglass/ID alone: other organisations vote on each',
-    });
+    throw usageError('propose each breakglass/ID alone: other organisations vote on each');
   return proposeConfig(terminal, options, async (session) => {
     const cluster = await clusterOf(session);
     const validators = (await session.reader.validatorSets()).at(-1)?.validators ?? [];

@@ -9,6 +9,7 @@ import { proposalIds } from '../../core/proposals/proposal.ts';
 import { decisions } from '../../core/records/decisions.ts';
 import { HOUSEKEEPING_OPERATIONS, OPERATIONS } from '../../core/records/transaction-views.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 // The filters of `audit`. A mistyped one would find nothing, as if there were no such records, so each is checked.
 
@@ -16,7 +17,7 @@ import { printable } from '../../core/terminal/printable.ts';
 export function oneOf(flag: string, text: string | undefined, known: readonly string[]): string | undefined {
   const found = known.find((word) => word.toUpperCase() === text?.toUpperCase());
   if (text === undefined || found !== undefined) return found;
-  throw new ChainError('CLI_USAGE', { problem: `${flag} ${text}: must be one of ${known.join(', ')}` });
+  throw usageError(`${flag} ${text}: must be one of ${known.join(', ')}`);
 }
 
 export const decisionOf = (text: string | undefined): string | undefined => oneOf('--decision', text, decisions);
@@ -25,7 +26,7 @@ export const decisionOf = (text: string | undefined): string | undefined => oneO
 export function operationOf(text: string | undefined, isRaw: boolean): string | undefined {
   const operation = oneOf('--operation', text, [...OPERATIONS, ...HOUSEKEEPING_OPERATIONS]);
   if (isRaw || !HOUSEKEEPING_OPERATIONS.some((one) => one === operation)) return operation;
-  throw new ChainError('CLI_USAGE', { problem: `--operation ${text}: only --raw shows these records` });
+  throw usageError(`--operation ${text}: only --raw shows these records`);
 }
 
 /** Throws CLI_NOT_FOUND. */
@@ -50,7 +51,7 @@ export async function actorsOf(session: Session, name: string): Promise<readonly
   if (organisation === undefined) return [{ name }];
   const members = organisation.members.map((one) => `${organisation.name}/${one.name}`);
   if (!members.includes(name) && !(await hasActed(session, name)))
-    throw new ChainError('CLI_USAGE', { problem: `--actor ${name}: the members are ${members.join(', ')}` });
+    throw usageError(`--actor ${name}: the members are ${members.join(', ')}`);
   const users: Required<Actor>[] = [];
   for (const cluster of documentOf<string[]>(values, KEY.clusters) ?? []) {
     for (const binding of await userBindings(reader, cluster))
@@ -80,14 +81,13 @@ export function periodOf(
   const sinceMs = since === undefined ? null : spanOf('--since', since, nowMs).firstMs;
   const untilMs = until === undefined ? null : spanOf('--until', until, nowMs).lastMs;
   if (sinceMs !== null && untilMs !== null && sinceMs > untilMs)
-    throw new ChainError('CLI_USAGE', { problem: `--since ${since} is later than --until ${until}` });
+    throw usageError(`--since ${since} is later than --until ${until}`);
   return { sinceMs, untilMs };
 }
 
 /** The value of a flag that takes a time. Throws CLI_USAGE. */
 export function spanOf(flag: string, text: string, nowMs: number): TimeSpan {
-  const refuse = (problem: string): ChainError =>
-    new ChainError('CLI_USAGE', { problem: `${flag} ${text}: ${problem}` });
+  const refuse = (problem: string): ChainError => usageError(`${flag} ${text}: ${problem}`);
   if (AMBIGUOUS.test(text)) throw refuse(`ambiguous: write a day such as 2026-01-01, or ${text}s for seconds`);
   const agoMs = parseDurationFlag(text);
   if (agoMs !== undefined) return { firstMs: nowMs - agoMs, lastMs: nowMs - agoMs };

@@ -32,6 +32,7 @@ import {
   WARNED,
   type RecordJson,
 } from '../../core/records/record.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface AuditOptions extends ListOptions {
   readonly actor?: string;
@@ -225,8 +226,7 @@ export async function whyEmpty(
 ): Promise<readonly string[]> {
   // Checked only now, because the names of roles and users may contain an asterisk.
   const pattern = [name, actor].find((text) => text?.includes('*') === true);
-  if (typeof pattern === 'string')
-    throw new ChainError('CLI_USAGE', { problem: `"${pattern}": audit takes exact names, not patterns` });
+  if (typeof pattern === 'string') throw usageError(`"${pattern}": audit takes exact names, not patterns`);
   const type = resource === null ? '' : [resource.resource, resource.group].filter((part) => part !== '').join('.');
   // The group of a custom resource has a dot.
   if (resource?.isCustom === true && !resource.group.includes('.')) throw new ChainError('CLI_RESOURCE_TYPE', { type });

@@ -1,6 +1,5 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { RecordQuery } from '../../../../src/client/history.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { isFiltered, queryOf, whyEmpty, type AuditOptions, type Query } from './audit-query.ts';
 import { tolerantReader } from '../../core/chain/tolerant-reader.ts';
 import { withReadSession, type Session } from '../../core/chain/session.ts';
@@ -17,6 +16,7 @@ import {
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { mergeUndecided, undecidedNote } from './undecided-lines.ts';
 
 const limitDefault = 50;
@@ -29,9 +29,7 @@ export async function audit(terminal: Terminal, words: readonly string[], option
     const [first = ''] = words;
     const reference = parseReference(first.replace(/^record\//, ''));
     if (reference !== null && words.length > 1)
-      throw new ChainError('CLI_USAGE', {
-        problem: `"${words.slice(1).join(' ')}": audit shows one record by its number`,
-      });
+      throw usageError(`"${words.slice(1).join(' ')}": audit shows one record by its number`);
     if (reference !== null) return auditOne(session, reference, options);
     const query = await queryOf(session, words, options);
     const found = await find(session, query, limitOf(options), options);
@@ -213,6 +211,6 @@ function limitOf({ limit }: AuditOptions): number {
   if (limit === undefined) return limitDefault;
   const value = Number(limit);
   if (!/^\d+$/.test(limit) || value < 1 || value > limitMax)
-    throw new ChainError('CLI_USAGE', { problem: `--limit ${limit}: must be from 1 to ${limitMax}` });
+    throw usageError(`--limit ${limit}: must be from 1 to ${limitMax}`);
   return value;
 }

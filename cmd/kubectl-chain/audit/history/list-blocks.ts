@@ -6,6 +6,7 @@ import { ageOf } from '../../core/output/age.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 interface BlockJson {
   readonly height: number;
@@ -45,9 +46,9 @@ const blocksMax = 500;
 export async function blocks(terminal: Terminal, height: string | undefined, options: BlocksOptions): Promise<void> {
   const count = Number(options.limit ?? blocksDefault);
   if (!Number.isInteger(count) || count < 1 || count > blocksMax)
-    throw new ChainError('CLI_USAGE', { problem: `--limit ${options.limit ?? ''}: must be from 1 to ${blocksMax}` });
+    throw usageError(`--limit ${options.limit ?? ''}: must be from 1 to ${blocksMax}`);
   if (height !== undefined && !/^(block\/)?[1-9]\d{0,14}$/.test(height))
-    throw new ChainError('CLI_USAGE', { problem: `"${height}" is not a block height` });
+    throw usageError(`"${height}" is not a block height`);
   await withReadSession(terminal, options, async ({ reader }) => {
     const last = (await reader.head())?.header.height ?? 0;
     const heights =

@@ -1,5 +1,4 @@
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
@@ -9,6 +8,7 @@ import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 type AmendmentOptions = SigningOptions & { readonly [A in Amendment['action']]?: string };
 
@@ -20,10 +20,10 @@ export function proposeAmendment(terminal: Terminal, word: string, options: Amen
   });
   const [amendment, ...others] = given;
   if (amendment === undefined || others.length > 0)
-    throw new ChainError('CLI_USAGE', { problem: 'use exactly one of --annotate, --correct and --retract' });
+    throw usageError('use exactly one of --annotate, --correct and --retract');
   const { action, text } = amendment;
   if (text === '' || text.length > REASON_MAX)
-    throw new ChainError('CLI_USAGE', { problem: `--${action}: give a text of at most ${REASON_MAX} characters` });
+    throw usageError(`--${action}: give a text of at most ${REASON_MAX} characters`);
   const record = recordIndex(word);
   return proposeConfig(terminal, options, async (session) => {
     await recordByIndex(session, record);

@@ -1,10 +1,10 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /**
  * Proposes that every node permanently deletes the contents of these changes, for instance personal data. Digests, attributes and proofs stay: what
@@ -15,8 +15,7 @@ export function proposeErasure(terminal: Terminal, words: readonly string[], opt
     const hashes = new Set<Hash>();
     for (const index of words.map(recordIndex)) {
       const { payload } = (await recordByIndex(session, index)).transaction;
-      if (payload.kind !== 'mutation')
-        throw new ChainError('CLI_USAGE', { problem: `record ${index} has no content to erase` });
+      if (payload.kind !== 'mutation') throw usageError(`record ${index} has no content to erase`);
       hashes.add(payload.attestation.bodyHash);
     }
     const { values } = await session.reader.state([...hashes].map(tombstoneKey));

@@ -1,6 +1,6 @@
 import { ownersOf } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { basisOfResult, reviewedAs } from '../../../../src/governance/basis.ts';
 import type { Owner } from '../../../../src/modules/admission/types.ts';
 import { reviewedRequests } from '../../../../src/modules/proposals/details.ts';
@@ -50,6 +50,7 @@ import {
 } from '../../core/records/record.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface ShowOptions extends ListOptions, KeyOptions, ReviewOptions {
   /** Show every diff of a proposal, however many there are. */
@@ -62,16 +63,13 @@ const bodiesAtOnce = 8;
 export async function show(terminal: Terminal, word: string, options: ShowOptions): Promise<void> {
   const isProposal = /^proposals?\//.test(word);
   if (options.output === 'markdown' && !isProposal)
-    throw new ChainError('CLI_USAGE', { problem: '-o markdown needs a proposal, such as proposal/7' });
-  if (options.diff === false && options.output !== 'markdown')
-    throw new ChainError('CLI_USAGE', { problem: '--no-diff needs -o markdown' });
+    throw usageError('-o markdown needs a proposal, such as proposal/7');
+  if (options.diff === false && options.output !== 'markdown') throw usageError('--no-diff needs -o markdown');
   const reference = parseReference(word.replace(/^records?\//, ''));
   if (/^findings?\//.test(word))
     return withReadSession(terminal, options, (session) => showFinding(session, findingNumber(word), options));
   if (reference === null && !isProposal)
-    throw new ChainError('CLI_USAGE', {
-      problem: `"${word}": must be the INDEX of a record, proposal/ID or finding/ID`,
-    });
+    throw usageError(`"${word}": must be the INDEX of a record, proposal/ID or finding/ID`);
   await withReadSession(terminal, options, (session) =>
     reference === null
       ? showProposal(session, Number(proposalNumber(word)), options)

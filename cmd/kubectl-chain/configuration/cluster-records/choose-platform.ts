@@ -1,6 +1,5 @@
 import { textAt } from '../../../../src/change/json.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { ClusterRecord, OperatorWrites } from '../../../../src/types/chain.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import { describeWrites } from './operator-exemptions.ts';
@@ -9,6 +8,7 @@ import { KubeApi } from '../../core/cluster/kube-api.ts';
 import { objectsAt } from '../../core/coverage/listing.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface ChosenPlatform {
   /** Undefined: upstream Kubernetes. */
@@ -30,7 +30,7 @@ export async function choosePlatform(
     const platform = PLATFORMS.find(({ name }) => name === given);
     if (platform !== undefined || given === OTHER) return { platform, reason: 'named by --platform' };
     const known = [...PLATFORMS.map(({ name }) => name), OTHER].join(', ');
-    throw new ChainError('CLI_USAGE', { problem: `--platform ${given}: must be one of ${known}` });
+    throw usageError(`--platform ${given}: must be one of ${known}`);
   }
   const markers = await markersOf(new KubeApi(terminal, { requestTimeout: '10s', ...options }));
   for (const platform of PLATFORMS) {

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { decodeWith } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { userBindingKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
@@ -20,6 +19,7 @@ import {
 } from '../../core/config/propose-config.ts';
 import { documentsOf } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -54,10 +54,7 @@ export function proposeBinding(terminal: Terminal, options: BindingOptions): Pro
     const cluster = await clusterNameOf(session);
     const { values } = await session.reader.state([userBindingKey(sha256, cluster, kubeUser)]);
     if (options.delete === true) return [bindingDelete(values, { cluster, user: kubeUser })];
-    if (who === undefined)
-      throw new ChainError('CLI_USAGE', {
-        problem: 'missing flag: --member ORG/NAME, or --member ORG for a service account',
-      });
+    if (who === undefined) throw usageError('missing flag: --member ORG/NAME, or --member ORG for a service account');
     const [org = '', person] = who.split('/');
     return bindingPut(values, { cluster, user: kubeUser, org: org as OrgId, member: person ?? null });
   });

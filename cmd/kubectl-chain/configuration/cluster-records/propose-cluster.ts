@@ -28,6 +28,7 @@ import {
 import { documentsOf } from '../../core/terminal/files.ts';
 import { contentError } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { peopleOf } from '../../core/who-can/facts.ts';
 
 /** Fields that the document omits stay unchanged. */
@@ -56,9 +57,7 @@ function proposeFiles(terminal: Terminal, options: FileOptions): Promise<void> {
       const { name } = put.metadata;
       const before = documentOf<ClusterRecord>(values, clusterKey(name));
       if (before === undefined && (put.spec.hooks === undefined || put.spec.observers === undefined))
-        throw new ChainError('CLI_USAGE', {
-          problem: `cluster ${name} is not registered, and a new cluster needs webhooks and observers`,
-        });
+        throw usageError(`cluster ${name} is not registered, and a new cluster needs webhooks and observers`);
       put.spec.operators?.forEach((writes, i) =>
         document.check(() => checkOperators([writes]), ['spec', 'operators', i]),
       );
@@ -91,7 +90,7 @@ export function proposeCluster(terminal: Terminal, options: ClusterFlags): Promi
     return proposeFiles(terminal, options);
   return proposeConfig(terminal, options, async (session) => {
     if (options.filename !== undefined)
-      throw usage(`use either ${platform === undefined ? 'flags' : '--platform'} or -f`);
+      throw usageError(`use either ${platform === undefined ? 'flags' : '--platform'} or -f`);
     const before = await clusterOf(session);
     const isMoving = failClosed === 'governed' && before.failClosed !== 'governed';
     const chainNamespace = before.chainNamespace ?? (isMoving ? await namespaceOfPods(session) : undefined);
@@ -119,12 +118,12 @@ function scopeOfFlags(
   { failClosed, addNamespace, driverNamespace }: ClusterFlags,
 ): Partial<ClusterRecord> {
   const mode = FAIL_CLOSED_MODES.find((known) => known === failClosed);
-  if (mode !== failClosed) throw usage(`--fail-closed ${failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
+  if (mode !== failClosed) throw usageError(`--fail-closed ${failClosed}: must be ${FAIL_CLOSED_MODES.join(' or ')}`);
   if (addNamespace !== undefined && before.namespaces === undefined)
-    throw usage('--add-namespace: the gate already covers the whole cluster');
+    throw usageError('--add-namespace: the gate already covers the whole cluster');
   const appended = (list: readonly string[] | undefined, added: readonly string[]): readonly string[] => {
     const invalid = added.find((name) => !LABEL_PATTERN.test(name));
-    if (invalid !== undefined) throw usage(`namespace ${invalid}: must be an RFC 1123 label`);
+    if (invalid !== undefined) throw usageError(`namespace ${invalid}: must be an RFC 1123 label`);
     return [...new Set([...(list ?? []), ...added])];
   };
   return {
@@ -161,11 +160,11 @@ export function clusterPut(
   const { namespaces, ...earlierForm } = after;
   const hasZones = appVersion >= SINCE_VERSION.zones;
   if (!hasZones && (hasZoneFields(after) || !isDeepStrictEqual(namespaces, before?.namespaces)))
-    throw usage(
+    throw usageError(
       `a vote on what the gate covers needs version ${SINCE_VERSION.zones} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
     );
   if (after.recoveryUsers !== undefined && appVersion < SINCE_VERSION.recoveryUsers)
-    throw usage(
+    throw usageError(
       `repairs while the chain is down need version ${SINCE_VERSION.recoveryUsers} of the rules, and the chain has ${appVersion}: run kubectl chain propose upgrade`,
     );
   return putIfChanged(before, after, (replaces) => ({
@@ -174,5 +173,3 @@ export function clusterPut(
     replaces,
   }));
 }
-
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });

@@ -2,6 +2,7 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { gateScopeShape } from '../../../../src/schema/chain.ts';
 import type { ClusterRecord, Member, UserBinding } from '../../../../src/types/chain.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 interface People {
   readonly orgs: readonly { readonly name: string; readonly members: readonly Pick<Member, 'name' | 'roles'>[] }[];
@@ -13,8 +14,6 @@ export interface RepairOptions {
   readonly revokeRepair?: readonly string[];
 }
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 const usersOf = ({ bindings }: People, name: string): readonly string[] =>
   bindings.filter(({ org, member }) => member === name || `${org}/${member}` === name).map(({ user }) => user);
 
@@ -25,19 +24,19 @@ export function chosenRecoveryUsers(
   { mayRepair = [], revokeRepair = [] }: RepairOptions,
 ): readonly string[] {
   if (mayRepair.length > 0 && failClosed !== 'governed')
-    throw usage('--may-repair needs --fail-closed governed: with all, nothing passes while the chain is down');
+    throw usageError('--may-repair needs --fail-closed governed: with all, nothing passes while the chain is down');
   const revoked = revokeRepair.flatMap((name) => {
     // The member of a listed user may have left.
     const users = [name, ...usersOf(people, name)].filter((user) => recoveryUsers.includes(user));
     if (users.length > 0) return users;
-    throw usage(`--revoke-repair ${name}: the users who may repair are ${recoveryUsers.join(', ') || 'none'}`);
+    throw usageError(`--revoke-repair ${name}: the users who may repair are ${recoveryUsers.join(', ') || 'none'}`);
   });
   const added = mayRepair.flatMap((name) => onCallUsers(people, name));
   return [...new Set([...recoveryUsers, ...added])].filter((user) => !revoked.includes(user)).sort();
 }
 
 function onCallUsers(people: People, name: string): readonly string[] {
-  const refuse = (reason: string): ChainError => usage(`--may-repair ${name}: ${reason}`);
+  const refuse = (reason: string): ChainError => usageError(`--may-repair ${name}: ${reason}`);
   const all = people.orgs.flatMap((org) => org.members.map((one) => ({ ...one, title: `${org.name}/${one.name}` })));
   const [member, ...others] = all.filter((one) => one.name === name || one.title === name);
   if (member === undefined || others.length > 0)

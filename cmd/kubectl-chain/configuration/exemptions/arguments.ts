@@ -15,6 +15,7 @@ import { loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
 import { PROFILES, type Profile } from './profiles.ts';
 import { distinct, WRITE } from '../../core/coverage/selectors.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface ExemptionOptions extends SigningOptions {
   readonly serviceaccount?: readonly string[];
@@ -39,17 +40,15 @@ export interface Flags {
   readonly entries: readonly Selector[];
 }
 
-export const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 export const deployerError = (user: string): ChainError =>
-  usage(
+  usageError(
     `${shortUser(user)} looks like a deployer: with an exemption, whoever can change its repository or pipeline needs no votes. Vote on its releases with kubectl chain propose change, or name single writes with kubectl chain propose exemption --resource`,
   );
 
 /** `NAMESPACE:NAME`, `NAMESPACE/NAME`, or the whole user name. */
 function userOfAccount(text: string): string {
   const user = text.startsWith(ACCOUNT_PREFIX) ? text : ACCOUNT_PREFIX + text.replace('/', ':');
-  if (accountOf(user) === undefined) throw usage(`"${text}" is not a ServiceAccount: write NAMESPACE:NAME`);
+  if (accountOf(user) === undefined) throw usageError(`"${text}" is not a ServiceAccount: write NAMESPACE:NAME`);
   return user;
 }
 
@@ -57,7 +56,7 @@ const listed = (values: readonly string[] = []): readonly string[] => distinct(v
 
 /** A ServiceAccount, unless a binding names a user with exactly this name. */
 export function userNamed(text: string, bound: readonly string[]): string {
-  if (text.includes('*')) throw usage(`${text} would be read as a pattern: name the exact user`);
+  if (text.includes('*')) throw usageError(`${text} would be read as a pattern: name the exact user`);
   // Whoever can write a binding must not be able to turn the name of an account into that of a user.
   return bound.includes(text) && !bound.includes(ACCOUNT_PREFIX + text) ? text : userOfAccount(text);
 }
@@ -74,15 +73,15 @@ export function allowancesOf(
 ): (user: string) => readonly Allowance[] {
   const given = (flags ?? []).map((flag) => {
     if (appVersion < SINCE_VERSION.addOns)
-      throw usage(
+      throw usageError(
         `--allow needs version ${SINCE_VERSION.addOns} of the rules: run kubectl chain propose upgrade first`,
       );
     const [, name, words = ''] = /^(?:(.*)=)?(.*)$/s.exec(flag) ?? [];
     const meant = users.filter((user) => name === undefined || [user, shortUser(user)].includes(name));
-    if (meant.length === 0) throw usage(`--allow ${flag}: name a controller that this command exempts`);
+    if (meant.length === 0) throw usageError(`--allow ${flag}: name a controller that this command exempts`);
     const allowed = words.split(',').map((word) => {
       const found = ALLOWANCES.find((one) => one === word.trim());
-      if (found === undefined) throw usage(`--allow ${flag}: each right must be one of ${ALLOWANCES.join(', ')}`);
+      if (found === undefined) throw usageError(`--allow ${flag}: each right must be one of ${ALLOWANCES.join(', ')}`);
       return found;
     });
     return { meant, allowed };
@@ -96,17 +95,17 @@ export function readFlags(words: readonly string[], options: ExemptionOptions): 
   );
   const users = distinct([...listed(options.serviceaccount).map(userOfAccount), ...actors]);
   if (words.length + users.length === 0)
-    throw usage('name a refusal (proposal/7 or record/12), or give --serviceaccount NAMESPACE:NAME');
+    throw usageError('name a refusal (proposal/7 or record/12), or give --serviceaccount NAMESPACE:NAME');
   const namespaces = listed(options.namespace);
   for (const namespace of namespaces) checkNamespace(namespace, true);
   const profile = PROFILES.find(({ name }) => name === options.profile);
   if (profile?.name !== options.profile)
-    throw usage(`--profile ${options.profile}: must be one of ${PROFILES.map(({ name }) => name).join(', ')}`);
-  if (profile !== undefined && options.resource !== undefined) throw usage('use either --profile or --resource');
+    throw usageError(`--profile ${options.profile}: must be one of ${PROFILES.map(({ name }) => name).join(', ')}`);
+  if (profile !== undefined && options.resource !== undefined) throw usageError('use either --profile or --resource');
   if (options.resource === undefined && (options.operation ?? options.name ?? options.path) !== undefined)
-    throw usage('--operation, --name and --path need --resource');
+    throw usageError('--operation, --name and --path need --resource');
   if (options.remove === true && (profile ?? options.path ?? options.allow) !== undefined)
-    throw usage('--remove takes none of --profile, --path and --allow');
+    throw usageError('--remove takes none of --profile, --path and --allow');
   const entries = listed(options.resource).flatMap((type) => withEffects(entryOf(type, options)));
   return { users, namespaces, profile, entries };
 }
@@ -122,17 +121,18 @@ const OPERATIONS: readonly Operation[] = [...WRITE, 'CONNECT'];
 function entryOf(text: string, { operation, name, path }: ExemptionOptions): Selector {
   // Both `deployments.apps/scale` and `deployments/scale.apps` are in use.
   const [, type, subresource = '', suffix = ''] = /^([^/]+)(?:(\/[^/.]+)(\.[^/]+)?)?$/.exec(text) ?? [];
-  if (type === undefined) throw usage(`--resource ${text}: write TYPE or TYPE/SUBRESOURCE`);
+  if (type === undefined) throw usageError(`--resource ${text}: write TYPE or TYPE/SUBRESOURCE`);
   const { group, resource: plural } =
     type + suffix === '*' ? { group: '*', resource: '*' } : resourceType(type + suffix);
   const resource = plural + subresource;
   const asked = distinct(listed(operation).map(operationOf));
-  if (path !== undefined && asked.some((one) => one !== 'UPDATE')) throw usage('--path fits only --operation UPDATE');
+  if (path !== undefined && asked.some((one) => one !== 'UPDATE'))
+    throw usageError('--path fits only --operation UPDATE');
   const wanted: readonly Operation[] = path !== undefined ? ['UPDATE'] : asked.length > 0 ? asked : OPERATIONS;
   const operations = wanted.filter((one) => reachOf(group, resource, one).kind === 'asked');
   if (operations.length === 0) {
     const reach = reachOf(group, resource, wanted[0] ?? 'UPDATE');
-    throw usage(
+    throw usageError(
       `--resource ${text}: ${reach.kind === 'never' ? reach.reason : 'the API server asks no webhook about it, so nobody sees who writes it'}`,
     );
   }
@@ -146,7 +146,7 @@ function entryOf(text: string, { operation, name, path }: ExemptionOptions): Sel
 
 function operationOf(text: string): Operation {
   const found = OPERATIONS.find((one) => one === text.toUpperCase().replace('PATCH', 'UPDATE'));
-  if (found === undefined) throw usage(`--operation ${text}: must be one of ${OPERATIONS.join(', ')}`);
+  if (found === undefined) throw usageError(`--operation ${text}: must be one of ${OPERATIONS.join(', ')}`);
   return found;
 }
 
@@ -155,14 +155,16 @@ export async function writesAt(session: Session, word: string): Promise<readonly
   if (word.startsWith('record')) {
     const { payload } = (await recordByIndex(session, recordIndex(word))).transaction;
     if (payload.kind !== 'mutation')
-      throw usage(`${word} is not a request to a cluster: list those with kubectl chain audit --decision REFUSED`);
+      throw usageError(`${word} is not a request to a cluster: list those with kubectl chain audit --decision REFUSED`);
     return [payload.attestation.attributes];
   }
   if (!/^(proposals?\/)?\d+$/.test(word))
-    throw usage(`"${word}" is not a refusal: write proposal/7 or record/12, or give --serviceaccount NAMESPACE:NAME`);
+    throw usageError(
+      `"${word}" is not a refusal: write proposal/7 or record/12, or give --serviceaccount NAMESPACE:NAME`,
+    );
   const { proposal, details } = await loadProposal(session.reader, Number(proposalNumber(word)));
   if (proposal.origin !== 'refusal')
-    throw usage(`proposal/${proposal.id} was not opened by a refusal; for a record, write record/NUMBER`);
+    throw usageError(`proposal/${proposal.id} was not opened by a refusal; for a record, write record/NUMBER`);
   if (details === undefined) return writesAt(session, `record/${proposal.openedLeaf}`);
   return changesOf(details, nativeBackend.sha256).map(({ attributes }) => attributes);
 }

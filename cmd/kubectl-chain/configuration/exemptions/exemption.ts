@@ -7,12 +7,13 @@ import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { isCopied } from '../../core/coverage/powers.ts';
 import { inGroup, isOutsideNamespaces } from '../../core/coverage/selectors.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
-import { deployerError, usage, type Allowance } from './arguments.ts';
+import { deployerError, type Allowance } from './arguments.ts';
 import { candidateOf } from './candidates.ts';
 import { copiedEntries, grantedRights } from './copy-rbac.ts';
 import { covering, profileEntries, profileOf } from './narrowest.ts';
 import { PLAIN_SECRETS, type Profile } from './profiles.ts';
 import type { Site, Survey } from '../../core/cluster/survey.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface Wish {
   readonly user: string;
@@ -149,7 +150,7 @@ export function unknownControllerError({ rbac }: Survey, user: string, namespace
     rbac.unread.length > 0
       ? `you may not list ${rbac.unread.join(', ')}. Ask somebody who may`
       : 'check the names and its RBAC, and --allow for connections and tokens';
-  return usage(
+  return usageError(
     `found no write of ${name}${hint} in ${namespaces.join(', ')}: ${remedy}, or say what it writes with kubectl chain propose exemption --profile or --resource`,
   );
 }

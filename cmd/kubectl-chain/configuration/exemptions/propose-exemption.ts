@@ -21,9 +21,10 @@ import { loadProposals, proposalIds } from '../../core/proposals/proposal.ts';
 import { didYouMean } from '../../core/terminal/nearest.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
-import { readFlags, usage, writesAt, type ExemptionOptions } from './arguments.ts';
+import { readFlags, writesAt, type ExemptionOptions } from './arguments.ts';
 import { isCopied } from '../../core/coverage/powers.ts';
 import { distinct, isOutsideNamespaces, overlaps, without, writesText } from '../../core/coverage/selectors.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { targetsOf, wantedEntries, type Request } from './wanted.ts';
 import { asOperators, withOperators, withoutOperators } from './without-quorum.ts';
 
@@ -47,7 +48,7 @@ export function proposeExemption(
       ...(options.clusterName === undefined ? [] : [options.clusterName]),
     ]);
     if (other !== undefined)
-      throw usage(`this is about the clusters ${clusterName} and ${other}: run the command once for each`);
+      throw usageError(`this is about the clusters ${clusterName} and ${other}: run the command once for each`);
     const session = withClusterContext({
       ...opened,
       options: { ...opened.options, ...(clusterName !== undefined && { clusterName }) },
@@ -75,7 +76,7 @@ async function refuseDuplicate({ reader }: Session, changes: readonly ConfigChan
   const live = await loadProposals(reader, (await proposalIds(reader)).live, false);
   const same = live.find(({ proposal }) => canonicalText(proposal.config) === canonicalText(changes))?.proposal;
   if (same !== undefined)
-    throw usage(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
+    throw usageError(`proposal/${same.id} asks for this already: kubectl chain show proposal/${same.id}`);
 }
 
 async function configurationOf(session: Session, names: readonly string[] | undefined): Promise<Configuration> {
@@ -84,7 +85,7 @@ async function configurationOf(session: Session, names: readonly string[] | unde
   const known = policies.map(({ name }) => name);
   const unknown = names?.find((name) => !known.includes(name));
   if (unknown !== undefined)
-    throw usage(`cluster ${cluster.name} has no policy ${unknown}${didYouMean(unknown, known)}`);
+    throw usageError(`cluster ${cluster.name} has no policy ${unknown}${didYouMean(unknown, known)}`);
   return { cluster, appVersion, policies: policies.filter(({ name }) => names?.includes(name) ?? true) };
 }
 
@@ -108,7 +109,9 @@ async function addition(
     writes.some((write) => isAbout({ ...spec, exclude: [] }, write) && !isAbout({ ...spec, exclude: [entry] }, write));
   const governed = wanted.filter((entry) => policies.some((policy) => isGoverned(entry, policy)));
   if (governed.length === 0 && withoutQuorum !== true)
-    throw usage(`no policy asks for votes on this, so check -n and --resource: ${wanted.map(writesText).join('; ')}`);
+    throw usageError(
+      `no policy asks for votes on this, so check -n and --resource: ${wanted.map(writesText).join('; ')}`,
+    );
   const changes = [
     ...policies.flatMap((policy) => {
       const added = uncovered(
@@ -131,7 +134,7 @@ async function recordChange(
 ): Promise<readonly ConfigChange[]> {
   const { operators: added, rest } = await asOperators(kube, wanted, appVersion);
   if (added.length === 0)
-    throw usage(
+    throw usageError(
       `--without-quorum cannot cover ${rest.map(writesText).join('; ')}. It needs an account other than default, and exact resources and names without paths or types of Secrets: give them with --resource and --name. Permissions, tokens, connections and the workloads of kube-system always need a quorum`,
     );
   for (const entry of rest)
@@ -186,7 +189,7 @@ function removal(
     ...usersIn(policies.flatMap(({ spec }) => spec.exclude)),
     ...(cluster.operators ?? []).map(({ user }) => user),
   ]);
-  throw usage(
+  throw usageError(
     `${users.map(shortUser).join(', ')} has no such exemption. Exemptions exist for: ${exempt.map(shortUser).join(', ') || 'nobody'}`,
   );
 }

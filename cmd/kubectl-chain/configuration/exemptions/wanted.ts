@@ -20,10 +20,12 @@ import { printable } from '../../core/terminal/printable.ts';
 import { Rbac } from '../../core/cluster/rbac.ts';
 import { isCopied } from '../../core/coverage/powers.ts';
 import { distinct, isOutsideNamespaces, merged, overlaps } from '../../core/coverage/selectors.ts';
-import { allowancesOf, deployerError, usage, type Flags } from './arguments.ts';
+import { allowancesOf, deployerError, type Flags } from './arguments.ts';
 import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, type Wish } from './exemption.ts';
 import { covering, isLiteral } from './narrowest.ts';
 import { surveyOf, type Site } from '../../core/cluster/survey.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
@@ -63,14 +65,14 @@ export async function wantedEntries(request: Request): Promise<readonly Selector
     targets.find(({ user }) => user.includes('*'))?.user ??
     refused.filter((write) => entries.length === 0 && !isLiteral(write)).map(changeTitle)[0];
   if (odd !== undefined)
-    throw usage(`${odd} would be read as a pattern: name the exact user, and its writes with --resource`);
+    throw usageError(`${odd} would be read as a pattern: name the exact user, and its writes with --resource`);
   const person = users.length > 0 ? undefined : targets.find(({ user }) => !accountOf(user))?.user;
   if (person !== undefined)
-    throw usage(
+    throw usageError(
       `the refused user ${person} is not a ServiceAccount, and exemptions are for controllers: if it is one, add --actor ${person}`,
     );
   if (request.namespaces.length > 0 && entries.length === 0 && refused.some(({ namespace }) => namespace === ''))
-    throw usage('the refused object has no namespace: leave out -n');
+    throw usageError('the refused object has no namespace: leave out -n');
   await Promise.all([checkServed(request), warnOfNamespaces(request)]);
   const allowances = allowancesOf(
     request.allow,
@@ -138,7 +140,7 @@ async function checkServed({ session, entries }: Request): Promise<void> {
   const { problemsOf, unchecked } = await checkNames(session, [spec]);
   for (const note of unchecked) session.terminal.stderr(`note: ${printable(note)}\n`);
   const [problem] = problemsOf(spec);
-  if (problem !== undefined) throw usage(`--resource: ${problem.reason}`);
+  if (problem !== undefined) throw usageError(`--resource: ${problem.reason}`);
 }
 
 async function warnOfNamespaces({ session, kube, namespaces }: Request): Promise<void> {

@@ -8,6 +8,7 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { upgradeNote } from './review-upgrade.ts';
 import { isEndpoint } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 interface UpgradeOptions extends SigningOptions {
   readonly to?: string;
@@ -41,9 +42,9 @@ export function proposeUpgrade(terminal: Terminal, options: UpgradeOptions): Pro
 function targetOf({ to }: UpgradeOptions): number {
   if (to === undefined) return APP_VERSION_NEWEST;
   if (/^[1-9]\d*$/.test(to) && Number(to) <= APP_VERSION_NEWEST) return Number(to);
-  throw new ChainError('CLI_USAGE', {
-    problem: `--to=${to}: must be a version of the chain rules, and this release supports 1 to ${APP_VERSION_NEWEST}`,
-  });
+  throw usageError(
+    `--to=${to}: must be a version of the chain rules, and this release supports 1 to ${APP_VERSION_NEWEST}`,
+  );
 }
 
 /** Validators that do not confirm that they know these rules, and why. */

@@ -1,4 +1,3 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { LABEL } from '../../../../src/governance/policy-values.ts';
 import { voterIds } from '../../../../src/governance/teams/roster.ts';
 import { checkStaffed } from '../../../../src/governance/teams/staffing.ts';
@@ -12,6 +11,7 @@ import type { SigningOptions } from '../../core/output/options.ts';
 import { withoutKind } from '../../core/output/print.ts';
 import { listed } from '../../core/terminal/flags.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { readStaff } from './staff.ts';
 
 interface TeamOptions extends SigningOptions {
@@ -20,17 +20,16 @@ interface TeamOptions extends SigningOptions {
   readonly delete?: boolean;
 }
 
-const usage = (problem: string): ChainError => new ChainError('CLI_USAGE', { problem });
-
 export async function proposeTeam(terminal: Terminal, word: string, options: TeamOptions): Promise<void> {
   const name = withoutKind(word, 'team');
   const { add = [], remove = [], delete: isDeleted = false } = options;
   const isEdited = add.length + remove.length > 0;
-  if (!LABEL.test(name)) throw usage('the name of a team has up to 63 lower-case letters, digits and inner hyphens');
-  if (isEdited === isDeleted) throw usage('give --add or --remove with a member, or only --delete');
+  if (!LABEL.test(name))
+    throw usageError('the name of a team has up to 63 lower-case letters, digits and inner hyphens');
+  if (isEdited === isDeleted) throw usageError('give --add or --remove with a member, or only --delete');
   return proposeConfig(terminal, options, async (session, { org }) => {
     if ((await appVersionInForce(session.reader)) < SINCE_VERSION.namedApprovers)
-      throw usage('this chain has no teams: run `kubectl chain propose upgrade` first');
+      throw usageError('this chain has no teams: run `kubectl chain propose upgrade` first');
     const { orgs, teams, policies } = await readStaff(session);
     const before = teams.find((team) => team.name === name);
     const others = teams.filter((team) => team !== before);
@@ -47,7 +46,7 @@ export async function proposeTeam(terminal: Terminal, word: string, options: Tea
       `is not in team ${name}: see kubectl chain members --teams`,
     );
     const team = { name, members: [...new Set([...missingIn(removed, before?.members ?? []), ...added])].sort() };
-    if (team.members.length > TEAM_MEMBERS_MAX) throw usage(`a team has at most ${TEAM_MEMBERS_MAX} members`);
+    if (team.members.length > TEAM_MEMBERS_MAX) throw usageError(`a team has at most ${TEAM_MEMBERS_MAX} members`);
     checkStaffed(policies, orgs, [...others, team]);
     return putIfChanged(before, team, (replaces) => ({ type: 'team-put', ...team, replaces }));
   });
@@ -63,6 +62,6 @@ function membersIn(
     .flatMap((value) => (known.includes(value) ? value : listed([value])))
     .map((text) => (text.includes('/') ? text : `${org}/${text}`));
   const [unknown] = missingIn(known, ids);
-  if (unknown !== undefined) throw usage(`${unknown} ${otherwise}`);
+  if (unknown !== undefined) throw usageError(`${unknown} ${otherwise}`);
   return ids;
 }

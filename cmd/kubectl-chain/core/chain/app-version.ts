@@ -2,7 +2,6 @@ import { needsSshsig } from '../../../../src/codec/ssh-key.ts';
 import type { ChainReader } from '../../../../src/client/reader.ts';
 import { marks } from '../../../../src/client/upgrade-marks.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { nextAppVersion } from '../../../../src/execution/active-config.ts';
 import { KEY, tombstoneKey } from '../../../../src/execution/state-keys.ts';
 import { hasReceipts } from '../../../../src/modules/receipts/epoch.ts';
@@ -10,6 +9,7 @@ import { EPOCH_KEY } from '../../../../src/modules/receipts/state-keys.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Member } from '../../../../src/types/chain.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import { documentOf } from './state-documents.ts';
 
 /** The rules of a chain, proven. */
@@ -56,7 +56,7 @@ export async function acceptsSshsig(reader: Pick<ChainReader, 'state'>): Promise
 export async function checkKeyTypes(reader: Pick<ChainReader, 'state'>, members: readonly Member[]): Promise<void> {
   const member = members.find(({ key }) => needsSshsig(key));
   if (member !== undefined && !(await acceptsSshsig(reader)))
-    throw new ChainError('CLI_USAGE', {
-      problem: `this chain cannot register the FIDO or P-256 key of ${member.name}: run \`kubectl chain propose upgrade\` first`,
-    });
+    throw usageError(
+      `this chain cannot register the FIDO or P-256 key of ${member.name}: run \`kubectl chain propose upgrade\` first`,
+    );
 }

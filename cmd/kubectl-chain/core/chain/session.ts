@@ -25,6 +25,7 @@ import {
 } from '../terminal/home.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import { readDocument } from './state-documents.ts';
 
 const requestTimeoutDefaultMs = 15_000;
@@ -64,7 +65,7 @@ export async function openSession(
     durationOption('--request-timeout', options.requestTimeout, requestTimeoutDefaultMs),
   );
   const wrong = options.endpoint?.find((endpoint) => !isEndpoint(endpoint));
-  if (wrong !== undefined) throw new ChainError('CLI_USAGE', { problem: `--endpoint ${wrong}: must be an https URL` });
+  if (wrong !== undefined) throw usageError(`--endpoint ${wrong}: must be an https URL`);
   const kept = readIfExists(genesisFile(home, chain.genesisHash));
   const warn = (message: string): void => terminal.stderr(`warning: ${message}\n`);
   const published = new PublishedNodes(publishedNodesFile(home, chain.genesisHash));
@@ -177,9 +178,9 @@ export function sessionInCluster(session: Session, clusterName: string): Session
   const options = { ...session.options, clusterName, context: stored?.kubeContexts[0] ?? clusterName };
   const context = kubeContext(terminal.env, options);
   if (!context.isKnown)
-    throw new ChainError('CLI_USAGE', {
-      problem: `the kubeconfig has no context ${context.name}; store the one of cluster ${clusterName}: kubectl chain trust add NAME --genesis FILE --cluster-name ${clusterName} --kube-context CONTEXT`,
-    });
+    throw usageError(
+      `the kubeconfig has no context ${context.name}; store the one of cluster ${clusterName}: kubectl chain trust add NAME --genesis FILE --cluster-name ${clusterName} --kube-context CONTEXT`,
+    );
   return { ...session, options, context };
 }
 
@@ -222,9 +223,9 @@ export async function sessionForWrite(session: Session, clusterName: string): Pr
   const other = others.find((name) => [name, ...contextsOf(session, name)].includes(context));
   if (other === undefined) return there;
   if (session.options.context === undefined) return sessionInCluster(session, clusterName);
-  throw new ChainError('CLI_USAGE', {
-    problem: `--context ${context}: it is the context of cluster ${other}, and this is for cluster ${clusterName}`,
-  });
+  throw usageError(
+    `--context ${context}: it is the context of cluster ${other}, and this is for cluster ${clusterName}`,
+  );
 }
 
 /** Name of the registered cluster for this command. Throws CLI_CLUSTER if it is ambiguous. */
@@ -255,8 +256,7 @@ function chainFor({ chains }: HomeConfig, context: KubeContext, { chain: name }:
   }
   const found = chains.find((chain) => chain.kubeContexts.includes(context.name));
   if (found !== undefined) return found;
-  if (!context.isKnown)
-    throw new ChainError('CLI_USAGE', { problem: `--context ${context.name}: not found in the kubeconfig` });
+  if (!context.isKnown) throw usageError(`--context ${context.name}: not found in the kubeconfig`);
   const anywhere = chains.filter((chain) => chain.kubeContexts.length === 0);
   const [only] = anywhere;
   if (only === undefined || anywhere.length > 1)
@@ -289,6 +289,6 @@ export function caBundleOf(text: string, purpose: 'apiCa' | 'webhookCa' = 'apiCa
 export function durationOption(flag: string, text: string | undefined, fallbackMs: number): number {
   if (text === undefined) return fallbackMs;
   const ms = parseDurationFlag(text);
-  if (ms === undefined) throw new ChainError('CLI_USAGE', { problem: `${flag} ${text}: must be ${A_DURATION}` });
+  if (ms === undefined) throw usageError(`${flag} ${text}: must be ${A_DURATION}`);
   return ms;
 }

@@ -4,6 +4,7 @@ import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { BUILTIN_RESOURCES } from '../../../../src/client/builtin-resources.ts';
 import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 export interface ResourceType {
   readonly group: string;
@@ -65,18 +66,17 @@ export function checkNamespace(text: string | undefined, isPattern = false): voi
     !isPattern && /[*?,]/.test(text)
       ? 'name one namespace; patterns and lists are not supported'
       : 'a namespace has only lowercase letters, digits and dashes';
-  throw new ChainError('CLI_USAGE', { problem: `--namespace ${text}: ${why}` });
+  throw usageError(`--namespace ${text}: ${why}`);
 }
 
 /** `TYPE`, `TYPE/NAME`, or `TYPE NAME`. */
 export function typeAndName(words: readonly string[]): { readonly type: string; readonly name: string | null } {
   const [first = '', second, ...more] = words;
   const slash = first.indexOf('/');
-  if (more.length > 0 || (slash >= 0 && second !== undefined))
-    throw new ChainError('CLI_USAGE', { problem: 'specify only one TYPE/NAME' });
+  if (more.length > 0 || (slash >= 0 && second !== undefined)) throw usageError('specify only one TYPE/NAME');
   if (slash < 0) return { type: first, name: second ?? null };
   const name = first.slice(slash + 1);
-  if (name === '') throw new ChainError('CLI_USAGE', { problem: `${first}: the name is missing` });
+  if (name === '') throw usageError(`${first}: the name is missing`);
   return { type: first.slice(0, slash), name };
 }
 
@@ -84,11 +84,10 @@ export function typeAndName(words: readonly string[]): { readonly type: string; 
 export function typesAndNames(words: readonly string[]): readonly { readonly type: string; readonly name: string }[] {
   const [first = '', ...names] = words;
   const pairs = first.includes('/') ? words.map((word) => [word]) : names.map((name) => [first, name]);
-  if (pairs.length === 0 && words.length > 0)
-    throw new ChainError('CLI_USAGE', { problem: `${first}: specify the object as TYPE/NAME` });
+  if (pairs.length === 0 && words.length > 0) throw usageError(`${first}: specify the object as TYPE/NAME`);
   return pairs.map((pair) => {
     const { type, name } = typeAndName(pair);
-    if (name === null) throw new ChainError('CLI_USAGE', { problem: `${type}: specify the object as TYPE/NAME` });
+    if (name === null) throw usageError(`${type}: specify the object as TYPE/NAME`);
     return { type, name };
   });
 }

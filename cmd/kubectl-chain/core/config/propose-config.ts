@@ -17,6 +17,7 @@ import { apiVersion } from '../output/print.ts';
 import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -116,6 +117,6 @@ export function requireVersion(replaces: Hash | null, what: string): Hash {
 
 /** The files of -f. Throws CLI_USAGE if there are none. */
 export function requiredFiles({ filename = [] }: FileOptions): readonly string[] {
-  if (filename.length === 0) throw new ChainError('CLI_USAGE', { problem: 'give -f FILE' });
+  if (filename.length === 0) throw usageError('give -f FILE');
   return filename;
 }

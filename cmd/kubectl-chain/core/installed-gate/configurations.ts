@@ -1,9 +1,9 @@
 /** Finds the gate among the webhook configurations of a cluster. */
 import { hookEntryName, textAt } from '../../../../src/change/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { nameOf } from '../cluster/objects.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 export const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 export const CONFIGURATIONS = `${ADMISSION}/validatingwebhookconfigurations`;
@@ -34,8 +34,6 @@ export function chooseGate(configurations: readonly JsonObject[], name?: string)
   if (named !== undefined || name !== undefined) return named;
   const gates = configurations.filter(isGate);
   if (gates.length > 1)
-    throw new ChainError('CLI_USAGE', {
-      problem: `the cluster has the gates ${gates.map(nameOf).join(' and ')}: choose one with install --name`,
-    });
+    throw usageError(`the cluster has the gates ${gates.map(nameOf).join(' and ')}: choose one with install --name`);
   return gates[0];
 }

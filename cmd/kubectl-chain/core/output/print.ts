@@ -5,6 +5,7 @@ import { jsonText } from './json.ts';
 import { columnWidths, table } from './table.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
+import { usageError } from '../terminal/usage-error.ts';
 
 export const apiVersion = 'kubectl-chain.dev/v1alpha1';
 
@@ -51,9 +52,9 @@ export function formatOf(output: string | undefined): Format {
   if (known !== undefined) return { kind: known, template: '' };
   const [name, template] = [text.slice(0, Math.max(0, text.indexOf('='))), text.slice(text.indexOf('=') + 1)];
   if (name === 'jsonpath' || name === 'custom-columns') return { kind: name, template };
-  throw new ChainError('CLI_USAGE', {
-    problem: `unknown output format "${text}": use table, wide, json, yaml, name, jsonpath=TEMPLATE or custom-columns=SPEC`,
-  });
+  throw usageError(
+    `unknown output format "${text}": use table, wide, json, yaml, name, jsonpath=TEMPLATE or custom-columns=SPEC`,
+  );
 }
 
 /** Refuses an invalid format before anything is signed or sent. Throws CLI_USAGE, CLI_TEMPLATE. */

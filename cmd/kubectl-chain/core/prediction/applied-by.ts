@@ -1,7 +1,7 @@
 import { isToolHook } from '../../../../src/change/index.ts';
 import { at, isList, textAt } from '../../../../src/change/json.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import type { ObjectWithLive } from './predict-request.ts';
 
 /** Labels and annotations that a tool adds to an object of its source. */
@@ -45,7 +45,7 @@ function metadataOfTool(
     return (object) => (isHelmHook(object) ? NONE : fluxMetadata('helm', first, second));
   if (tool === 'argocd' && count === 1) return (object) => argoMetadata(object, first, namespace, trackingLabel);
   if (tool === 'opentofu' && words.length === 1) return () => NONE;
-  throw new ChainError('CLI_USAGE', { problem: `--applied-by must be ${TOOLS}` });
+  throw usageError(`--applied-by must be ${TOOLS}`);
 }
 
 /** `storage`: the namespace of its Secrets. */

@@ -1,9 +1,9 @@
 import { textAt } from '../../../../src/change/json.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { DeleteOptions } from '../../../../src/kube/objects.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ServedResource, UserInfo } from '../cluster/kube-api.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import type { PredictedRequest } from './canonical.ts';
 
 /** The options of `kubectl delete`. */
@@ -51,9 +51,9 @@ function deleteOptions({ cascade = 'background', gracePeriod }: DeletionOptions,
   };
   const propagationPolicy = policies[cascade];
   if (propagationPolicy === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `--cascade=${cascade}: must be background, foreground or orphan` });
+    throw usageError(`--cascade=${cascade}: must be background, foreground or orphan`);
   if (gracePeriod !== undefined && !/^\d{1,9}$/.test(gracePeriod))
-    throw new ChainError('CLI_USAGE', { problem: `--grace-period=${gracePeriod}: must be a number of seconds` });
+    throw usageError(`--grace-period=${gracePeriod}: must be a number of seconds`);
   const spec = (old['kind'] === 'Pod' && old['apiVersion'] === 'v1' ? old['spec'] : undefined) as
     JsonObject | undefined;
   const requested = gracePeriod === undefined ? spec?.['terminationGracePeriodSeconds'] : Number(gracePeriod);

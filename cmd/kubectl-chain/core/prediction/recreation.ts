@@ -4,6 +4,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import { qualifiedResource } from '../cluster/objects.ts';
 import { resourceType, typesAndNames } from '../cluster/resource-types.ts';
 import { failedWith } from '../terminal/api-status.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import { predictInBatches, type Predict } from './batches.ts';
 import type { PredictedRequest } from './canonical.ts';
 import { deletionRequest } from './deletion.ts';
@@ -44,8 +45,7 @@ function named(objects: readonly ObjectWithLive[], words: readonly string[]): re
         return known.group === group && known.resource === resource;
       };
       const found = objects.filter((one) => nameOf(one) === name && isOfType(one));
-      if (found.length === 0)
-        throw new ChainError('CLI_USAGE', { problem: `--recreate ${word}: the files contain no such object` });
+      if (found.length === 0) throw usageError(`--recreate ${word}: the files contain no such object`);
       return found.filter(({ old }) => old !== null);
     }),
   );

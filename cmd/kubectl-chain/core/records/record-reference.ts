@@ -1,6 +1,7 @@
 import { recordOf, type VerifiedRecord } from '../../../../src/client/answer.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Session } from '../chain/session.ts';
+import { usageError } from '../terminal/usage-error.ts';
 import type { RecordJson } from './record.ts';
 
 /** `17`, or `17.3`: one entry of a record of many. */
@@ -40,7 +41,6 @@ export async function recordByIndex({ reader }: Session, index: number): Promise
 /** `7` or `record/7`. Throws CLI_USAGE. */
 export function recordIndex(word: string): number {
   const index = /^(?:records?\/)?(0|[1-9]\d{0,14})$/.exec(word)?.[1];
-  if (index === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `"${word}" is not a record: write record/7 or 7` });
+  if (index === undefined) throw usageError(`"${word}" is not a record: write record/7 or 7`);
   return Number(index);
 }

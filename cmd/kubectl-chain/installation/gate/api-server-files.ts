@@ -5,14 +5,15 @@ import { stringify } from 'yaml';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { addressOf } from './gate-flags.ts';
 import { observersGroup } from '../../core/installed-gate/observer-rbac.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Static webhooks cannot refer to a Service. */
 export function checkStatic(urls: ReadonlyMap<string, string>): void {
   const [name, url] = [...urls].find(([, each]) => addressOf(each).service !== undefined) ?? [];
   if (name !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--static-guard: webhook ${name} is the Service ${url}, and a static webhook needs an address that the API server can resolve`,
-    });
+    throw usageError(
+      `--static-guard: webhook ${name} is the Service ${url}, and a static webhook needs an address that the API server can resolve`,
+    );
 }
 
 /** Renames the file into place, because the API server reads it as soon as it changes. Throws CLI_FILE. */

@@ -1,5 +1,4 @@
 import { clusterOperators } from '../../../../src/change/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import type { FormerOperators } from '../../../../src/modules/committee/former-operators.ts';
 import { formerOperatorsKey } from '../../../../src/modules/committee/state-keys.ts';
@@ -34,6 +33,7 @@ import { paragraphs } from '../../core/output/table.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const stateCell = ({ state, required }: LayerJson): string =>
   state === 'missing' && !required ? 'missing (optional)' : state;
@@ -60,9 +60,7 @@ export async function check(terminal: Terminal, words: readonly string[], option
     if (wanted !== '') {
       const layer = layers.find((one) => one.layer === wanted);
       if (layer === undefined)
-        throw new ChainError('CLI_USAGE', {
-          problem: `no layer "${wanted}": must be one of ${layers.map((one) => one.layer).join(', ')}`,
-        });
+        throw usageError(`no layer "${wanted}": must be one of ${layers.map((one) => one.layer).join(', ')}`);
       if (isTable(options)) terminal.stdout(layerText(layer));
       else await printOne(terminal, options, view, layer);
       return layer.required && layer.state !== 'ok' ? exitCode.refused : exitCode.ok;

@@ -1,9 +1,9 @@
 /** The settings of a gate from the flags of `install`. */
 import { hookAddress, type HookAddress, type HookProfile } from '../../../../src/change/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { caBundleOf } from '../../core/chain/session.ts';
 import type { GateSettings } from '../../core/installed-gate/settings.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Choices of the person who installs the gate. */
 export interface GateOptions {
@@ -25,9 +25,7 @@ export function settingsOf(record: ClusterRecord, flags: GateOptions, installed?
   const caBundle =
     webhookCa === undefined ? installed?.caBundle : Buffer.from(caBundleOf(webhookCa, 'webhookCa')).toString('base64');
   if (caBundle === undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: 'give --webhook-ca FILE: the API server needs it to verify the certificates of the nodes',
-    });
+    throw usageError('give --webhook-ca FILE: the API server needs it to verify the certificates of the nodes');
   return {
     urls,
     recordUrl: recordUrl(urls, flags.recordHook ?? (installed && keptRecordUrl(installed, urls))),
@@ -42,9 +40,7 @@ export function settingsOf(record: ClusterRecord, flags: GateOptions, installed?
 export function addressOf(url: string): HookAddress {
   const address = hookAddress(url);
   if (address === undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `${url}: the address of a Service must be https://NAME.NAMESPACE.svc:PORT/PATH`,
-    });
+    throw usageError(`${url}: the address of a Service must be https://NAME.NAMESPACE.svc:PORT/PATH`);
   return address;
 }
 
@@ -59,7 +55,7 @@ export function hookUrls(
       const at = text.indexOf('=');
       const url = text.slice(at + 1);
       if (at < 1 || !URL.canParse(url) || new URL(url).protocol !== 'https:')
-        throw new ChainError('CLI_USAGE', { problem: `--hook ${text}: must be NAME=https://HOST:PORT/PATH` });
+        throw usageError(`--hook ${text}: must be NAME=https://HOST:PORT/PATH`);
       addressOf(url);
       return [text.slice(0, at), url] as const;
     }),
@@ -69,11 +65,8 @@ export function hookUrls(
   const names = hooks.map(({ name }) => name).join(', ');
   const missing = hooks.find(({ name }) => !urls.has(name));
   if (missing !== undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `--hook ${missing.name}=URL is missing: cluster ${cluster} has the webhooks ${names}`,
-    });
-  if (urls.size !== hooks.length)
-    throw new ChainError('CLI_USAGE', { problem: `cluster ${cluster} has the webhooks ${names}, and no other` });
+    throw usageError(`--hook ${missing.name}=URL is missing: cluster ${cluster} has the webhooks ${names}`);
+  if (urls.size !== hooks.length) throw usageError(`cluster ${cluster} has the webhooks ${names}, and no other`);
   return urls;
 }
 
@@ -81,16 +74,16 @@ export function hookUrls(
 export function recordUrl(urls: ReadonlyMap<string, string>, given: string | undefined): string {
   if (given !== undefined) {
     if (!URL.canParse(given) || new URL(given).protocol !== 'https:')
-      throw new ChainError('CLI_USAGE', { problem: `--record-hook ${given}: must be https://HOST:PORT/PATH` });
+      throw usageError(`--record-hook ${given}: must be https://HOST:PORT/PATH`);
     addressOf(given);
     return given;
   }
   const [first = ''] = urls.values();
   const derived = derivedRecordUrl(first);
   if (derived === undefined)
-    throw new ChainError('CLI_USAGE', {
-      problem: `give --record-hook URL: it cannot be derived from ${new URL(first).pathname}, which is not below /admit`,
-    });
+    throw usageError(
+      `give --record-hook URL: it cannot be derived from ${new URL(first).pathname}, which is not below /admit`,
+    );
   return derived;
 }
 
@@ -113,16 +106,16 @@ function keptRecordUrl(installed: GateSettings, urls: ReadonlyMap<string, string
 
 function profileOf({ name, failClosed }: ClusterRecord, profile: string): HookProfile {
   if (profile !== 'standard' && profile !== 'strict')
-    throw new ChainError('CLI_USAGE', { problem: `--profile ${profile}: must be standard or strict` });
+    throw usageError(`--profile ${profile}: must be standard or strict`);
   if (profile === 'strict' && failClosed === 'governed')
-    throw new ChainError('CLI_USAGE', {
-      problem: `the profile strict would lock cluster ${name}, which has failClosed: governed: without a node, the control plane could not start the chain's own pods. Give --profile standard and ratify the finding about the weaker record webhook, or vote for failClosed: all`,
-    });
+    throw usageError(
+      `the profile strict would lock cluster ${name}, which has failClosed: governed: without a node, the control plane could not start the chain's own pods. Give --profile standard and ratify the finding about the weaker record webhook, or vote for failClosed: all`,
+    );
   return profile;
 }
 
 function failurePolicyOf(failurePolicy: string): 'Fail' | 'Ignore' {
   if (failurePolicy !== 'Fail' && failurePolicy !== 'Ignore')
-    throw new ChainError('CLI_USAGE', { problem: `--failure-policy ${failurePolicy}: must be Fail or Ignore` });
+    throw usageError(`--failure-policy ${failurePolicy}: must be Fail or Ignore`);
   return failurePolicy;
 }

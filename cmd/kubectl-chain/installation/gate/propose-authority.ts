@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { concealedUrl, hookClientHash, RECORD_HOOK, textAt, withUrl } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
@@ -13,6 +12,7 @@ import { proposeConfig, requireVersion } from '../../core/config/propose-config.
 import { addressOf, hookUrls, recordUrl } from './gate-flags.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const { sha256 } = nativeBackend;
 
@@ -37,7 +37,7 @@ export function proposeAuthority(terminal: Terminal, options: AuthorityOptions):
     return names.flatMap((name): ConfigChange[] => {
       const expected = guard?.hooks.find((hook) => hook.name === name);
       const url = name === RECORD_HOOK ? recordUrl(urls, options.recordHook) : urls.get(name);
-      if (url === undefined) throw new ChainError('CLI_USAGE', { problem: `missing flag: --hook ${name}=URL` });
+      if (url === undefined) throw usageError(`missing flag: --hook ${name}=URL`);
       const address = textAt(withUrl({ ...addressOf(url) }), 'url');
       const shown = mayConceal ? concealedUrl(address, sha256) : address;
       if (!mayConceal && concealedUrl(address, sha256) !== address)

@@ -11,6 +11,7 @@ import type { Terminal } from '../../core/terminal/terminal.ts';
 import { roleIn, roleNamespaces } from './access-changes.ts';
 import { installedMirrors } from './mirror-manifests.ts';
 import { observerRole } from '../../core/installed-gate/observer-rbac.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { leftProbes } from './probe.ts';
 
 interface UninstallOptions extends GlobalOptions {
@@ -37,9 +38,7 @@ export async function uninstall(terminal: Terminal, options: UninstallOptions): 
   const configurations = await webhookConfigurations(kube).catch(() => []);
   const gates = configurations.filter(isGate).map(nameOf);
   if (gates.length > 0 && !gates.includes(options.name))
-    throw new ChainError('CLI_USAGE', {
-      problem: `--name ${options.name}: the gate of this cluster has the name ${gates.join(' or ')}`,
-    });
+    throw usageError(`--name ${options.name}: the gate of this cluster has the name ${gates.join(' or ')}`);
   // kubectl's own dry run would list objects that do not exist, or be refused by the guard.
   const removing = (...args: readonly string[]): Write =>
     isDryRun ? { args: ['get', '--output=name', '--ignore-not-found', ...args] } : deleting(...args);

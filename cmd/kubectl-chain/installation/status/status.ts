@@ -20,6 +20,7 @@ import { exitCode } from '../../core/terminal/exit-code.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface StatusOptions extends ListOptions {
   readonly waitFor?: string;
@@ -55,7 +56,7 @@ const engineColumn: Column<StatusJson> = { header: 'ENGINE', cell: ({ engine }) 
 /** Returns the exit code: 3 if no quorum decides. */
 export async function status(terminal: Terminal, options: StatusOptions): Promise<number> {
   if (options.waitFor !== undefined && options.waitFor !== 'healthy')
-    throw new ChainError('CLI_USAGE', { problem: `--wait-for=${options.waitFor}: must be healthy` });
+    throw usageError(`--wait-for=${options.waitFor}: must be healthy`);
   const deadline = terminal.nowMs() + durationOption('--timeout', options.timeout, TIMEOUT_DEFAULT_MS);
   const check = async () => {
     // A new session each time: a node that lied or was unreachable before may have recovered.

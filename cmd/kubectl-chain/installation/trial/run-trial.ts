@@ -14,6 +14,7 @@ import type { GlobalOptions } from '../../core/output/options.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { homeFolder, readIfExists, writePrivately } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { withoutOutput } from '../founding/prepare.ts';
 import { runDemo } from './demo.ts';
 import { createKeysAndGenesis } from './keys-and-genesis.ts';
@@ -38,7 +39,7 @@ const madeNamespace = 'guarded';
 /** Starts a committee of four in the user's own cluster, which protects only a few namespaces; or deletes it. */
 export async function trial(terminal: Terminal, options: TrialOptions): Promise<void> {
   if (!/^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$/.test(options.namespace))
-    throw new ChainError('CLI_USAGE', { problem: `--namespace ${options.namespace}: must be an RFC 1123 label` });
+    throw usageError(`--namespace ${options.namespace}: must be an RFC 1123 label`);
   const chosen = trialIn(homeFolder(terminal.env), options.namespace);
   return options.delete === true ? deleteTrial(terminal, chosen, options) : startTrial(terminal, chosen, options);
 }

@@ -4,12 +4,13 @@ import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { readEngine } from './engine-state.ts';
 import { refusalOfMove } from './review-engine.ts';
 
 export function proposeEngine(terminal: Terminal, engine: string, options: SigningOptions): Promise<void> {
   if (engine !== 'cometbft' && engine !== 'embedded')
-    throw new ChainError('CLI_USAGE', { problem: `unknown engine "${engine}": use cometbft or embedded` });
+    throw usageError(`unknown engine "${engine}": use cometbft or embedded`);
   return proposeConfig(terminal, options, async ({ reader }) => {
     const appVersion = await appVersionInForce(reader);
     if (appVersion < SINCE_VERSION.engines)

@@ -1,6 +1,6 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { decimalOf } from '../../../../src/modules/metering/money.ts';
 import type { Decimal } from '../../../../src/modules/metering/types.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 const DECIMALS_MAX = 6;
 const WHOLE_DIGITS_MAX = 12;
@@ -16,7 +16,7 @@ export type Refuse = (problem: string) => Error;
 export const refuseFlag =
   (flag: string): Refuse =>
   (problem) =>
-    new ChainError('CLI_USAGE', { problem: `${flag}: ${problem}` });
+    usageError(`${flag}: ${problem}`);
 
 /** An amount as people write it: `0.04`, `0,04`, `4e-2`, `0.04 EUR`, `€0.04`. Only digits are moved, so nothing is rounded. */
 export function parseAmount(text: string, currency: string, refuse: Refuse): Decimal {

@@ -16,6 +16,7 @@ import { requiredFiles, proposeConfig, type FileOptions } from '../../core/confi
 import { documentsOf } from '../../core/terminal/files.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { tariffIn, type TariffFile } from './tariff-file.ts';
 
 interface TariffOptions extends FileOptions {
@@ -24,8 +25,7 @@ interface TariffOptions extends FileOptions {
 }
 
 export function proposeTariff(terminal: Terminal, options: TariffOptions): Promise<void> {
-  if (options.end === true && options.filename !== undefined)
-    throw new ChainError('CLI_USAGE', { problem: 'use either --end or -f' });
+  if (options.end === true && options.filename !== undefined) throw usageError('use either --end or -f');
   return proposeConfig(terminal, options, async (session) => {
     const appVersion = await appVersionInForce(session.reader);
     if (appVersion < SINCE_VERSION.metering)

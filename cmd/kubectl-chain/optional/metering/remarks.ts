@@ -1,4 +1,3 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { REMARK_REASON_MAX } from '../../../../src/modules/metering/formats.ts';
 import { LABEL_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { OrgId } from '../../../../src/types/brand.ts';
@@ -10,6 +9,7 @@ import { printOutcome } from '../../core/output/outcome.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { parseAmount, refuseFlag } from './amounts.ts';
 import { descriptionOf } from './statement-text.ts';
 import { provenStatement } from './statement.ts';
@@ -46,8 +46,7 @@ interface CorrectionOptions extends SigningOptions {
 
 export function proposeCorrection(terminal: Terminal, word: string, options: CorrectionOptions): Promise<void> {
   const { credit, charge } = options;
-  if ((credit === undefined) === (charge === undefined))
-    throw new ChainError('CLI_USAGE', { problem: 'use exactly one of --credit and --charge' });
+  if ((credit === undefined) === (charge === undefined)) throw usageError('use exactly one of --credit and --charge');
   const reason = reasonOf(options);
   const [payer, provider] = [orgOf('--payer', options.payer), orgOf('--provider', options.provider)];
   return proposeConfig(terminal, options, async (session) => {

@@ -11,6 +11,7 @@ import type { ListOptions } from '../../core/output/options.ts';
 import { isTable, printOne, withoutKind } from '../../core/output/print.ts';
 import { checkEmptyFolder, writeFolder } from '../../core/terminal/files.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { focusCsv } from './focus.ts';
 import { settlementText, timeText } from './statement-text.ts';
 
@@ -46,8 +47,7 @@ export async function provenStatement(
   const latest = await evaluateOnState(session.reader, (docs) => docs.get<Meter>(meterKey(cluster))?.latest ?? null);
   if (latest === null) throw new ChainError('CLI_NOT_FOUND', { what: `a statement of cluster ${cluster}` });
   const period = withoutKind(word ?? latest, 'statement');
-  if (!/^\d{4}-[\dTZ:-]{2,15}$/.test(period))
-    throw new ChainError('CLI_USAGE', { problem: `${period} is not a period: write it like ${latest}` });
+  if (!/^\d{4}-[\dTZ:-]{2,15}$/.test(period)) throw usageError(`${period} is not a period: write it like ${latest}`);
   const { values } = await session.reader.state([statementKey(cluster, period), remarksKey(cluster, period)]);
   const found = documentOf<Statement>(values, statementKey(cluster, period));
   if (found === undefined)

@@ -7,6 +7,7 @@ import { checkNamespace } from '../../core/cluster/resource-types.ts';
 import { printOutcome } from '../../core/output/outcome.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 import { apiTransport } from './api-transport.ts';
 import { BrokerClient, type BrokerBinding, type BrokerOptions } from './broker-client.ts';
 import { SecretApi } from './secret-api.ts';
@@ -95,9 +96,7 @@ async function withTarget(
   body: (target: Target) => Promise<void>,
 ): Promise<void> {
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
-    throw new ChainError('CLI_USAGE', {
-      problem: `"${name}": a name may have only lowercase letters, digits, - and .`,
-    });
+    throw usageError(`"${name}": a name may have only lowercase letters, digits, - and .`);
   checkNamespace(options.namespace);
   const namespace = options.namespace ?? kubeContext(terminal.env, options).namespace;
   const instance = options.instance ?? `${namespace}.${name}`;
@@ -116,10 +115,9 @@ async function provision(broker: BrokerClient, namespace: string, options: BindO
   const { plan, dailyQuota, readNamespace } = options;
   const { id, plans } = await broker.service();
   const named = plans.find(({ name }) => name === (plan ?? 'notarise'))?.id;
-  if (named === undefined)
-    throw new ChainError('CLI_USAGE', { problem: `--plan: must be ${plans.map(({ name }) => name).join(' or ')}` });
+  if (named === undefined) throw usageError(`--plan: must be ${plans.map(({ name }) => name).join(' or ')}`);
   if (dailyQuota !== undefined && !/^\d+$/.test(dailyQuota))
-    throw new ChainError('CLI_USAGE', { problem: `--daily-quota ${dailyQuota}: must be a whole number` });
+    throw usageError(`--daily-quota ${dailyQuota}: must be a whole number`);
   const parameters = {
     ...(dailyQuota && { daily_quota: Number(dailyQuota) }),
     ...(readNamespace && { namespaces: readNamespace }),

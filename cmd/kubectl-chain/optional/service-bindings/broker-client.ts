@@ -10,6 +10,7 @@ import { PortForwards } from '../../core/cluster/port-forwards.ts';
 import type { GlobalOptions } from '../../core/output/options.ts';
 import { isEndpoint } from '../../core/terminal/home.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** The broker waits five seconds for a block each time. */
 const PUTS_MAX = 12;
@@ -42,7 +43,7 @@ export class BrokerClient {
   readonly #forwards: PortForwards;
 
   constructor(terminal: Terminal, options: BrokerOptions, instance: string, timeoutMs: number) {
-    if (!isEndpoint(options.broker)) throw new ChainError('CLI_USAGE', { problem: '--broker: must be an https URL' });
+    if (!isEndpoint(options.broker)) throw usageError('--broker: must be an https URL');
     this.#url = new URL(options.broker);
     this.#auth = `${options.brokerUser}:${firstLine(options.brokerPasswordFile).trim()}`;
     this.#ca = options.brokerCa === undefined ? undefined : caBundleOf(options.brokerCa);

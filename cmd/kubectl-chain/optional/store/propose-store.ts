@@ -1,10 +1,10 @@
-import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { HASH_PATTERN } from '../../../../src/schema/scalars.ts';
 import type { Hash } from '../../../../src/types/brand.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export function proposeStore(
   terminal: Terminal,
@@ -12,9 +12,9 @@ export function proposeStore(
 ): Promise<void> {
   const { importSha256 } = options;
   if (importSha256 !== undefined && !HASH_PATTERN.test(importSha256))
-    throw new ChainError('CLI_USAGE', {
-      problem: '--import-sha256: give the 64 lowercase hexadecimal digits that `chain-node store import` printed',
-    });
+    throw usageError(
+      '--import-sha256: give the 64 lowercase hexadecimal digits that `chain-node store import` printed',
+    );
   const imported = importSha256 === undefined ? {} : { importSha256: importSha256 as Hash };
   return proposeConfig(terminal, options, async (session) => [
     { type: 'store-put', cluster: await clusterNameOf(session), ...imported },

@@ -10,6 +10,7 @@ import { printList } from '../../core/output/print.ts';
 import { newestTasks, NO_RESULT, taskView } from './tasks.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 interface TasksOptions extends ListOptions, KeyOptions {
   /** Print only the text that the clusters computed. */
@@ -17,8 +18,7 @@ interface TasksOptions extends ListOptions, KeyOptions {
 }
 
 export async function tasks(terminal: Terminal, word: string | undefined, options: TasksOptions): Promise<void> {
-  if (options.value === true && word === undefined)
-    throw new ChainError('CLI_USAGE', { problem: '--value needs the number of a task' });
+  if (options.value === true && word === undefined) throw usageError('--value needs the number of a task');
   await withReadSession(terminal, options, async (session) => {
     const all = await newestTasks(session.reader);
     if (all.length === TASKS_MAX) terminal.stderr(`note: the chain keeps only the newest ${TASKS_MAX} tasks\n`);
