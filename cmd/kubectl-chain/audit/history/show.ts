@@ -48,6 +48,7 @@ import {
   resourceCell,
   type RecordJson,
 } from '../../core/records/record.ts';
+import { orUndefined } from '../../core/terminal/or-undefined.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import { paintDiff, type Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
@@ -132,13 +133,8 @@ async function ownersInBody(
 ): Promise<readonly Owner[]> {
   const { payload } = (await recordByIndex(session, index)).transaction;
   if (identity === undefined || payload.kind !== 'mutation') return [];
-  try {
-    const { whole } = await fetchBody(session, identity, payload.attestation);
-    return ownersOf({ object: whole.new, oldObject: whole.old });
-  } catch (error) {
-    if (!isChainError(error)) throw error;
-    return [];
-  }
+  const body = await fetchBody(session, identity, payload.attestation).catch(orUndefined);
+  return body === undefined ? [] : ownersOf({ object: body.whole.new, oldObject: body.whole.old });
 }
 
 async function showProposal(session: Session, id: number, options: ShowOptions): Promise<void> {

@@ -25,7 +25,6 @@ import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, typ
 import { covering, isLiteral } from './narrowest.ts';
 import { surveyOf, type Site } from '../../core/cluster/survey.ts';
 import { orUndefined } from '../../core/terminal/or-undefined.ts';
-import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
@@ -151,9 +150,4 @@ async function warnOfNamespaces({ session, kube, namespaces }: Request): Promise
   for (const namespace of namespaces)
     if (!known.some((name) => matchesGlob(namespace, name)))
       session.terminal.stderr(`warning: the namespace ${namespace} does not exist${didYouMean(namespace, known)}\n`);
-}
-
-function orUndefined(error: unknown): undefined {
-  if (!isChainError(error)) throw error;
-  return undefined;
 }

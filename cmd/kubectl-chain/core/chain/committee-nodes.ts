@@ -1,6 +1,6 @@
 import type { NodeAnswer } from '../../../../src/client/reader.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { Validator } from '../../../../src/types/chain.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { followCommittee, type Session } from './session.ts';
 
 /** The validators of the next block, from the newest head. From now on the session knows their addresses. */
@@ -17,9 +17,7 @@ export async function nodeStatuses(session: Session, { passesBarrier = false } =
   const first = await reader.statuses();
   if (first.every(({ status }) => status === null)) return first;
   if (passesBarrier) await session.freshness();
-  await validatorsNow(session).catch((error: unknown) => {
-    if (!isChainError(error)) throw error;
-  });
+  await validatorsNow(session).catch(orUndefined);
   const { endpoints } = reader;
   const more = await reader.statuses(endpoints.filter((url) => !first.some(({ endpoint }) => endpoint === url)));
   return [...first.filter(({ endpoint }) => endpoints.includes(endpoint)), ...more];

@@ -23,6 +23,7 @@ import {
   type HomeConfig,
   type PinnedChain,
 } from '../terminal/home.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { printable } from '../terminal/printable.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
@@ -98,12 +99,8 @@ export async function openSession(
 
 /** Takes the addresses of the validators from the newest head that was verified. With --endpoint, only those nodes are asked. */
 export async function followCommittee({ reader, published, options, chain }: Session): Promise<void> {
-  try {
-    await published.follow(reader);
-  } catch (error) {
-    // The nodes that are known may be enough for this command, and the next one tries again.
-    if (!isChainError(error)) throw error;
-  }
+  // The nodes that are known may be enough for this command, and the next one tries again.
+  await published.follow(reader).catch(orUndefined);
   if (options.endpoint === undefined) reader.useEndpoints(published.endpoints(chain.endpoints));
 }
 

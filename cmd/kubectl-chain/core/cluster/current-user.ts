@@ -1,5 +1,5 @@
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import type { GlobalOptions } from '../output/options.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { KubeApi } from './kube-api.ts';
 import { kubeContext } from './kubeconfig.ts';
@@ -7,10 +7,5 @@ import { kubeContext } from './kubeconfig.ts';
 /** Undefined without access to a cluster, which members need only if the nodes are pods. */
 export async function currentUser(terminal: Terminal, options: GlobalOptions): Promise<string | undefined> {
   if (kubeContext(terminal.env, options).server === '') return undefined;
-  try {
-    return (await new KubeApi(terminal, { requestTimeout: '10s', ...options }).whoAmI()).username;
-  } catch (error) {
-    if (isChainError(error)) return undefined;
-    throw error;
-  }
+  return (await new KubeApi(terminal, { requestTimeout: '10s', ...options }).whoAmI().catch(orUndefined))?.username;
 }

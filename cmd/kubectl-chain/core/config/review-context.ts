@@ -1,13 +1,13 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import type { RecordQuery } from '../../../../src/client/history.ts';
 import type { RecordList } from '../../../../src/client/log-reader.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { isLive } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
 import { readDocument } from '../chain/state-documents.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 
 /** A node answers for 500 records a second, so a search ends after this many. */
 const SEARCHED_MAX = 2_000;
@@ -60,12 +60,7 @@ export class ReviewContext {
       ...(before !== undefined && { before: String(before) }),
     };
     const key = JSON.stringify(paged);
-    const page =
-      this.#pages.get(key) ??
-      this.session.reader.records(paged).catch((error: unknown) => {
-        if (!isChainError(error)) throw error;
-        return undefined;
-      });
+    const page = this.#pages.get(key) ?? this.session.reader.records(paged).catch(orUndefined);
     this.#pages.set(key, page);
     return page;
   }

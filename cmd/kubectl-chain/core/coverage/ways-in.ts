@@ -1,12 +1,12 @@
 import { CONTROLLER_ACCOUNTS, reachOf } from '../../../../src/change/index.ts';
 import { at, textAt } from '../../../../src/change/json.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { isEnforcedIn, partsOf } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../cluster/kube-api.ts';
 import { listOf } from '../cluster/list-of.ts';
 import { nameOf } from '../cluster/objects.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { BUILT_IN_WORKLOADS } from './acts.ts';
 import { accountCover, backendCover, ownerCover, RBAC_COVER, volumeCover, type Place } from './covers.ts';
 import { holesIn } from './holes.ts';
@@ -187,10 +187,7 @@ async function owners(kube: KubeApi, rules: Rules, namespaces: readonly string[]
   const open = new Map<string, Selector>();
   for (const owner of workloads.flatMap((workload) => objectsAt(workload, 'metadata', 'ownerReferences'))) {
     // Whoever wrote the workload chose this group, whose server may not answer.
-    const served = await kube.resourceOf(textAt(owner, 'apiVersion'), textAt(owner, 'kind')).catch((error: unknown) => {
-      if (!isChainError(error)) throw error;
-      return undefined;
-    });
+    const served = await kube.resourceOf(textAt(owner, 'apiVersion'), textAt(owner, 'kind')).catch(orUndefined);
     const name = textAt(owner, 'name');
     if (served === undefined || served.isNamespaced || name.includes(ANY)) continue;
     const cover = ownerCover(served.group, served.resource, name);

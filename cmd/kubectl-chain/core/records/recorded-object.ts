@@ -1,6 +1,5 @@
 import type { VerifiedRecord } from '../../../../src/client/answer.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { REPORTED_MS } from '../../../../src/modules/admission/results/history.ts';
 import { objectKey } from '../../../../src/modules/admission/state-keys.ts';
@@ -9,6 +8,7 @@ import type { ChangeAttributes } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { Identity } from '../chain/identity.ts';
 import type { Session } from '../chain/session.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { fetchBody } from './bodies.ts';
 import { latestChange } from './latest-change.ts';
 import { decisionRecords, isNeverStored, isSeenStored } from './record.ts';
@@ -47,12 +47,8 @@ export async function recordedObjects(
     const { record, attributes, attestation } = latest;
     const found = { record: record.index, attributes, isStored: isSeenStored(record, values) || isSettled(record) };
     if (attributes.operation === 'DELETE') return { ...found, object: null };
-    try {
-      return { ...found, object: attestation && (await fetchBody(session, identity, attestation)).whole.new };
-    } catch (error) {
-      if (!isChainError(error)) throw error;
-      return { ...found, object: undefined };
-    }
+    const body = attestation && (await fetchBody(session, identity, attestation).catch(orUndefined));
+    return { ...found, object: body && body.whole.new };
   };
 }
 

@@ -1,4 +1,3 @@
-import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { ACCOUNT_PREFIX, accountOf, isDeployer, shortUser } from '../../../../src/governance/accounts.ts';
 import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
@@ -12,6 +11,7 @@ import { someOf } from '../coverage/listing.ts';
 import { didYouMean } from '../terminal/nearest.ts';
 import { when, type ChangeReview, type PartialReview } from '../config/change-review.ts';
 import type { ReviewContext } from '../config/review-context.ts';
+import { orUndefined } from '../terminal/or-undefined.ts';
 import { byRbacAlone, standInsOf } from './stand-ins.ts';
 import { SUBJECTS_MAX } from './summary.ts';
 
@@ -112,9 +112,4 @@ function standInLines(rbac: Rbac | undefined, user: string, needsToken: boolean)
       '  new tokens, Pods and Secrets need votes only if a policy governs its namespace',
     ),
   ];
-}
-
-function orUndefined(error: unknown): undefined {
-  if (!isChainError(error)) throw error;
-  return undefined;
 }
