@@ -4,7 +4,7 @@ import { effectsOf } from '../../../../src/governance/effects.ts';
 import { PATTERNS_MAX } from '../../../../src/governance/policy-parse.ts';
 import type { ResourcePattern, Selector } from '../../../../src/governance/policy.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
-import { allows, subjectOf } from '../../core/cluster/rbac.ts';
+import { allows, subjectOf, VERBS } from '../../core/cluster/rbac.ts';
 import { DEPENDENTS, OPERATOR, profileNamed, PROFILES, type Profile } from './profiles.ts';
 import { distinct, excludes, inGroup, merged, WRITE } from '../../core/coverage/selectors.ts';
 import type { Site, Survey } from '../../core/cluster/survey.ts';
@@ -54,7 +54,7 @@ export function groupsByRole({ rbac }: Survey, user: string, namespace: string):
     .grantsTo(subjectOf(user), namespace)
     // Charts aggregate such rules into the roles of people, too.
     .flatMap(({ role, rules }) => (role === 'edit' || role === 'admin' ? [] : rules))
-    .filter(({ verbs = [] }) => verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)))
+    .filter(({ verbs = [] }) => verbs.some((verb) => ['*', ...VERBS.UPDATE].includes(verb)))
     .filter(({ resources = [] }) => resources.some((resource) => resource.endsWith('/status')))
     .flatMap(({ apiGroups = [] }) => apiGroups.filter(isCustom));
   return distinct(groups).toSorted();
@@ -98,7 +98,7 @@ function operatorEntries(site: Site, user: string, writes: readonly ChangeAttrib
           rules.some(({ apiGroups = [] }) => apiGroups.includes(group) || apiGroups.includes('*')),
         );
   const mayWrite = ({ group, resource }: ResourcePattern): boolean =>
-    rules.length === 0 || allows(rules, { verbs: ['create', 'update', 'patch'], group, resources: [resource] });
+    rules.length === 0 || allows(rules, { verbs: [...VERBS.CREATE, ...VERBS.UPDATE], group, resources: [resource] });
   const seen = [...owned, ...writes].filter(({ owner }) => owner !== undefined && groups.includes(groupOfOwner(owner)));
   const resources = distinct([
     ...DEPENDENTS.filter(mayWrite),

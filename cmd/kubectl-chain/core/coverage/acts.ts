@@ -1,6 +1,7 @@
 import { RBAC_GROUP, TOKEN_SECRET } from '../../../../src/governance/rights.ts';
 import type { Operation } from '../../../../src/types/change.ts';
-import { ANY, WRITE, type Probe } from './requests.ts';
+import { ANY, type Probe } from './requests.ts';
+import { WRITE } from './selectors.ts';
 
 /** In the order in which they are reported. */
 export const EFFECTS = {
@@ -39,6 +40,10 @@ export const BUILT_IN_WORKLOADS: readonly WorkloadKind[] = [
   { group: 'batch', resource: 'cronjobs', podSpec: '/spec/jobTemplate/spec/template/spec' },
   { group: '', resource: 'replicationcontrollers', ...TEMPLATED },
 ];
+/** The operations on a workload that start a Pod with any spec. The specs of Pods and Jobs are immutable. */
+export const startingOperations = ({ resource, podSpec }: WorkloadKind): readonly ('CREATE' | 'UPDATE')[] =>
+  podSpec === undefined || resource === 'pods' ? ['CREATE'] : ['CREATE', 'UPDATE'];
+
 /** Most clusters do not have these, so they count only if a policy names their group. */
 export const CUSTOM_WORKLOADS: readonly WorkloadKind[] = [
   { group: 'argoproj.io', resource: 'rollouts', ...TEMPLATED },

@@ -4,16 +4,14 @@ import type { Selector } from '../../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
 import { BUILT_IN_WORKLOADS } from './acts.ts';
 import type { Rules } from './requests.ts';
+import { inGroup } from './selectors.ts';
 
 /** The most that one list of a policy may have. */
 const NAMES_MAX = 64;
 
-const core = (...names: readonly string[]): NonNullable<Selector['resources']> =>
-  names.map((resource) => ({ group: '', resource }));
-
 const POD_SOURCES = [
   ...BUILT_IN_WORKLOADS.map(({ group, resource }) => ({ group, resource })),
-  ...core('pods/exec', 'pods/attach', 'pods/ephemeralcontainers'),
+  ...inGroup('', 'pods/exec', 'pods/attach', 'pods/ephemeralcontainers'),
 ];
 
 /** Only a literal name closes a part of the recovery set. With a wildcard, votes apply while the chain answers. */
@@ -54,10 +52,10 @@ export function accountCover(rules: Rules, accounts: readonly Place[]): readonly
     accounts.map(({ namespace }) => namespace),
   );
   // By name, because network drivers request tokens for their own accounts.
-  const tokens: Selector = { operations: ['CREATE'], resources: core('serviceaccounts/token'), namespaces };
+  const tokens: Selector = { operations: ['CREATE'], resources: inGroup('', 'serviceaccounts/token'), namespaces };
   return [
     podCover(namespaces),
-    { operations: ['CREATE'], resources: core('secrets'), namespaces, secretTypes: [TOKEN_SECRET] },
+    { operations: ['CREATE'], resources: inGroup('', 'secrets'), namespaces, secretTypes: [TOKEN_SECRET] },
     ...byNames(
       tokens,
       accounts.map(({ name }) => name),
@@ -72,7 +70,7 @@ export function backendCover(rules: Rules, services: readonly Place[]): readonly
   );
   const entry: Selector = {
     operations: ['CREATE', 'UPDATE'],
-    resources: core('services'),
+    resources: inGroup('', 'services'),
     namespaces,
     paths: ['/spec/**'],
   };
@@ -87,7 +85,7 @@ export function backendCover(rules: Rules, services: readonly Place[]): readonly
 
 export const RBAC_COVER: Selector = {
   operations: ['CREATE', 'UPDATE'],
-  resources: ['clusterroles', 'clusterrolebindings'].map((resource) => ({ group: RBAC_GROUP, resource })),
+  resources: inGroup(RBAC_GROUP, 'clusterroles', 'clusterrolebindings'),
   scopes: ['Cluster'],
 };
 
@@ -95,7 +93,7 @@ export const RBAC_COVER: Selector = {
 export const volumeCover = (names: readonly string[]): readonly Selector[] =>
   byNames(
     {
-      resources: core('persistentvolumes*'),
+      resources: inGroup('', 'persistentvolumes*'),
       scopes: ['Cluster'],
       paths: ['/spec/claimRef/**', '/spec/mountOptions/**', '/spec/persistentVolumeReclaimPolicy'],
     },

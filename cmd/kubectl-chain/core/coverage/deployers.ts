@@ -17,13 +17,18 @@ export const deployersIn = (entries: readonly Selector[]): readonly string[] => 
 export const exemptUsersIn = (entries: readonly Selector[]): readonly string[] =>
   usersIn(entries.filter((entry) => !isForHelm(entry)));
 
+/** An exemption that asks for no credential also serves those who can use the account's name. */
+export const holderText = (user: string, isByName: boolean): string =>
+  `${shortUser(user)}${isByName && user.startsWith(ACCOUNT_PREFIX) ? ', and whoever impersonates it,' : ''}`;
+
 /** One line for each deployer. */
 export function deployerLines(entries: readonly Selector[]): readonly string[] {
-  return entries.filter(isForHelm).flatMap(({ users = [], namespaces = ['any namespace'], credentials }) =>
-    users.map((user) => {
-      const isByName = user.startsWith(ACCOUNT_PREFIX) && credentials === undefined;
-      const who = `${shortUser(user)}${isByName ? ', and whoever impersonates it,' : ''}`;
-      return `the deployer ${who} can write Helm's release Secrets in ${namespaces.join(', ')} without votes, which steers the next Helm command`;
-    }),
-  );
+  return entries
+    .filter(isForHelm)
+    .flatMap(({ users = [], namespaces = ['any namespace'], credentials }) =>
+      users.map(
+        (user) =>
+          `the deployer ${holderText(user, credentials === undefined)} can write Helm's release Secrets in ${namespaces.join(', ')} without votes, which steers the next Helm command`,
+      ),
+    );
 }

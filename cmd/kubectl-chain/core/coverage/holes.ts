@@ -24,10 +24,10 @@ import {
   narrowed,
   operatorEntries,
   requestOf,
-  WRITE,
   type Probe,
   type Rules,
 } from './requests.ts';
+import { WRITE } from './selectors.ts';
 
 /** An act that needs no votes. */
 export interface Hole {

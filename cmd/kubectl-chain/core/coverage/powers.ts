@@ -1,10 +1,10 @@
 /** What an exemption lets its user do, in a few words. */
-import { ACCOUNT_PREFIX, shortUser } from '../../../../src/governance/accounts.ts';
 import { usersIn } from '../../../../src/governance/exemptions.ts';
 import { partsOf } from '../../../../src/governance/match.ts';
 import type { Selector } from '../../../../src/governance/policy.ts';
 import { RBAC_GROUP, type Right } from '../../../../src/governance/rights.ts';
 import { BUILT_IN_WORKLOADS, CUSTOM_WORKLOADS } from './acts.ts';
+import { holderText } from './deployers.ts';
 import { someOf } from './listing.ts';
 import { distinct, inGroup, isOutsideNamespaces, overlaps, resourceText, writesText } from './selectors.ts';
 
@@ -98,8 +98,8 @@ export function controllerLines(entries: readonly Selector[]): readonly string[]
     const own = entries.filter(({ users }) => users?.includes(user));
     const isAnywhere = own.some((entry) => entry.namespaces === undefined && !isOutsideNamespaces(entry));
     const namespaces = isAnywhere ? ['any namespace'] : distinct(own.flatMap((entry) => entry.namespaces ?? []));
-    const isByName = user.startsWith(ACCOUNT_PREFIX) && own.some(({ credentials }) => credentials === undefined);
-    const who = `${shortUser(user)}${isByName ? ', and whoever impersonates it,' : ''}`;
+    const isByName = own.some(({ credentials }) => credentials === undefined);
+    const who = holderText(user, isByName);
     return `${who} can ${powersText(own)}${namespaces.length === 0 ? '' : ` in ${namespaces.join(', ')}`} without votes`;
   });
 }

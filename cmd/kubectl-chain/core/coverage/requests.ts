@@ -7,7 +7,7 @@ import { matchesAnyGlob, matchesGlob, pathFits } from '../../../../src/governanc
 import type { Policy, Selector } from '../../../../src/governance/policy.ts';
 import { unknownChange } from '../../../../src/governance/possible-policy.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import type { ChangeAttributes, Operation } from '../../../../src/types/change.ts';
+import type { ChangeAttributes } from '../../../../src/types/change.ts';
 
 export type NamedSpec = Pick<Policy, 'name' | 'spec'>;
 
@@ -25,7 +25,6 @@ export type Probe = Pick<ChangeAttributes, 'operation' | 'group' | 'resource'> &
 
 export const ANY = '*';
 export const EVERYBODY = 'system:authenticated';
-export const WRITE: readonly Operation[] = ['CREATE', 'UPDATE', 'DELETE'];
 /** The lists of one entry multiply. No reader needs more examples than one list can hold. */
 const VARIANTS_MAX = 64;
 

@@ -11,7 +11,8 @@ import { BUILT_IN_WORKLOADS } from './acts.ts';
 import { accountCover, backendCover, ownerCover, RBAC_COVER, volumeCover, type Place } from './covers.ts';
 import { holesIn } from './holes.ts';
 import { listedIn, objectsAt, someOf, workloadsIn } from './listing.ts';
-import { ANY, enforcer, overlaps, requestOf, WRITE, type Probe, type Rules } from './requests.ts';
+import { ANY, enforcer, overlaps, requestOf, type Probe, type Rules } from './requests.ts';
+import { WRITE } from './selectors.ts';
 
 export const COVERS = ['accounts', 'rbac', 'volumes', 'backends', 'owners'] as const;
 

@@ -1,13 +1,12 @@
 import { userOf, VERBS, type Permission, type Rbac, type Subject } from '../cluster/rbac.ts';
-import { BUILT_IN_WORKLOADS } from '../coverage/acts.ts';
+import { BUILT_IN_WORKLOADS, startingOperations } from '../coverage/acts.ts';
 import { ANY, enforcer, EVERYBODY, requestOf, type Probe } from '../coverage/requests.ts';
 import type { Facts } from './facts.ts';
 
 /** The requests that start a Pod with any spec. */
-export const POD_STARTS: readonly Probe[] = BUILT_IN_WORKLOADS.flatMap(({ group, resource, podSpec }) => [
-  { operation: 'CREATE', group, resource } as const,
-  ...(podSpec === undefined || resource === 'pods' ? [] : [{ operation: 'UPDATE', group, resource } as const]),
-]).concat({ operation: 'UPDATE', group: '', resource: 'pods/ephemeralcontainers' });
+export const POD_STARTS: readonly Probe[] = BUILT_IN_WORKLOADS.flatMap((kind) =>
+  startingOperations(kind).map((operation): Probe => ({ operation, group: kind.group, resource: kind.resource })),
+).concat({ operation: 'UPDATE', group: '', resource: 'pods/ephemeralcontainers' });
 
 /** Also those that run code in a Pod that exists. */
 export const POD_CONTROL: readonly Probe[] = [

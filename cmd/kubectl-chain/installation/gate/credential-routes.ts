@@ -3,6 +3,8 @@ import { policyMatches } from '../../../../src/governance/match.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import type { ChangeAttributes } from '../../../../src/types/change.ts';
+import { BUILT_IN_WORKLOADS, startingOperations } from '../../core/coverage/acts.ts';
+import { requestOf, type Rules } from '../../core/coverage/requests.ts';
 
 /** A way to write with a name of the control plane without impersonation. */
 export interface CredentialRoute {
@@ -10,11 +12,16 @@ export interface CredentialRoute {
   readonly group: string;
   readonly resource: string;
   readonly operations: readonly ('CREATE' | 'UPDATE')[];
-  /** Field that contains this name. */
+  /** The field in which an update sets this name. */
   readonly path: string;
 }
 
-const template = '/spec/template/spec/serviceAccountName';
+const POD_ROUTES = BUILT_IN_WORKLOADS.map((kind): CredentialRoute => ({
+  group: kind.group,
+  resource: kind.resource,
+  operations: startingOperations(kind),
+  path: `${kind.podSpec}/serviceAccountName`,
+})).toSorted((a, b) => a.group.localeCompare(b.group) || a.resource.localeCompare(b.resource));
 
 /**
  * In kube-system: tokens, Pods, and all objects from which built-in controllers make Pods (the webhooks are not called again for these Pods). For names
@@ -23,52 +30,34 @@ const template = '/spec/template/spec/serviceAccountName';
 export const CREDENTIAL_ROUTES: readonly CredentialRoute[] = [
   { group: '', resource: 'serviceaccounts/token', operations: ['CREATE'], path: '' },
   { group: '', resource: 'secrets', operations: ['CREATE', 'UPDATE'], path: '/metadata/annotations/kubernetes.io~1service-account.name' },
-  { group: '', resource: 'pods', operations: ['CREATE'], path: '/spec/serviceAccountName' },
-  { group: '', resource: 'replicationcontrollers', operations: ['CREATE', 'UPDATE'], path: template },
-  { group: 'apps', resource: 'daemonsets', operations: ['CREATE', 'UPDATE'], path: template },
-  { group: 'apps', resource: 'deployments', operations: ['CREATE', 'UPDATE'], path: template },
-  { group: 'apps', resource: 'replicasets', operations: ['CREATE', 'UPDATE'], path: template },
-  { group: 'apps', resource: 'statefulsets', operations: ['CREATE', 'UPDATE'], path: template },
-  { group: 'batch', resource: 'cronjobs', operations: ['CREATE', 'UPDATE'], path: '/spec/jobTemplate/spec/template/spec/serviceAccountName' },
-  { group: 'batch', resource: 'jobs', operations: ['CREATE'], path: template },
+  ...POD_ROUTES,
   { group: 'certificates.k8s.io', resource: 'certificatesigningrequests', namespace: '', operations: ['CREATE'], path: '' },
 ]; // prettier-ignore
 
 /** The ways that need no vote for a user whom no policy names. */
 export function routesWithoutVotes(cluster: ClusterId, policies: readonly Policy[]): readonly CredentialRoute[] {
+  const needsVotes = (request: ChangeAttributes): boolean =>
+    policies.some(({ spec }) => spec.mode !== 'warn' && spec.when === undefined && policyMatches(spec, request));
   return CREDENTIAL_ROUTES.filter(
-    (route) =>
-      !requestsOfRoute(cluster, route).every((change) =>
-        policies.some(({ spec }) => spec.mode !== 'warn' && spec.when === undefined && policyMatches(spec, change)),
-      ),
+    (route) => !requestsOfRoute({ cluster: { name: cluster }, policies }, route).every(needsVotes),
   );
 }
 
 function requestsOfRoute(
-  cluster: ClusterId,
-  { group, resource: whole, namespace = 'kube-system', operations, path }: CredentialRoute,
+  rules: Rules,
+  { group, resource, namespace = 'kube-system', operations, path }: CredentialRoute,
 ): readonly ChangeAttributes[] {
-  const [resource = '', subresource = ''] = whole.split('/');
   // Any other object may have any name.
-  const names = subresource === '' ? ['any'] : [...CONTROLLER_ACCOUNTS].map((user) => user.split(':').at(-1) ?? '');
-  return operations.flatMap((operation) =>
-    names.map((name) => ({
-      cluster,
+  const names = resource.includes('/') ? [...CONTROLLER_ACCOUNTS].map((user) => user.split(':').at(-1) ?? '') : ['any'];
+  return operations.flatMap((operation) => {
+    const probe = {
       operation,
       group,
       version: 'v1',
       resource,
-      subresource,
-      namespace,
-      name,
-      uid: '',
-      resourceVersion: '',
       user: 'anybody',
-      groups: ['system:authenticated'],
-      generatedName: false,
-      options: '',
       paths: operation === 'UPDATE' ? [path] : [],
-      pathsTruncated: false,
-    })),
-  );
+    };
+    return names.map((name) => requestOf(rules, namespace, { ...probe, name }));
+  });
 }

@@ -4,7 +4,8 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Policy } from '../../../../src/governance/policy.ts';
 import type { ClusterId } from '../../../../src/types/brand.ts';
 import { qualifiedResource } from '../../core/cluster/objects.ts';
-import { MASTERS, type Permission, type Rbac } from '../../core/cluster/rbac.ts';
+import { MASTERS, VERBS, type Permission, type Rbac } from '../../core/cluster/rbac.ts';
+import { permissionFor } from '../../core/who-can/abilities.ts';
 import type { Facts } from '../../core/who-can/facts.ts';
 import { impersonating } from '../../core/who-can/stand-ins.ts';
 import { NEVER_SEEN, summaryLines } from '../../core/who-can/summary.ts';
@@ -20,7 +21,7 @@ const IMPERSONATE: Permission = {
   resources: ['users', 'groups', 'serviceaccounts'],
 };
 const CHANGE_ADMISSION: Permission = {
-  verbs: ['update', 'patch', 'delete', 'deletecollection'],
+  verbs: [...VERBS.UPDATE, ...VERBS.DELETE],
   group: 'admissionregistration.k8s.io',
   resources: ['validatingwebhookconfigurations', 'validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
 };
@@ -111,10 +112,9 @@ function credentials(rbac: Rbac | undefined, open: readonly CredentialRoute[]): 
     open.length === 0
       ? 'votes are asked for every token and Pod of kube-system, and for certificates'
       : `no policy asks everybody for votes on ${open.map(qualifiedResource).join(', ')} of kube-system`;
-  const permissions = CREDENTIAL_ROUTES.map(({ group, resource, operations }) => {
-    const verbs = operations.includes('UPDATE') ? ['create', 'update', 'patch'] : ['create'];
-    return { verbs, group, resources: [resource] };
-  });
+  const permissions = CREDENTIAL_ROUTES.flatMap(({ group, resource, operations }) =>
+    operations.map((operation) => permissionFor({ operation, group, resource })),
+  );
   const who = rbac && holders(rbac, permissions, 'kube-system').filter((subject) => !KUBELETS.includes(subject));
   const may =
     who === undefined
