@@ -1,55 +1,36 @@
-import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { Equivocation } from '../vote-formats.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import type { StoreService } from '../etcd/service.ts';
 import type { LoadedGenesis } from '../ledger/index.ts';
 import type { ExecutedBlock } from '../ports/application.ts';
-import type { ClusterId, ValidatorId } from '../types/brand.ts';
+import type { ClusterId } from '../types/brand.ts';
 import type { Validator } from '../types/chain.ts';
 import { SINCE_VERSION } from '../types/rules.ts';
 import type { EpochPayload } from '../modules/receipts/types.ts';
-import { NodeApiBackend } from './api-backend.ts';
-import { ApiService } from './api-service.ts';
 import { StartupSyncCheck } from '../replica/signing/startup-sync-check.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { evidenceOf } from '../replica/signing/evidence.ts';
 import { clockGuardOf, type ClockGuard } from './clock-guard.ts';
 import type { BackgroundTask, NodeCore } from './core.ts';
-import { DiskReserve } from './disk/reserve.ts';
-import { registerFreeSpace } from './disk/free-space.ts';
-import { HookService } from './hook-service.ts';
 import type { ConsensusHost } from '../replica/host.ts';
 import type { DoubleSigning } from '../replica/ordering/engine-switch.ts';
-import { checkIdentity, loadIdentity, type NodeIdentity } from '../config/identity.ts';
-import { unregisteredValidator } from '../replica/signing/joining.ts';
+import { checkIdentity, type NodeIdentity } from '../config/identity.ts';
 import { listening } from '../config/listen.ts';
 import { addressOf } from '../config/receiver.ts';
 import { createMetrics, type NodeMetrics } from '../replica/metrics.ts';
 import { serveMetrics } from './metrics-server.ts';
-import { Conditions, type ConditionCheck } from '../notify/conditions.ts';
-import { expiringTickets } from '../notify/expiry.ts';
-import { Heartbeat } from '../notify/heartbeat.ts';
-import { Notifier } from '../notify/notifier.ts';
-import { registerMetering } from './metering-metrics.ts';
-import { registerObserverGauges } from './observer-gauges.ts';
-import { ObserverService } from './observer-service.ts';
 import { OwnTransactions } from '../replica/signing/own-transactions.ts';
+import { notificationTasks } from './notifications.ts';
 import { offChainParts, type OffChain } from './off-chain.ts';
+import { initialIdentity, registeredIn } from './own-validator.ts';
+import { servePeer } from './peer-requests.ts';
 import type { NodePorts } from './ports.ts';
 import { Readiness } from './readiness.ts';
 import { ScheduledBackups } from './scheduled-backups.ts';
-import { nodeStatus } from './status.ts';
-import { CertificateExpiry } from './certificate-expiry.ts';
-import { TlsReload } from './tls-reload.ts';
+import { nodeServices, type NodeParts, type Services } from './services.ts';
 import { validatorDuties, type ValidatorDuties } from './validator-duties.ts';
-import { VolumeWatch } from './volume-watch.ts';
-import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
-
-/** Maximum number of validator sets in one answer to a peer. */
-const setsMax = 100;
 
 export interface NodeOptions {
   readonly config: NodeConfig;
@@ -65,7 +46,7 @@ export interface NodeOptions {
   readonly beforeWebhook?: () => Promise<void>;
 }
 
-/** The node of one organisation: creates all its services and connects them. */
+/** The node of one organisation: opens its parts, starts and stops them in order, and passes the replica's events on. */
 export class ChainNode {
   readonly clock: ClockGuard;
   readonly #options: NodeOptions;
@@ -77,13 +58,7 @@ export class ChainNode {
   readonly #own: OwnTransactions;
   readonly #offChain: OffChain;
   readonly #validator: ValidatorDuties;
-  readonly #backend: NodeApiBackend;
-  readonly #api: ApiService;
-  readonly #hook: HookService;
-  /** The first one observes the cluster of this node. */
-  readonly #observers: readonly [ObserverService, ...ObserverService[]];
-  readonly #tls: TlsReload;
-  readonly #expiry: CertificateExpiry;
+  readonly #services: Services;
   readonly #tasks: readonly BackgroundTask[];
   readonly #core: NodeCore;
   #store: StoreService | undefined;
@@ -115,7 +90,8 @@ export class ChainNode {
       serve: async (from, method, request) => {
         const { node } = opened;
         if (node === undefined) throw new ChainError('NODE_NOT_READY', { reason: 'it is starting' });
-        return node.serve(from, method, request);
+        const responders = { offChain: node.#offChain, validator: node.#validator, backend: node.#services.backend };
+        return servePeer(responders, from, method, request);
       },
       fatal,
       ...(onSnapshot === undefined ? {} : { onSnapshot }),
@@ -140,7 +116,7 @@ export class ChainNode {
     host: ConsensusHost,
   ) {
     const { config, genesis, log, ports } = options;
-    const { app, mesh, store, submitter } = host;
+    const { app, mesh, submitter } = host;
     const chain = genesis.hash;
     const now = (): number => Date.now();
     const info = (message: string, details: object): void => log.info(details, message);
@@ -160,130 +136,30 @@ export class ChainNode {
     this.clock = clockGuardOf(core, options.onClockJump ?? options.fatal);
     this.#offChain = offChainParts(core);
     this.#validator = validatorDuties(core);
-    const { bodies, clusterKeys, commandLines, retention } = this.#offChain;
 
-    // The servers, and the observer.
-    const cluster = { config, self, host, own, bodies, clusterKeys, metrics, log, ports };
-    this.#observers = [
-      new ObserverService({ ...cluster, cluster: config.cluster, admission: () => this.#hook.admission }),
-      ...config.observe.map((also) => new ObserverService({ ...cluster, cluster: also, admission: () => undefined })),
-    ];
-    registerObserverGauges(metrics, this.#observers);
-    registerMetering(metrics, app);
-    registerFreeSpace(metrics, config.dataDir);
-    const volume = new VolumeWatch({
-      config,
-      store,
-      chain: () => ({ logSize: app.info().state.logSize, validators: app.info().validators.length }),
-      now,
-      warn,
-    });
-    const reserve = new DiskReserve({ dataDir: config.dataDir, validators: () => app.validators().length, info, warn });
-    this.#hook = new HookService({
-      ...cluster,
-      reserve,
-      commandLines,
-      chain,
-      tls: identity.webhook,
+    const parts: NodeParts = {
+      metrics,
+      ports,
       readiness: this.#readiness,
-      evictionObstacle: (eviction, facts) => this.#observers[0].evictionObstacle(eviction, facts),
-      isForged: (precondition, of) => this.#observers[0].isForged(precondition, of),
-    });
-    this.#backend = new NodeApiBackend({
-      genesis,
-      org: self.org,
-      store,
-      reader: app,
-      lastCertificate: () => host.certificate,
-      submitter,
-      bodies,
-      commandLines,
-      clusterKeys,
-      checkpoints: this.#validator.checkpoints,
-      status: () =>
-        nodeStatus({
-          config,
-          self,
-          genesis,
-          host,
-          hook: this.#hook,
-          observers: this.#observers,
-          clusterKeys,
-          clock: this.clock,
-          ends: this.#expiry,
-          reserve,
-          store: this.#store?.status() ?? null,
-          volume: volume.status(),
-        }),
-      notReadyReason: () => host.notReadyReason(),
-      readBarrier: (limitMs) => host.readBarrier(limitMs),
-      allowedAreRecorded: (limitMs) => host.allowedAreRecorded(limitMs),
-      apiCertificates: () => this.#api.certificates,
-      now,
-    });
-    this.#api = new ApiService({
-      config,
-      tls: identity.api,
-      backend: this.#backend,
-      readiness: () => this.#readiness.of(),
-      metrics,
-      log,
-    });
-    this.#tls = new TlsReload({
-      config,
-      current: { api: identity.api, webhook: identity.webhook },
-      apply: (files) => {
-        this.#api.setTls(files.api);
-        if (files.webhook !== null) this.#hook.setTls(files.webhook);
-      },
-      info,
-      warn,
-    });
-    this.#expiry = new CertificateExpiry({
-      served: () => this.#tls.served,
-      authoritiesEndMs: () => this.#observers[0].status()?.authoritiesEndMs,
-      metrics,
-      now,
-      warn,
-    });
-    const checks: readonly ConditionCheck[] = [
-      () => this.#expiry.conditions(self.org),
-      () => this.clock.conditions(),
-      () => expiringTickets(app, self.org, now()),
-      () => volume.conditions(),
-    ];
-    const conditions = new Conditions(checks, warn);
-    const notifiers = config.notify.map((receiver) => {
-      const posted = (outcome: 'accepted' | 'failed'): void => metrics.notifications.inc({ outcome });
-      const common = { receiver, chain, org: self.org, nowMs: now, posted, info, warn };
-      return receiver.format === 'heartbeat'
-        ? new Heartbeat({
-            ...common,
-            problems: () => this.#problems(reserve),
-            progress: () => ({ height: app.info().height, isPending: host.mempool.size > 0 }),
-            checkpoint: () => this.#validator.checkpoints.note(true),
-          })
-        : new Notifier({
-            ...common,
-            reader: app,
-            detailsOf: (proposal) => bodies.localDetails(proposal),
-            local: store.local,
-            isCurrent: () => this.#readiness.of().ready,
-            quorum: () => host.quorum,
-            conditions: () => conditions.current,
-          });
-    });
+      clock: this.clock,
+      offChain: this.#offChain,
+      validator: this.#validator,
+      storeStatus: () => this.#store?.status() ?? null,
+    };
+    this.#services = nodeServices(core, parts);
+    const notifications = notificationTasks(core, parts, this.#services);
+    const { tls, expiry, volume } = this.#services;
+    const { retention, clusterKeys } = this.#offChain;
     const backups = config.backup === undefined ? [] : [new ScheduledBackups(core, config.backup, metrics)];
     this.#tasks = [
       ...this.#validator.all,
-      this.#tls,
-      this.#expiry,
+      tls,
+      expiry,
       retention,
       clusterKeys,
       volume,
       this.clock,
-      conditions,
-      ...notifiers,
+      ...notifications,
       ...backups,
     ];
   }
@@ -300,12 +176,12 @@ export class ChainNode {
     await this.#followSchema();
     // The only validator records its loss before any other block, so no reader gets the new history without it.
     await this.#validator.losses.check();
-    await this.#api.start();
+    await this.#services.api.start();
     if (config.metrics !== undefined)
       this.#stopMetrics = await serveMetrics(this.#metrics.registry, config.metrics.listen);
     await this.#startStore();
     await beforeWebhook?.();
-    await this.#hook.start();
+    await this.#services.hook.start();
     this.#readiness.markStarted();
     await this.#observe();
     for (const task of this.#tasks) task.start();
@@ -322,10 +198,10 @@ export class ChainNode {
     this.#readiness.drain();
     this.#startupSync.stop();
     for (const task of this.#tasks) task.stop();
-    for (const observer of this.#observers) observer.stop();
-    await this.#hook.stop();
+    for (const observer of this.#services.observers) observer.stop();
+    await this.#services.hook.stop();
     await this.#store?.stop();
-    await this.#api.stop();
+    await this.#services.api.stop();
     this.#offChain.bodies.stop();
     await this.#host.stop();
     await this.#stopMetrics?.();
@@ -357,20 +233,12 @@ export class ChainNode {
   }
 
   async #observe(): Promise<void> {
-    await Promise.all(this.#observers.map((observer) => observer.start()));
-  }
-
-  /** Why this node cannot do its job now. */
-  #problems(reserve: DiskReserve): readonly string[] {
-    const ofHost = [this.#host.notReadyReason()?.message ?? '', this.#host.fenceReason, reserve.warning()].filter(
-      Boolean,
-    );
-    return [...this.#hook.ready().reasons, ...ofHost, ...this.#observers.flatMap((observer) => observer.problems())];
+    await Promise.all(this.#services.observers.map((observer) => observer.start()));
   }
 
   /** Checks now for new certificates. */
   reload(): void {
-    this.#tls.check();
+    this.#services.tls.check();
   }
 
   onApplied(): void {
@@ -381,8 +249,8 @@ export class ChainNode {
     if (executed.proposals.length > 0) this.#offChain.bodies.consider(executed.proposals);
     this.#offChain.retention.onCommitted(executed);
     this.#followSchema().catch(this.#options.fatal);
-    for (const observer of this.#observers) observer.poke();
-    this.#hook.onCommitted().catch(this.#options.fatal);
+    for (const observer of this.#services.observers) observer.poke();
+    this.#services.hook.onCommitted().catch(this.#options.fatal);
   }
 
   onHistoryComplete(): void {
@@ -406,48 +274,4 @@ export class ChainNode {
   async onEpoch(content: Pick<EpochPayload, 'kind' | 'epoch' | 'act'>): Promise<void> {
     await this.#own.submit(content);
   }
-
-  /** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
-  async serve(from: ValidatorId, method: string, request: Uint8Array): Promise<Uint8Array> {
-    switch (method) {
-      case 'body':
-        return this.#offChain.bodies.serve(from, request);
-      case 'command-line':
-        return this.#offChain.commandLines.serve(from, request);
-      case 'cluster-key':
-        return this.#offChain.clusterKeys.serve(from, request);
-      case 'handover':
-        return this.#validator.handovers.serve(request);
-      case 'validator-sets':
-        return encodeSets(this.#backend.handovers(decodeSetsRequest(request), setsMax));
-      case 'cosign':
-        return this.#validator.checkpoints.serve(request);
-      default:
-        throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
-    }
-  }
-}
-
-/**
- * This node's entry before the chain is open: the state on disk may name newer keys than the genesis; without data, the genesis is used. Throws
- * NODE_NOT_A_VALIDATOR, and the errors of `loadIdentity` and `checkIdentity`.
- */
-function initialIdentity(
-  config: NodeConfig,
-  { genesis }: LoadedGenesis,
-): { readonly identity: NodeIdentity; readonly self: Validator } {
-  const first = genesis.validators.find(({ org }) => org === config.org);
-  const isNew = !existsSync(join(config.dataDir, 'db'));
-  if (first === undefined && isNew && !config.joining)
-    throw new ChainError('NODE_NOT_A_VALIDATOR', { org: config.org });
-  const identity = loadIdentity(config);
-  if (first !== undefined && isNew && !config.joining) checkIdentity(identity, first);
-  return { identity, self: first ?? unregisteredValidator(config, identity) };
-}
-
-/** Throws NODE_NOT_A_VALIDATOR. */
-function registeredIn({ app }: ConsensusHost, org: string): Validator {
-  const found = app.info().validators.find((validator) => validator.org === org);
-  if (found === undefined) throw new ChainError('NODE_NOT_A_VALIDATOR', { org });
-  return found;
 }

@@ -12,7 +12,7 @@ import type { Hash, ValidatorId } from '../../../src/types/brand.ts';
 import type { SimKeys } from './keys.ts';
 import { quietLogger } from './quiet.ts';
 
-/** As in src/node/node.ts. */
+/** As in src/node/peer-requests.ts. */
 const setsMax = 100;
 
 interface Deps {

@@ -1,0 +1,40 @@
+import { ChainError } from '../errors/chain-error.ts';
+import type { ValidatorId } from '../types/brand.ts';
+import { NodeApiBackend } from './api-backend.ts';
+import type { OffChain } from './off-chain.ts';
+import type { ValidatorDuties } from './validator-duties.ts';
+import { decodeSetsRequest, encodeSets } from '../replica/blocks/validator-sets.ts';
+
+/** Maximum number of validator sets in one answer to a peer. */
+const SETS_MAX = 100;
+
+interface Responders {
+  readonly offChain: OffChain;
+  readonly validator: ValidatorDuties;
+  readonly backend: NodeApiBackend;
+}
+
+/** Answers requests of peers that are not about blocks. Throws API_NOT_FOUND, and errors of each part. */
+export async function servePeer(
+  { offChain, validator, backend }: Responders,
+  from: ValidatorId,
+  method: string,
+  request: Uint8Array,
+): Promise<Uint8Array> {
+  switch (method) {
+    case 'body':
+      return offChain.bodies.serve(from, request);
+    case 'command-line':
+      return offChain.commandLines.serve(from, request);
+    case 'cluster-key':
+      return offChain.clusterKeys.serve(from, request);
+    case 'handover':
+      return validator.handovers.serve(request);
+    case 'validator-sets':
+      return encodeSets(backend.handovers(decodeSetsRequest(request), SETS_MAX));
+    case 'cosign':
+      return validator.checkpoints.serve(request);
+    default:
+      throw new ChainError('API_NOT_FOUND', { what: `method ${method}` });
+  }
+}

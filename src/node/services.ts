@@ -1,0 +1,135 @@
+/** Connects the webhook, the observers and the query API to each other and to the replica. It starts none of them. */
+import type { StoreService } from '../etcd/service.ts';
+import { NodeApiBackend } from './api-backend.ts';
+import { ApiService } from './api-service.ts';
+import type { ClockGuard } from './clock-guard.ts';
+import type { NodeCore } from './core.ts';
+import { DiskReserve } from './disk/reserve.ts';
+import { registerFreeSpace } from './disk/free-space.ts';
+import { HookService } from './hook-service.ts';
+import type { NodeMetrics } from '../replica/metrics.ts';
+import { registerMetering } from './metering-metrics.ts';
+import { registerObserverGauges } from './observer-gauges.ts';
+import { ObserverService } from './observer-service.ts';
+import type { OffChain } from './off-chain.ts';
+import type { NodePorts } from './ports.ts';
+import type { Readiness } from './readiness.ts';
+import { nodeStatus } from './status.ts';
+import { CertificateExpiry } from './certificate-expiry.ts';
+import { TlsReload } from './tls-reload.ts';
+import type { ValidatorDuties } from './validator-duties.ts';
+import { VolumeWatch } from './volume-watch.ts';
+
+export interface Services {
+  /** The first one observes the cluster of this node. */
+  readonly observers: readonly [ObserverService, ...ObserverService[]];
+  readonly hook: HookService;
+  readonly backend: NodeApiBackend;
+  readonly api: ApiService;
+  readonly tls: TlsReload;
+  readonly expiry: CertificateExpiry;
+  readonly volume: VolumeWatch;
+  readonly reserve: DiskReserve;
+}
+
+/** What the services are built on, besides the core. */
+export interface NodeParts {
+  readonly metrics: NodeMetrics;
+  readonly ports: NodePorts;
+  readonly readiness: Readiness;
+  readonly clock: ClockGuard;
+  readonly offChain: OffChain;
+  readonly validator: ValidatorDuties;
+  readonly storeStatus: () => ReturnType<StoreService['status']> | null;
+}
+
+export function nodeServices(core: NodeCore, parts: NodeParts): Services {
+  const { config, genesis, self, identity, host, own, log, info, warn, now } = core;
+  const { metrics, ports, readiness, clock, offChain, validator, storeStatus } = parts;
+  const { app, store, submitter } = host;
+  const { bodies, clusterKeys, commandLines } = offChain;
+  const cluster = { config, self, host, own, bodies, clusterKeys, metrics, log, ports };
+  const observers: Services['observers'] = [
+    new ObserverService({ ...cluster, cluster: config.cluster, admission: () => hook.admission }),
+    ...config.observe.map((also) => new ObserverService({ ...cluster, cluster: also, admission: () => undefined })),
+  ];
+  registerObserverGauges(metrics, observers);
+  registerMetering(metrics, app);
+  registerFreeSpace(metrics, config.dataDir);
+  const volume = new VolumeWatch({
+    config,
+    store,
+    chain: () => ({ logSize: app.info().state.logSize, validators: app.info().validators.length }),
+    now,
+    warn,
+  });
+  const reserve = new DiskReserve({ dataDir: config.dataDir, validators: () => app.validators().length, info, warn });
+  const hook: HookService = new HookService({
+    ...cluster,
+    reserve,
+    commandLines,
+    chain: genesis.hash,
+    tls: identity.webhook,
+    readiness,
+    evictionObstacle: (eviction, facts) => observers[0].evictionObstacle(eviction, facts),
+    isForged: (precondition, of) => observers[0].isForged(precondition, of),
+  });
+  const backend: NodeApiBackend = new NodeApiBackend({
+    genesis,
+    org: self.org,
+    store,
+    reader: app,
+    lastCertificate: () => host.certificate,
+    submitter,
+    bodies,
+    commandLines,
+    clusterKeys,
+    checkpoints: validator.checkpoints,
+    status: () =>
+      nodeStatus({
+        config,
+        self,
+        genesis,
+        host,
+        hook,
+        observers,
+        clusterKeys,
+        clock,
+        ends: expiry,
+        reserve,
+        store: storeStatus(),
+        volume: volume.status(),
+      }),
+    notReadyReason: () => host.notReadyReason(),
+    readBarrier: (limitMs) => host.readBarrier(limitMs),
+    allowedAreRecorded: (limitMs) => host.allowedAreRecorded(limitMs),
+    apiCertificates: () => api.certificates,
+    now,
+  });
+  const api: ApiService = new ApiService({
+    config,
+    tls: identity.api,
+    backend,
+    readiness: () => readiness.of(),
+    metrics,
+    log,
+  });
+  const tls = new TlsReload({
+    config,
+    current: { api: identity.api, webhook: identity.webhook },
+    apply: (files) => {
+      api.setTls(files.api);
+      if (files.webhook !== null) hook.setTls(files.webhook);
+    },
+    info,
+    warn,
+  });
+  const expiry = new CertificateExpiry({
+    served: () => tls.served,
+    authoritiesEndMs: () => observers[0].status()?.authoritiesEndMs,
+    metrics,
+    now,
+    warn,
+  });
+  return { observers, hook, backend, api, tls, expiry, volume, reserve };
+}
