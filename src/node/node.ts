@@ -20,7 +20,7 @@ import { checkIdentity, type NodeIdentity } from '../config/identity.ts';
 import { listening } from '../config/listen.ts';
 import { addressOf } from '../config/receiver.ts';
 import { createMetrics, type NodeMetrics } from '../replica/metrics.ts';
-import { serveMetrics } from './metrics-server.ts';
+import { serveMetrics } from './metrics/server.ts';
 import { OwnTransactions } from '../replica/signing/own-transactions.ts';
 import { notificationTasks } from './notifications.ts';
 import { offChainParts, type OffChain } from './off-chain.ts';

@@ -7,7 +7,7 @@ import type { CheckName, ObserverStatus } from '../types/observing.ts';
 import type { Validator } from '../types/chain.ts';
 import type { ClusterKeys } from '../../webhook/ledger/cluster-keys.ts';
 import type { NodeConfig } from '../config/config.ts';
-import type { CertificateExpiry } from './certificate-expiry.ts';
+import type { CertificateExpiry } from './tls/certificate-expiry.ts';
 import type { ClockGuard } from './clock-guard.ts';
 import type { DiskReserve } from './disk/reserve.ts';
 import type { HookService } from './hook-service.ts';

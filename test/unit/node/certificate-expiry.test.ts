@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeAuthority } from '../../../src/pki/certificates.ts';
-import { CertificateExpiry } from '../../../src/node/certificate-expiry.ts';
+import { CertificateExpiry } from '../../../src/node/tls/certificate-expiry.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
 
 const dayMs = 86_400_000;

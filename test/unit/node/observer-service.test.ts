@@ -5,7 +5,7 @@ import pino from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { ONLY_DRAINS } from '../../../src/governance/free-writes.ts';
 import { createMetrics } from '../../../src/replica/metrics.ts';
-import { registerObserverGauges } from '../../../src/node/observer-gauges.ts';
+import { registerObserverGauges } from '../../../src/node/metrics/observer-gauges.ts';
 import { ObserverService } from '../../../src/node/observer-service.ts';
 import { realPorts } from '../../../src/node/ports.ts';
 import { changeOf } from '../state-machine/test-chain.ts';

@@ -10,7 +10,7 @@ import { ApiService } from '../../../src/node/api-service.ts';
 import { rotateCertificates, type CertificateStep } from '../../../src/operate/certificates-command.ts';
 import type { NodeConfig } from '../../../src/config/config.ts';
 import { serverFiles } from '../../../src/config/identity.ts';
-import { TlsReload } from '../../../src/node/tls-reload.ts';
+import { TlsReload } from '../../../src/node/tls/reload.ts';
 
 let dir: string;
 let port: number;

@@ -1,8 +1,8 @@
-import { DAY_MS, type Condition } from '../notify/conditions.ts';
-import { expiry } from '../notify/expiry.ts';
-import { earliestExpiryMs } from '../pki/read-certificate.ts';
-import type { NodeMetrics } from '../replica/metrics.ts';
-import type { ServerFiles } from './tls-reload.ts';
+import { DAY_MS, type Condition } from '../../notify/conditions.ts';
+import { expiry } from '../../notify/expiry.ts';
+import { earliestExpiryMs } from '../../pki/read-certificate.ts';
+import type { NodeMetrics } from '../../replica/metrics.ts';
+import type { ServerFiles } from './reload.ts';
 
 const MANUAL_PAGE = 'docs/operate/certificates.md';
 /** A committee needs this time to replace an authority. The alert of the chart uses the same. */

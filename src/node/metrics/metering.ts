@@ -1,12 +1,12 @@
-import { listOf } from '../execution/lists.ts';
-import { KEY } from '../execution/state-keys.ts';
-import { settlementOf } from '../modules/metering/settlement.ts';
-import { meterKey } from '../modules/metering/state-keys.ts';
-import { scheduleOf, tariffAt } from '../modules/metering/tariff.ts';
-import type { Meter, OpenPeriod, Tariff } from '../modules/metering/types.ts';
-import type { LedgerReader } from '../ports/ledger-reader.ts';
-import type { NodeMetrics } from '../replica/metrics.ts';
-import { committedDocuments } from '../replica/state-document.ts';
+import { listOf } from '../../execution/lists.ts';
+import { KEY } from '../../execution/state-keys.ts';
+import { settlementOf } from '../../modules/metering/settlement.ts';
+import { meterKey } from '../../modules/metering/state-keys.ts';
+import { scheduleOf, tariffAt } from '../../modules/metering/tariff.ts';
+import type { Meter, OpenPeriod, Tariff } from '../../modules/metering/types.ts';
+import type { LedgerReader } from '../../ports/ledger-reader.ts';
+import type { NodeMetrics } from '../../replica/metrics.ts';
+import { committedDocuments } from '../../replica/state-document.ts';
 
 interface Metered {
   readonly cluster: string;

@@ -1,5 +1,5 @@
-import type { NodeMetrics } from '../replica/metrics.ts';
-import type { ObserverService } from './observer-service.ts';
+import type { NodeMetrics } from '../../replica/metrics.ts';
+import type { ObserverService } from '../observer-service.ts';
 
 /** Computed on request: with a stored value, a loop that hangs would still show the last one. */
 export function registerObserverGauges(

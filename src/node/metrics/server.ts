@@ -1,6 +1,6 @@
 import http from 'node:http';
 import type { Registry } from 'prom-client';
-import { bindAddress, listening } from '../config/listen.ts';
+import { bindAddress, listening } from '../../config/listen.ts';
 
 /** Plain HTTP, for Prometheus inside the organisation's own network: only `/metrics` and `/livez`. */
 export async function serveMetrics(registry: Registry, address: string): Promise<() => Promise<void>> {

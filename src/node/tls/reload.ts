@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isChainError } from '../errors/chain-error.ts';
-import type { NodeConfig } from '../config/config.ts';
-import { serverFiles, type NodeIdentity } from '../config/identity.ts';
+import { isChainError } from '../../errors/chain-error.ts';
+import type { NodeConfig } from '../../config/config.ts';
+import { serverFiles, type NodeIdentity } from '../../config/identity.ts';
 
 /**
  * Time between two checks. Certificates last for months, so a delay of seconds does not matter, and reading four small
