@@ -1,13 +1,9 @@
 /** Who may repair governed objects while the chain is down: flags name members, and the cluster record has their Kubernetes users. */
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { gateScopeShape } from '../../../../src/schema/chain.ts';
-import type { ClusterRecord, Member, UserBinding } from '../../../../src/types/chain.ts';
+import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
-
-interface People {
-  readonly orgs: readonly { readonly name: string; readonly members: readonly Pick<Member, 'name' | 'roles'>[] }[];
-  readonly bindings: readonly UserBinding[];
-}
+import type { People } from '../../core/who-can/facts.ts';
 
 export interface RepairOptions {
   readonly mayRepair?: readonly string[];

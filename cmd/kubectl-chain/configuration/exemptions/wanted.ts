@@ -25,6 +25,7 @@ import { allowedBy, boundTo, copiesFor, exemptionOf, unknownControllerError, typ
 import { covering, isLiteral } from './narrowest.ts';
 import { surveyOf, type Site } from '../../core/cluster/survey.ts';
 import { orUndefined } from '../../core/terminal/or-undefined.ts';
+import { usageError } from '../../core/terminal/usage-error.ts';
 
 export interface Request extends Flags {
   readonly session: Session;
