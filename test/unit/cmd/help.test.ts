@@ -76,7 +76,13 @@ test('the help loads commander and the definitions, and the code of no command',
     const eager = readFileSync(file, 'utf8').replaceAll(/^import type [^;]*;|await import\([^)]*\)/gm, '');
     for (const target of importsOf(eager)) loaded.add(target.startsWith('.') ? join(dirname(file), target) : target);
   }
-  const base = ['main.ts', 'program.ts', 'terminal/arguments.ts', 'terminal/exit-code.ts', 'terminal/flags.ts'];
-  const expected = [...base, ...globSync('*/commands.ts', { cwd: root })].map((file) => join(root, file));
+  const base = [
+    'main.ts',
+    'program.ts',
+    'core/terminal/arguments.ts',
+    'core/terminal/exit-code.ts',
+    'core/terminal/flags.ts',
+  ];
+  const expected = [...base, ...globSync('**/commands.ts', { cwd: root })].map((file) => join(root, file));
   expect(loaded).toEqual(new Set([...expected, 'commander']));
 });
