@@ -306,7 +306,7 @@ export function commandsOf(
     ...(awaitsClaim(proposal) ? [{ who: 'the author', command: `kubectl chain claim ${proposal.id}` }] : []),
     {
       who: proposal.electors.length > 1 && proposal.roster === undefined ? 'other organisations' : 'voters',
-      command: `kubectl chain vote ${proposal.id} --approve`,
+      command: `kubectl chain approve ${proposal.id}`,
     },
     ...(when === undefined ? [] : [{ who: `after approval, ${when}`, command: `kubectl chain apply ${proposal.id}` }]),
   ];

@@ -58,7 +58,7 @@ function breakGlassNotices(reader: NoticeReader, org: OrgId, own: OrgId): readon
         : notice(
             'undecided',
             undecided,
-            org === own ? `show proposal/${proposal}` : `vote proposal/${proposal} --approve`,
+            org === own ? `show proposal/${proposal}` : `approve proposal/${proposal}`,
             data,
           ),
     ];

@@ -103,7 +103,7 @@ function aboutProposal(
   const endMs = state === 'OPEN' ? deadlineVotingMs : deadlineExecutionMs;
   const deadline = endMs === null ? null : time(endMs);
   const verb = eventType === 'unused' ? 'apply' : 'show';
-  const command = `kubectl chain ${state === 'OPEN' ? `vote proposal/${id} --approve` : `${verb} proposal/${id}`}`;
+  const command = `kubectl chain ${state === 'OPEN' ? `approve proposal/${id}` : `${verb} proposal/${id}`}`;
   const what = {
     waiting: `waits for the vote of ${org} until ${deadline}`,
     lapsing: `is not decided, and its vote ends at ${deadline}`,

@@ -134,7 +134,7 @@ export const cliErrors = {
   CLI_BODY: entry<{ proposal: number; object: string; reason: string }>(
     502,
     (p) => `cannot show proposal/${p.proposal}: the content of ${p.object} is unavailable: ${p.reason}`,
-    'Nothing was signed: you can approve only what you have seen. Ask another node with --endpoint, or vote with --reject.',
+    'Nothing was signed: you can approve only what you have seen. Ask another node with --endpoint, or reject the proposal.',
   ),
   CLI_COMMAND_LINE: entry<{ shown: number; needed: number; reason: string }>(
     502,
@@ -234,7 +234,7 @@ export const cliErrors = {
   CLI_OTHER_TERMS: entry<{ proposal: number; terms: string }>(
     409,
     (p) => `proposal/${p.proposal} already contains one of these changes, under other terms: ${p.terms}`,
-    'End that proposal, and run the command again. Its proposer runs kubectl chain withdraw ID, or its voters run kubectl chain vote ID --reject.',
+    'End that proposal, and run the command again. Its proposer runs kubectl chain withdraw ID, or its voters run kubectl chain reject ID.',
   ),
   CLI_NOT_APPROVED: entry<{ reason: string; message: string }>(
     409,
@@ -250,7 +250,7 @@ export const cliErrors = {
     409,
     (p) =>
       `proposal/${p.proposal} contains only one of the two steps that recreate ${p.object}; with two proposals, the object would be deleted and could not be created`,
-    'End that proposal (kubectl chain withdraw ID, or kubectl chain vote ID --reject), then propose again.',
+    'End that proposal (kubectl chain withdraw ID, or kubectl chain reject ID), then propose again.',
   ),
   CLI_OBJECT: entry<{ object: string; reason: string }>(
     400,

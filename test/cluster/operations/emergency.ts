@@ -104,7 +104,7 @@ describe('in an emergency', () => {
       await committee.until(overtaken, ({ state }) => state === 'SUPERSEDED');
 
       const { stderr } = await playground.chain(null, ['status']);
-      const [, record, id] = /INC-7, records (\d+)\).*kubectl chain vote (\d+)/.exec(stderr) ?? [];
+      const [, record, id] = /INC-7, records (\d+)\).*kubectl chain approve (\d+)/.exec(stderr) ?? [];
       await committee.approve(Number(id), ['bob', 'carol'], 'EXECUTED');
       // Accepted or not, the state before can be proposed from the record.
       const undone = await playground.chain('bob', ['propose', 'change', `--undo=${record}`, '--yes', '--context=bob']);
@@ -122,7 +122,7 @@ describe('in an emergency', () => {
     expect(await playground.chain('alice', open)).toMatchObject({ code: 0 });
     await forceDelete('hung');
     const { stderr } = await playground.chain(null, ['status']);
-    const [, records = '', id] = /INC-8, records ([\d, ]+)\).*kubectl chain vote (\d+)/.exec(stderr) ?? [];
+    const [, records = '', id] = /INC-8, records ([\d, ]+)\).*kubectl chain approve (\d+)/.exec(stderr) ?? [];
     expect(records.split(', ').length).toBeGreaterThan(1);
     await committee.approve(Number(id), ['bob', 'carol'], 'EXECUTED');
   });
@@ -172,7 +172,7 @@ describe('in an emergency', () => {
       await forceDelete('stuck');
 
       for (const node of QUORUM) await playground.startNode(node);
-      const waiting = new RegExp(`ticket ${issued}.1, records \\d+\\).*kubectl chain vote (\\d+)`);
+      const waiting = new RegExp(`ticket ${issued}.1, records \\d+\\).*kubectl chain approve (\\d+)`);
       let vote = 0;
       await until('the others are asked', async () => {
         vote = Number(waiting.exec((await playground.chain(null, ['status'])).stderr)?.[1] ?? 0);

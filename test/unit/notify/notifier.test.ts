@@ -108,7 +108,7 @@ test('an organisation hears that a proposal waits for its vote, and what became 
       datacontenttype: 'application/json',
       data: {
         text: expect.stringMatching(
-          /^proposal\/1 waits for the vote of alpha until 20.*Z: UPDATE deployments.apps prod-web\/web in cluster prod, requested by user ann\[at\]beta. Votes: 0 of 2; waiting for 2 of alpha \(ann or bob\), .*. Run: kubectl chain vote proposal\/1 --approve$/,
+          /^proposal\/1 waits for the vote of alpha until 20.*Z: UPDATE deployments.apps prod-web\/web in cluster prod, requested by user ann\[at\]beta. Votes: 0 of 2; waiting for 2 of alpha \(ann or bob\), .*. Run: kubectl chain approve proposal\/1$/,
         ) as string,
         id,
         title: 'UPDATE deployments.apps prod-web/web',
@@ -120,7 +120,7 @@ test('an organisation hears that a proposal waits for its vote, and what became 
         deadline: new Date(chain.proposal(id).deadlineVotingMs ?? 0).toISOString(),
         votes: [{ policy: 'production', approvals: 2, approvedBy: 0, missingOrgs: [] }],
         progress: '0 of 2; waiting for 2 of alpha (ann or bob), delta (ann or bob) and gamma (ann or bob)',
-        command: `kubectl chain vote proposal/${id} --approve`,
+        command: `kubectl chain approve proposal/${id}`,
       },
     },
   });
@@ -224,7 +224,7 @@ test('it hears when a brake begins and ends, what break-glass is used for and wh
   expect(texts.find((text) => text.startsWith('proposal/1 waits'))).toContain('Reason: "INC-7"');
   expect(texts[0]).toMatch(/^beta\/ann stops approved changes on \* until 20.*Z\. Run: kubectl chain status$/);
   expect(texts.find((text) => text.includes('decide about'))).toMatch(
-    /^beta\/ann made changes without votes \(1\).*vote proposal\/1 --approve$/,
+    /^beta\/ann made changes without votes \(1\).*approve proposal\/1$/,
   );
   expect(JSON.stringify(server.received.map(({ body }) => body))).not.toContain(secret);
 });

@@ -128,12 +128,12 @@ async function proposeParts(
   const earlier = matched.length > 1 ? here : [];
   for (const { proposal } of elsewhere)
     terminal.stderr(
-      `note: an earlier release can still be applied in cluster ${proposal.cluster}; to stop it there: kubectl chain vote ${proposal.id} --reject\n`,
+      `note: an earlier release can still be applied in cluster ${proposal.cluster}; to stop it there: kubectl chain reject ${proposal.id}\n`,
     );
   if (count === 0) {
     for (const { proposal } of earlier)
       terminal.stderr(
-        `an earlier release can still be applied; to stop it: kubectl chain vote ${proposal.id} --reject\n`,
+        `an earlier release can still be applied; to stop it: kubectl chain reject ${proposal.id}\n`,
       );
     if (isRestricted(options.terms))
       terminal.stderr('warning: without a proposal, the gate enforces no window and no applier\n');
@@ -340,7 +340,7 @@ function printExisting(
       deadlineExecutionMs === null || unused !== 'READY' || terminal.nowMs() < (grants?.notBeforeMs ?? 0)
         ? ''
         : `, valid for another ${humanDuration(deadlineExecutionMs - terminal.nowMs())}`;
-    const what = state === 'OPEN' ? `waits for votes: kubectl chain vote ${id} --approve` : `is approved${left}`;
+    const what = state === 'OPEN' ? `waits for votes: kubectl chain approve ${id}` : `is approved${left}`;
     terminal.stderr(`proposal/${id} already contains ${firstOf([...new Set(titles)])}, and ${what}\n`);
     if (isRestricted(grants)) terminal.stderr(`note: proposal/${id} may be applied ${restrictionText(grants)}\n`);
   }

@@ -23,7 +23,7 @@ export async function voteInTurn(terminal: Terminal, options: VoteOptions): Prom
   if ([options.approve, options.reject, options.abstain, options.yes].includes(true))
     throw new ChainError('CLI_USAGE', {
       problem:
-        'name the proposals, as in `kubectl chain vote 7 --approve`, or run `kubectl chain vote` alone to be asked about each',
+        'name the proposals, as in `kubectl chain approve 7`, or run `kubectl chain vote` alone to be asked about each',
     });
   return withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);

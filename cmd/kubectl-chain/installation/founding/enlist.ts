@@ -93,7 +93,7 @@ export async function enlist(terminal: Terminal, words: readonly string[], optio
   if (plan.config.length > 0) {
     const id = proposed ?? proposalOf(await withSession(terminal, options, liveProposals), plan);
     if (id === undefined) refuse('the proposal is no longer open', 'Run this command again.');
-    terminal.stderr(`\nNext, the committee votes:\n  kubectl chain vote ${id} --approve\n`);
+    terminal.stderr(`\nNext, the committee votes:\n  kubectl chain approve ${id}\n`);
     if (!isWaiting) return terminal.stderr(afterVote(enlistment));
     await wait(withoutOutput(terminal), [String(id)], { ...options, for: 'executed', timeout: options.wait ?? '' });
   }

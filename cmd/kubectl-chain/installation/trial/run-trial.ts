@@ -80,9 +80,9 @@ async function startTrial(terminal: Terminal, chosen: Trial, options: TrialOptio
   const next: readonly (readonly [command: string, what: string])[] = [
     [`kubectl ${change} -n ${namespace}`, 'is refused; the message names the proposal'],
     [`kubectl chain show proposal/NUMBER --key ${keyName(chosen, 'ops')}`, 'shows what would change'],
-    [`kubectl chain vote NUMBER --approve --key ${keyName(chosen, 'ops')}`, 'first vote'],
+    [`kubectl chain approve NUMBER --key ${keyName(chosen, 'ops')}`, 'first vote'],
     [
-      `kubectl chain vote NUMBER --approve --key ${keyName(chosen, 'security')}`,
+      `kubectl chain approve NUMBER --key ${keyName(chosen, 'security')}`,
       'second vote; then run the first command again',
     ],
     ['kubectl get proposals', 'lists them, as k9s and Headlamp do'],

@@ -67,7 +67,7 @@ test('P1 a live proposal never stands in for one with other terms', async () => 
   expect(await propose(...WINDOW)).toMatchObject({
     code: 1,
     out: '',
-    err: expect.stringMatching(/under other terms: not before .*--reject/s) as string,
+    err: expect.stringMatching(/under other terms: not before .*chain reject ID/s) as string,
   });
   expect((await propose()).err).toMatch(/note: proposal\/1 may be applied not before .* only by user ci/);
   expect((await propose('--apply')).err).toContain('only user ci may apply this');

@@ -165,7 +165,7 @@ describe('a release for two clusters', () => {
     await approved('v2', [1, 2]);
     world.stdin = JSON.stringify(deployment('v3'));
     const { err } = await world.run('propose', 'change', '-f=-', `--cluster-name=${CLUSTER}`, '--yes', '--key', keyFile(world, 'bob of alpha')); // prettier-ignore
-    expect(err).toMatch(new RegExp(`can still be applied in cluster ${SHOP}; .*: kubectl chain vote [12] --reject`));
+    expect(err).toMatch(new RegExp(`can still be applied in cluster ${SHOP}; .*: kubectl chain reject [12]`));
   });
 });
 
