@@ -53,7 +53,7 @@ export { customOwnerOf, ownersOf } from './owners.ts';
 export { ARGO_HOOK_FINALIZER, isToolHook, recreationHint } from './canonical/recreated-objects.ts';
 export { commandMark, isRedacted, TOKEN_ACCOUNT } from './canonical/redact.ts';
 export { pathsOfChanges } from './diff/paths.ts';
-export { renderDiff } from './diff/render.ts';
+export { renderDiff, yamlScalar } from './diff/render.ts';
 export { approvedCaBundles, approvedContent, isObserved, observedUid, type ObjectPair } from './observed-content.ts';
 export { isKubeletMetrics, KUBELET_METRICS } from './exclusions/kubelet-metrics.ts';
 export { hasStatedTraits } from './traits.ts';

@@ -88,7 +88,7 @@ function yamlOf(value: Json, indent: string): readonly string[] {
   if (isObject(value) && Object.keys(value).length > 0) {
     return Object.keys(value)
       .sort()
-      .flatMap((key) => memberLines(`${indent}${scalar(key)}:`, value[key] as Json, indent));
+      .flatMap((key) => memberLines(`${indent}${yamlScalar(key)}:`, value[key] as Json, indent));
   }
   if (isList(value) && value.length > 0) {
     return value.flatMap((element) => {
@@ -96,7 +96,7 @@ function yamlOf(value: Json, indent: string): readonly string[] {
       return [`${indent}- ${(lines[0] ?? '').slice(indent.length + 2)}`, ...lines.slice(1)];
     });
   }
-  return [indent + scalar(value)];
+  return [indent + yamlScalar(value)];
 }
 
 function memberLines(start: string, value: Json, indent: string): readonly string[] {
@@ -104,7 +104,7 @@ function memberLines(start: string, value: Json, indent: string): readonly strin
     return [`${start} |`, ...value.split('\n').map((line) => `${indent}  ${visibleText(line)}`)];
   }
   const isNested = (isObject(value) && Object.keys(value).length > 0) || (isList(value) && value.length > 0);
-  if (!isNested) return [`${start} ${scalar(value)}`];
+  if (!isNested) return [`${start} ${yamlScalar(value)}`];
   return [start, ...yamlOf(value, isList(value) ? indent : `${indent}  `)];
 }
 
@@ -112,7 +112,8 @@ function memberLines(start: string, value: Json, indent: string): readonly strin
 const PLAIN = /^[A-Za-z_/.][A-Za-z0-9_/.@+-]*$/;
 const RESERVED = /^(?:true|false|null|yes|no|on|off|y|n|~|\.inf|\.nan)$/i;
 
-function scalar(value: Json): string {
+/** A value on one line; a list or a map as JSON. */
+export function yamlScalar(value: Json): string {
   // Always shown completely, so that a value that only looks redacted cannot hide behind the mark.
   if (isRedacted(value)) return value as string;
   if (isJsonNumberText(value)) return value.numberText;

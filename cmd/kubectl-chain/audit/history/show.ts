@@ -25,9 +25,8 @@ import type { KeyOptions, ListOptions } from '../../core/output/options.ts';
 import { printPaged } from '../../core/output/pager.ts';
 import { isTable, printList, printOne } from '../../core/output/print.ts';
 import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
-import { contentWarningText } from '../../core/proposals/content-warnings.ts';
+import { contentReview } from '../../core/proposals/content-review.ts';
 import { proposalDependents } from '../../core/proposals/dependents.ts';
-import { foldDiffs } from '../../core/proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
 import { isReview, printReview, type ReviewOptions } from '../../core/proposals/print-review.ts';
 import { describeProposal, type ProposalJson } from '../../core/proposals/proposal-json.ts';
@@ -35,8 +34,8 @@ import { authorLine, proposalReview } from '../../core/proposals/proposal-review
 import { proposalView } from '../../core/proposals/proposal-view.ts';
 import { loadProposal, proposalNumber, terminalStates, type LoadedProposal } from '../../core/proposals/proposal.ts';
 import { sourceText } from '../../core/proposals/source.ts';
-import { baseWarnings, checkedBases } from '../../core/proposals/stated-base.ts';
-import { proposalHighlights, proposalSummary } from '../../core/proposals/summary/summary.ts';
+import { checkedBases } from '../../core/proposals/stated-base.ts';
+import { proposalHighlights } from '../../core/proposals/summary/summary.ts';
 import { diffOrReason, fetchBody } from '../../core/records/bodies.ts';
 import { linesAt, parseReference, recordByIndex, type RecordReference } from '../../core/records/record-reference.ts';
 import {
@@ -147,10 +146,10 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
   const read = await mapConcurrently(attested, bodiesAtOnce, (change) => diffOrReason(session, identity, change, id));
   const bodies = read.map(({ body }) => body);
   const bases = identity === undefined ? [] : await checkedBases(session, identity, loaded, bodies);
-  const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
-  const highlights = proposalHighlights(described, bodies, bases);
   const appliedBy = await otherAppliers(session, loaded, attested.slice(0, described.changes.length));
   if (!isReview(options)) {
+    const diffs = read.map(({ diff, reason }, i) => ({ diff: diff && [...diff, ...(bases[i]?.lines ?? [])], reason }));
+    const highlights = proposalHighlights(described, bodies, bases);
     const contentAt = (i: number) => ({
       summary: highlights[i] ?? null,
       diff: diffs[i]?.diff ?? null,
@@ -169,21 +168,20 @@ async function showProposal(session: Session, id: number, options: ShowOptions):
     } as ProposalJson);
   }
   const isFull = options.full === true;
-  const texts = diffs.map(({ diff, reason }) => diff ?? [`(${printable(reason)})`]);
-  const folded = foldDiffs(
-    texts,
-    isFull,
-    attested.map(({ attributes }) => attributes),
-  );
+  const contents = attested.map((change, i) => ({
+    change,
+    body: bodies[i],
+    diff: read[i]?.diff ?? [`(${printable(read[i]?.reason ?? '')})`],
+  }));
+  const { diffs, summary, note } = contentReview(contents, bases, isFull, loaded.proposal);
   const changes = described.changes.map((change, i) =>
     appliedBy[i]?.length ? { ...change, user: `${change.user}, applied by ${appliedBy[i].join(' and ')}` } : change,
   );
-  const summary = proposalSummary(described, highlights, bases, isFull);
   await printReview(terminal, options, described, {
-    diffs: folded.diffs,
+    diffs,
     text: (on, shown) => proposalReview(on, { ...described, changes }, shown, summary, isFull),
     notes: [
-      folded.note + baseWarnings(loaded, bases) + contentWarningText(bodies),
+      note,
       await proposalDependents(session, loaded, isFull),
       outdatedNote(await outdatedChanges(session.reader, loaded, bases)),
       loaded.details === undefined

@@ -1,4 +1,4 @@
-import { isGated, recreationHint, renderDiff } from '../../../../src/change/index.ts';
+import { isGated, recreationHint, type VerifiedBody } from '../../../../src/change/index.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { bindingOf, matchedPolicies } from '../../../../src/governance/match.ts';
@@ -18,20 +18,17 @@ import {
 } from '../../core/prediction/canonical.ts';
 import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
 import { printable } from '../../core/terminal/printable.ts';
-import { contentWarnings } from '../../core/proposals/content-warnings.ts';
-import { highlightsOf, type Highlight } from '../../core/proposals/summary/summary.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 
 /** The own node gets this many objects at the same time. */
 const canonicalisedAtOnceMax = 8;
 const linesMax = 20;
 
-/** A change that needs votes, with the diff from exactly the bytes that are approved. */
+/** A change that needs votes, with exactly the bytes that are approved. */
 export interface GovernedChange {
   readonly request: PredictedRequest;
   readonly change: ProposedChange & { readonly binding: BindingMode };
-  readonly diff: readonly string[];
-  readonly highlights: readonly Highlight[];
+  readonly body: VerifiedBody;
   /** Digests of the policies that match it. */
   readonly policies: readonly Hash[];
   readonly isRecreated: boolean;
@@ -88,13 +85,11 @@ export async function changesToVoteOn(
       found.push({
         request,
         change: { ...change, binding: bindingOf(matched, attributes, change.digest.result !== undefined) },
-        diff: renderDiff(body),
-        highlights: highlightsOf(attributes, body),
+        body,
         policies: matched.map(({ digest }) => digest),
         isRecreated: recreates !== undefined,
         isKept: request.isKept === true,
         remarks: [
-          ...contentWarnings(body),
           ...(recreates === undefined ? [] : recreationNotes(steps, change, recreates, apply)),
           ...(warning === undefined ? [] : [`warning: ${shortTitle(change)}: ${warning}`]),
         ],

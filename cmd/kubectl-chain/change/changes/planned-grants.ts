@@ -2,6 +2,7 @@ import { callerOf } from '../../../../src/codec/caller.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { deadlinesOf } from '../../../../src/governance/requirement.ts';
 import { grantsOf } from '../../../../src/modules/admission/grants/list.ts';
+import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
@@ -10,18 +11,27 @@ import { PHASES } from '../../core/prediction/helm-aftermath.ts';
 import { grantLines, grantsText } from '../../core/proposals/grant-lines.ts';
 import { bodyOf, type ProposalPlan } from './submit-proposal.ts';
 
-/** The lines that the voters will read, because an author's signature can be a vote too. */
-export async function plannedGrants(session: Session, plan: ProposalPlan, isFull: boolean): Promise<string> {
-  if ((await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return '';
-  const details = bodyOf(plan);
+/** What the chain will store of the approval of a plan. */
+export async function plannedTerms(
+  session: Session,
+  plan: ProposalPlan,
+): Promise<Pick<Proposal, 'executionMs' | 'rollbackMs' | 'grants'>> {
   const stated = new Set([...plan.fresh, ...(plan.followUps ?? [])].flatMap(({ policies }) => policies));
   const deadlines = deadlinesOf((await policiesInForce(session)).filter(({ digest }) => stated.has(digest)));
+  if ((await appVersionInForce(session.reader)) < SINCE_VERSION.grants) return deadlines;
   const [caller] = plan.fresh.map(({ change }) => callerOf(change.attributes));
-  const grants = { ...grantsOf(details, nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
+  const grants = { ...grantsOf(bodyOf(plan), nativeBackend.sha256), ...(caller !== undefined && { applier: caller }) };
+  return { ...deadlines, grants };
+}
+
+/** The lines that the voters will read, because an author's signature can be a vote too. */
+export async function plannedGrants(session: Session, plan: ProposalPlan, isFull: boolean): Promise<string> {
+  const { grants, ...deadlines } = await plannedTerms(session, plan);
+  if (grants === undefined) return '';
   const { executionMs, rollbackMs = executionMs } = deadlines;
   const warning =
     grants.release && (grants.helm?.finishMs ?? 0) / PHASES >= rollbackMs
       ? "warning: the time for a rollback can end while Helm still waits; lower Helm's --timeout, or raise deadlines.rollback in the policy\n"
       : '';
-  return `\n${grantsText(grantLines({ ...deadlines, grants }, details), isFull)}${warning}`;
+  return `\n${grantsText(grantLines({ ...deadlines, grants }, bodyOf(plan)), isFull)}${warning}`;
 }

@@ -1,4 +1,3 @@
-import { renderDiff } from '../../../../src/change/index.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
@@ -11,10 +10,8 @@ import { identityOf, type Identity } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { withSession, type Session } from '../../core/chain/session.ts';
 import { evaluateOnState } from '../../core/chain/state-documents.ts';
-import { contentWarnings } from '../../core/proposals/content-warnings.ts';
 import { checkedTerms, loadProposal, proposalNumber } from '../../core/proposals/proposal.ts';
 import { otherRecreationStep } from '../../core/proposals/recreation-steps.ts';
-import { highlightsOf } from '../../core/proposals/summary/summary.ts';
 import { describeRejection, rejectionLines } from '../../core/proposals/rejections.ts';
 import { isRestricted, restrictionText } from '../../core/proposals/window.ts';
 import { allBodies } from '../../core/records/bodies.ts';
@@ -135,12 +132,11 @@ async function governed(
     if (body === undefined || matched.length === 0) return [];
     return {
       change: { ...change, binding: bindingOf(matched, attributes, digest.result !== undefined) },
-      diff: renderDiff(body),
-      highlights: highlightsOf(attributes, body),
+      body,
       policies: matched.map((policy) => policy.digest),
       isRecreated: otherRecreationStep(steps, attributes) >= 0,
       isKept: details.changes.some(({ kept, bodyHash }) => kept && bodyHash === change.bodyHash),
-      remarks: contentWarnings(body),
+      remarks: [],
     };
   });
 }

@@ -132,9 +132,7 @@ async function proposeParts(
     );
   if (count === 0) {
     for (const { proposal } of earlier)
-      terminal.stderr(
-        `an earlier release can still be applied; to stop it: kubectl chain reject ${proposal.id}\n`,
-      );
+      terminal.stderr(`an earlier release can still be applied; to stop it: kubectl chain reject ${proposal.id}\n`);
     if (isRestricted(options.terms))
       terminal.stderr('warning: without a proposal, the gate enforces no window and no applier\n');
     // A pipeline proposes all of its objects each time, so "no vote needed" is a success.
@@ -170,7 +168,7 @@ async function proposeParts(
   const fresh: ProposalPlan[] = [];
   for (const [i, plan] of plans.entries())
     if (plan.fresh.length > 0) fresh.push((await matched[i]?.complete?.(plan)) ?? plan);
-  await showPlans(session, fresh, options);
+  await showPlans(session, identity, fresh, options);
   for (const plan of fresh) terminal.stderr(await plannedGrants(session, plan, options.full === true));
   for (const warning of fresh.flatMap(({ warnings = [] }) => warnings))
     terminal.stderr(`warning: ${printable(warning)}\n`);
@@ -209,12 +207,13 @@ async function proposeParts(
 /** A dry run without a key, as for a pull request. Only a member's node can compute digests, so existing approvals are not known. */
 async function preview(wanted: readonly ClusterRequests[], options: SigningOptions & PagerOptions): Promise<void> {
   const { terminal } = (wanted[0] as ClusterRequests).session;
-  const parts: Pick<ProposalPlan, 'cluster' | 'fresh'>[] = [];
+  const parts: ProposalPlan[] = [];
   for (const { session, requests } of wanted) {
     const record = await clusterOf(session);
-    parts.push({ cluster: record.name, fresh: await changesToVoteOn(session, undefined, record, requests) });
+    const fresh = await changesToVoteOn(session, undefined, record, requests);
+    parts.push({ cluster: record.name, fresh, outdated: [], elsewhere: [] });
   }
-  await showPlans((wanted[0] as ClusterRequests).session, parts, options);
+  await showPlans((wanted[0] as ClusterRequests).session, undefined, parts, options);
   const changes = parts.flatMap(({ fresh }) => fresh).length;
   if (changes > 0) terminal.stderr('note: without a key, changes that are already proposed or approved count too\n');
   const outcome = `for ${changes} change${changes === 1 ? '' : 's'} would be needed (dry run)`;

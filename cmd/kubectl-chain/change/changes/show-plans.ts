@@ -1,47 +1,50 @@
 import { changeTitle } from '../../../../src/codec/change-title.ts';
-import type { ProposalPlan } from './submit-proposal.ts';
+import type { Identity } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
+import { contentReview } from '../../core/proposals/content-review.ts';
 import { dependentsText } from '../../core/proposals/dependents.ts';
-import { foldDiffs } from '../../core/proposals/fold.ts';
-import { changeReview, followUpReview } from '../../core/proposals/proposal-review.ts';
-import { summaryText } from '../../core/proposals/summary/summary.ts';
+import { cascadeWarning, changeReview, followUpReview } from '../../core/proposals/proposal-review.ts';
 import { recreationLine } from '../../core/proposals/recreation-steps.ts';
+import { draftBases } from '../../core/proposals/stated-base.ts';
 import { printable } from '../../core/terminal/printable.ts';
+import { plannedTerms } from './planned-grants.ts';
+import type { ProposalPlan } from './submit-proposal.ts';
 
-/** The diffs for the proposer. */
+/** The diffs for the proposer. A member gets those of the voters, because his signature can be a vote too. */
 export async function showPlans(
   session: Session,
-  parts: readonly Pick<ProposalPlan, 'cluster' | 'fresh' | 'followUps'>[],
+  identity: Identity | undefined,
+  plans: readonly ProposalPlan[],
   options: PagerOptions & { readonly full?: boolean },
 ): Promise<void> {
   const { terminal } = session;
-  const all = parts.flatMap(({ fresh, followUps = [] }) => [...fresh, ...followUps]);
-  const { diffs, note } = foldDiffs(
-    all.map(({ diff }) => diff),
-    options.full === true,
-    all.map(({ change }) => change.attributes),
-  );
-  const shown = parts.flatMap(({ cluster, fresh, followUps = [] }) => {
+  const isFull = options.full === true;
+  let [text, notes] = ['', ''];
+  for (const plan of plans) {
+    const { cluster, fresh, followUps = [] } = plan;
+    const contents = [...fresh, ...followUps];
+    const bases = identity?.member.roles.includes('member')
+      ? await draftBases(session, identity, { cluster, ...(await plannedTerms(session, plan)) }, fresh, followUps)
+      : [];
+    const { diffs, summary, note } = contentReview(contents, bases, isFull);
     const steps = fresh.map(({ change }) => change.attributes);
-    const reviews = fresh.map((one) => {
-      const { attributes } = one.change;
-      const diff = diffs[all.indexOf(one)] ?? [];
-      return changeReview(terminal, changeTitle(attributes), diff, recreationLine(steps, attributes));
-    });
-    const later = followUps.map((one) =>
-      followUpReview(terminal, { ...one.change.attributes, grant: one.grant }, diffs[all.indexOf(one)] ?? []),
-    );
-    const summary = summaryText(
-      [...fresh, ...followUps].flatMap(({ highlights }) => highlights),
-      options.full === true,
-    );
-    return [parts.length > 1 ? `\nCluster ${cluster}\n` : '', summary, ...reviews, ...later];
-  });
-  await printPaged(terminal, options, 'stderr', shown.join(''));
-  terminal.stderr(note + all.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join(''));
-  for (const { cluster, fresh } of parts) {
+    text += [
+      plans.length > 1 ? `\nCluster ${cluster}\n` : '',
+      summary,
+      ...steps.map((step, i) =>
+        changeReview(terminal, changeTitle(step), diffs[i] ?? [], recreationLine(steps, step) + cascadeWarning(step)),
+      ),
+      ...followUps.map(({ change, grant }, i) =>
+        followUpReview(terminal, { ...change.attributes, grant }, diffs[steps.length + i] ?? []),
+      ),
+    ].join('');
+    notes += note + contents.flatMap(({ remarks }) => remarks.map((line) => `${printable(line)}\n`)).join('');
+  }
+  await printPaged(terminal, options, 'stderr', text);
+  terminal.stderr(notes);
+  for (const { cluster, fresh } of plans) {
     const changes = fresh.map(({ change }) => change.attributes);
-    terminal.stderr(await dependentsText(session, cluster, changes, options.full === true));
+    terminal.stderr(await dependentsText(session, cluster, changes, isFull));
   }
 }

@@ -1,4 +1,3 @@
-import { renderDiff, type VerifiedBody } from '../../../../src/change/index.ts';
 import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
@@ -16,15 +15,13 @@ import { printOutcome } from '../../core/output/outcome.ts';
 import { printPaged, type PagerOptions } from '../../core/output/pager.ts';
 import { upgradeNote } from '../../configuration/parameters/review-upgrade.ts';
 import { ballotOf, isTooLate } from '../../core/proposals/ballot.ts';
-import { contentWarningText } from '../../core/proposals/content-warnings.ts';
+import { contentReview, type Content } from '../../core/proposals/content-review.ts';
 import { proposalDependents } from '../../core/proposals/dependents.ts';
-import { foldDiffs } from '../../core/proposals/fold.ts';
 import { outdatedChanges, outdatedNote } from '../../core/proposals/outdated.ts';
 import { describeProposal } from '../../core/proposals/proposal-json.ts';
 import { proposalReview } from '../../core/proposals/proposal-review.ts';
 import { checkedTerms, loadProposal, proposalNumber, type LoadedProposal } from '../../core/proposals/proposal.ts';
-import { baseWarnings, checkedBases, type CheckedBase } from '../../core/proposals/stated-base.ts';
-import { proposalHighlights, proposalSummary } from '../../core/proposals/summary/summary.ts';
+import { checkedBases, type CheckedBase } from '../../core/proposals/stated-base.ts';
 import { allBodies } from '../../core/records/bodies.ts';
 import { confirm } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -212,19 +209,15 @@ async function reviewFor(
   const { terminal } = session;
   const described = describeProposal(loaded);
   try {
-    const bodies = await verifiedBodies(session, identity, loaded);
-    const bases = await checkedBases(session, identity, loaded, bodies);
-    const { diffs, note } = foldDiffs(
-      bodies.map((body, i) => [...renderDiff(body), ...(bases[i]?.lines ?? [])]),
-      isFull,
-      [...described.changes, ...(described.followUps ?? [])],
+    const contents = await verifiedContents(session, identity, loaded);
+    const bases = await checkedBases(
+      session,
+      identity,
+      loaded,
+      contents.map(({ body }) => body),
     );
-    const summary = proposalSummary(described, proposalHighlights(described, bodies, bases), bases, isFull);
-    return {
-      text: proposalReview(terminal, described, diffs, summary, isFull),
-      note: note + baseWarnings(loaded, bases) + contentWarningText(bodies),
-      bases,
-    };
+    const { diffs, summary, note } = contentReview(contents, bases, isFull, loaded.proposal);
+    return { text: proposalReview(terminal, described, diffs, summary, isFull), note, bases };
   } catch (error) {
     const isContent = isChainError(error, 'CLI_BODY') || isChainError(error, 'GOVERNANCE_DETAILS');
     if (choice === 'approve' || !isContent) throw error;
@@ -239,11 +232,11 @@ async function reviewFor(
  * Recomputes everything that the proposer stated: digests, approval scope, title and policies from the body of the proposal, and each change from its own
  * body.
  */
-async function verifiedBodies(
+async function verifiedContents(
   session: Session,
   identity: Identity,
   { proposal, details }: LoadedProposal,
-): Promise<readonly VerifiedBody[]> {
+): Promise<readonly Content[]> {
   if (details === undefined) return [];
   const { sha256 } = nativeBackend;
   checkDetails(proposal, digestsOf(details, sha256), details, await policiesInForce(session), sha256);
@@ -251,7 +244,8 @@ async function verifiedBodies(
     ...change,
     title: changeTitle(change.attributes),
   }));
-  return allBodies(session, identity, proposal.id, changes);
+  const bodies = await allBodies(session, identity, proposal.id, changes);
+  return changes.map((change, i) => ({ change, body: bodies[i] }));
 }
 
 function choiceOf({ approve, reject, abstain }: VoteOptions): BallotChoice {

@@ -7,7 +7,7 @@ import { printable } from '../terminal/printable.ts';
 const HELM_SECRET = /sh\.helm\.release\.v1\.[a-z0-9.-]{1,234}/g;
 
 /** What decides the effect of a change, although its diff cannot show it. */
-export function contentWarnings({ whole: { old, new: object } }: VerifiedBody): readonly string[] {
+function contentWarnings({ whole: { old, new: object } }: VerifiedBody): readonly string[] {
   if (object === null) return [];
   const isSecret = object['apiVersion'] === 'v1' && object['kind'] === 'Secret';
   const title = `${textAt(object, 'kind')} ${textAt(object, 'metadata', 'name')}`;

@@ -70,11 +70,16 @@ const DEFAULTS = new Map([
   ['/pods', ['apiVersion: v1', 'kind: Pod', ...under('spec', POD)]],
 ]);
 
+/** With the fields that its title says. Undefined if the object is no workload. */
+export function defaultsOf({ group, resource, subresource, namespace, name }: Place): ReadonlySet<string> | undefined {
+  const defaults = subresource === '' ? DEFAULTS.get(`${group}/${resource}`) : undefined;
+  return defaults && new Set([...defaults, ...under('metadata', [`name: ${name}`, `namespace: ${namespace}`])]);
+}
+
 /** The diff of a workload without the harmless defaults in its whole objects, and without what its title says. A changed field is always shown. */
 export function foldDefaults(diff: readonly string[], place: Place | undefined): readonly string[] {
-  const defaults = place?.subresource === '' ? DEFAULTS.get(`${place.group}/${place.resource}`) : undefined;
-  if (place === undefined || defaults === undefined) return diff;
-  const known = new Set([...defaults, ...under('metadata', [`name: ${place.name}`, `namespace: ${place.namespace}`])]);
+  const known = place && defaultsOf(place);
+  if (known === undefined) return diff;
   const starts = [...diff.keys()].filter((at) => at === 0 || diff[at]?.startsWith('@@ '));
   return starts.flatMap((start, i) => foldHunk(diff.slice(start, starts[i + 1]), known));
 }

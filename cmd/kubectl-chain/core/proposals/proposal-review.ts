@@ -119,7 +119,8 @@ export function proposalReview(
     commentsText(proposal.comments),
     grantsText(proposal.grants ?? [], isFull),
     summary,
-    ...changes,
+    // A single change needs no line to set it apart.
+    ...(isBrief && changes.length === 1 ? changes.map((text) => text.trimStart()) : changes),
     ...(proposal.followUps ?? []).map((one, i) => followUpReview(terminal, one, diffs[changes.length + i] ?? [])),
     ...unnamed,
   ].join('');
@@ -167,7 +168,7 @@ function effectFields(
 }
 
 /** Effects that no diff shows, because the API server reviews only the one object. */
-function cascadeWarning({ operation, group, resource, subresource }: Omit<FollowUpJson, 'grant'>): string {
+export function cascadeWarning({ operation, group, resource, subresource }: Omit<FollowUpJson, 'grant'>): string {
   if (group === '' && resource === 'namespaces' && (operation === 'DELETE' || subresource === 'finalize'))
     return '! this also deletes everything in the namespace\n';
   if (group === 'apiextensions.k8s.io' && resource === 'customresourcedefinitions' && operation === 'DELETE')

@@ -23,7 +23,7 @@ export function rollbackNote({ state, changes, executionMs, grants }: ProposalJs
 
 /** To show after the diff of an adopted object. `all`: the changes of the proposal. */
 export function baselineLines(
-  { executionMs, grants }: Proposal,
+  { executionMs, grants }: Pick<Proposal, 'executionMs' | 'grants'>,
   all: readonly ProposedChange[],
   { attributes, commitment }: ProposedChange,
   { approved }: ValidResults,

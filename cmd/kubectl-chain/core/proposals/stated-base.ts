@@ -8,16 +8,18 @@ import {
   type VerifiedBody,
 } from '../../../../src/change/index.ts';
 import { jsonEqual } from '../../../../src/change/json.ts';
-import { changeTitle } from '../../../../src/codec/change-title.ts';
 import { canonicalText } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { newestVersionFirst } from '../../../../src/execution/resource-version.ts';
-import { storedResults } from '../../../../src/modules/admission/results/history.ts';
+import { isFormOf, storedResults, type ApprovedResult } from '../../../../src/modules/admission/results/history.ts';
 import { objectStateOf, type ObjectState } from '../../../../src/modules/admission/results/reviewed-base.ts';
 import { isIncomparable, newestRequest } from '../../../../src/modules/admission/results/witnessed.ts';
 import { changesOf } from '../../../../src/modules/proposals/details.ts';
 import type { Proposal, ProposedChange } from '../../../../src/modules/proposals/types.ts';
+import type { BindingMode } from '../../../../src/types/change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
+import { SINCE_VERSION } from '../../../../src/types/rules.ts';
+import { appVersionInForce } from '../chain/app-version.ts';
 import { mapConcurrently } from '../chain/concurrency.ts';
 import type { Identity } from '../chain/identity.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
@@ -28,7 +30,7 @@ import type { LoadedProposal } from './proposal.ts';
 import { otherRecreationStep } from './recreation-steps.ts';
 import { baselineLines } from './rollback-notes.ts';
 import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
-import { printable } from '../terminal/printable.ts';
+import { restOfWorkload } from './rest-of-workload.ts';
 
 const { sha256 } = nativeBackend;
 const checkedAtOnceMax = 8;
@@ -38,6 +40,8 @@ const NAMED_MAX = 5;
 export interface CheckedBase {
   /** What else the approval admits, to show after the diff. */
   readonly lines: readonly string[];
+  /** The same without `--full`, if it is shorter. */
+  readonly briefLines?: readonly string[];
   /** For the screen with the question; empty if there is none. */
   readonly warning: string;
   /** A stored change has replaced the old object. */
@@ -48,13 +52,22 @@ export interface CheckedBase {
 
 const CONFIRMED: CheckedBase = { lines: [], warning: '', isReplaced: false };
 
+export type BoundChange = ProposedChange & { readonly binding: BindingMode };
+
 interface ReviewedChange {
-  readonly change: ProposedChange;
+  readonly change: BoundChange;
   readonly body: VerifiedBody;
 }
 
+/** A proposal, or a draft, which has no id. `hasReviews`: the gate admits its results only on the stated old objects. */
+interface Stating extends Pick<Proposal, 'origin' | 'cluster' | 'changeCount' | 'executionMs' | 'grants'> {
+  readonly id?: number;
+  readonly openedLeaf: number;
+  readonly hasReviews: boolean;
+}
+
 /** For each change and follow-up of a proposal. Only approvals that may still be used are checked. `bodies`: undefined for those that cannot be read. */
-export async function checkedBases(
+export function checkedBases(
   session: Session,
   identity: Identity,
   { proposal, details, uses }: LoadedProposal,
@@ -62,6 +75,38 @@ export async function checkedBases(
 ): Promise<readonly CheckedBase[]> {
   const isWaiting = proposal.state === 'OPEN' || (proposal.state === 'APPROVED' && proposal.unused === 'READY');
   const all = details === undefined || !isWaiting ? [] : changesOf(details, sha256);
+  return basesOf(session, identity, { ...proposal, hasReviews: proposal.reviews !== undefined }, all, bodies, uses);
+}
+
+/** The same for what its author is about to propose. */
+export async function draftBases(
+  session: Session,
+  identity: Identity,
+  terms: Pick<Proposal, 'cluster' | 'executionMs' | 'grants'>,
+  changes: readonly ReviewedChange[],
+  followUps: readonly ReviewedChange[],
+): Promise<readonly CheckedBase[]> {
+  const hasReviews = (await appVersionInForce(session.reader)) >= SINCE_VERSION.reviewedBases;
+  const draft: Stating = { ...terms, origin: 'propose', changeCount: changes.length, openedLeaf: Infinity, hasReviews };
+  const bodies = [...changes, ...followUps].map(({ body }) => body);
+  return basesOf(
+    session,
+    identity,
+    draft,
+    changes.map(({ change }) => change),
+    bodies,
+    [],
+  );
+}
+
+async function basesOf(
+  session: Session,
+  identity: Identity,
+  proposal: Stating,
+  all: readonly BoundChange[],
+  bodies: readonly (VerifiedBody | undefined)[],
+  uses: LoadedProposal['uses'],
+): Promise<readonly CheckedBase[]> {
   const waiting = all.flatMap((change, index) => {
     const body = bodies[index];
     // The other approval scopes cover all that their diff shows, except the content of a deleted object.
@@ -69,9 +114,7 @@ export async function checkedBases(
     if (body === undefined || uses[index] !== undefined || !isStated) return [];
     // Observers attest such a deletion afterwards, whatever the object contained.
     const isUnchecked = body.whole.new === null && isObservedOnly(change.attributes.group);
-    return [
-      { index, change, body, isLinked: change.binding === 'result' && proposal.reviews !== undefined && !isUnchecked },
-    ];
+    return [{ index, change, body, isLinked: change.binding === 'result' && proposal.hasReviews && !isUnchecked }];
   });
   const linked = waiting.filter(({ isLinked, body }) => isLinked && body.whole.old !== null);
   const states = await evaluateOnState(session.reader, (docs) =>
@@ -83,10 +126,7 @@ export async function checkedBases(
   await mapConcurrently([...linked.entries()], checkedAtOnceMax, async ([i, one]) => {
     const state = states[i] as ObjectState;
     const found = await checkAgainstState(proposal, one, state, approved);
-    checked.set(one.index, {
-      ...found,
-      lines: [...found.lines, ...baselineLines(proposal, all, one.change, state.results, policies)],
-    });
+    checked.set(one.index, withLines(found, baselineLines(proposal, all, one.change, state.results, policies)));
   });
   const unlinked = waiting.filter(({ isLinked }) => !isLinked);
   const recorded = unlinked.length === 0 ? undefined : await recordedObjects(session, identity, proposal.cluster);
@@ -97,12 +137,18 @@ export async function checkedBases(
   for (const one of waiting) {
     const deleted = bodies[otherRecreationStep(steps, one.change.attributes)]?.whole.old ?? null;
     const found = deleted === null ? (checked.get(one.index) ?? CONFIRMED) : asRecreated(one, deleted);
-    checked.set(one.index, { ...found, lines: [...found.lines, ...wholeStatus(one)] });
+    checked.set(one.index, withLines(found, wholeStatus(one)));
   }
   return bodies.map((body, index) =>
     index < proposal.changeCount ? (checked.get(index) ?? CONFIRMED) : ofFollowUp(body),
   );
 }
+
+const withLines = (base: CheckedBase, more: readonly string[]): CheckedBase => ({
+  ...base,
+  lines: [...base.lines, ...more],
+  ...(base.briefLines && { briefLines: [...base.briefLines, ...more] }),
+});
 
 /** Its old object does not exist yet, so nobody can check it. */
 function ofFollowUp(body: VerifiedBody | undefined): CheckedBase {
@@ -135,7 +181,7 @@ function asRecreated(shown: ReviewedChange, deleted: JsonObject): CheckedBase {
  * the approved result keeps it: so the review shows all of the result that no vote has approved yet.
  */
 async function checkAgainstState(
-  { id }: Proposal,
+  { id }: Stating,
   shown: ReviewedChange,
   { results, witnessed }: ObjectState,
   approved: ReturnType<typeof approvedObjects>,
@@ -146,7 +192,9 @@ async function checkAgainstState(
   const isApproved = lasting !== undefined && lasting.object === commitment.base;
   const newest = newestRequest(witnessed);
   const isSeen =
-    isApproved || witnessed.reviews.some((one) => one.proposal === id && one.base === commitment.base && one.seen >= 0);
+    isApproved ||
+    (id === undefined && witnessed.requests.some(({ base }) => base === commitment.base)) ||
+    witnessed.reviews.some((one) => one.proposal === id && one.base === commitment.base && one.seen >= 0);
   const unvoted = witnessed.unvoted.filter((path) => path !== '');
   const since = unvoted.length === 0 ? '' : ` (${named(unvoted)})`;
   const updatesApproved = lasting !== undefined && attributes.operation === 'UPDATE';
@@ -165,14 +213,9 @@ async function checkAgainstState(
           ? `has changed without votes since the old object${since}; the approval also allows to undo that`
           : `has another old object than record ${newest.leaf} left; the approval counts only if the webhooks see the stated one${exception}`;
   if (isApproved || shown.body.whole.new === null) return { ...CONFIRMED, warning };
-  const before = lasting && (await approved(lasting));
-  if (lasting === undefined || before === undefined)
-    return {
-      ...CONFIRMED,
-      warning,
-      checkedOld: null,
-      lines: wholeResult(shown, 'no earlier approval shows the rest of it'),
-    };
+  if (lasting === undefined) return { ...firstChange(shown, storedResults(results)[0]), warning };
+  const before = await approved(lasting);
+  if (before === undefined) return { ...unseen(shown), warning };
   const reviewed = new Set(
     normalDifference(attributes, shown.body.whole.old ?? {}, shown.body.whole.new).map((one) => canonicalText(one)),
   );
@@ -183,9 +226,26 @@ async function checkAgainstState(
   return { ...CONFIRMED, warning, checkedOld: before, lines: section(title, shown, before, more) };
 }
 
+const unseen = (shown: ReviewedChange): CheckedBase => ({
+  ...CONFIRMED,
+  checkedOld: null,
+  lines: wholeResult(shown, 'no earlier approval shows the rest of it'),
+});
+
+/** Of an object that is older than its policy. If observers have attested the stated old object, the summary can rely on it. */
+function firstChange(shown: ReviewedChange, baseline: ApprovedResult | undefined): CheckedBase {
+  const { attributes, commitment } = shown.change;
+  const briefLines = restOfWorkload(attributes, shown.body);
+  const isAttested = baseline !== undefined && isFormOf(baseline, commitment.base);
+  return {
+    ...(isAttested ? { ...CONFIRMED, lines: unseen(shown).lines } : unseen(shown)),
+    ...(briefLines && { briefLines }),
+  };
+}
+
 /** Before app version 7 the chain checks nothing of the old object, so it is compared with the log. */
 function checkAgainstLog(
-  { origin, openedLeaf }: Proposal,
+  { origin, openedLeaf }: Stating,
   shown: ReviewedChange,
   recorded: RecordedObject | undefined,
 ): CheckedBase {
@@ -248,15 +308,3 @@ function section(
 
 const named = (paths: readonly string[]): string =>
   paths.slice(0, NAMED_MAX).join(', ') + (paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : '');
-
-/** The warnings about the changes of a proposal, a line for each. */
-export function baseWarnings({ details }: LoadedProposal, checked: readonly CheckedBase[]): string {
-  return checked
-    .map(({ warning }, i) => {
-      const change = details?.changes[i];
-      return warning === '' || change === undefined
-        ? ''
-        : `${printable(`warning: ${changeTitle(change)} ${warning}`)}\n`;
-    })
-    .join('');
-}

@@ -93,7 +93,7 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
     const id = propose(web('evil', {}, 9), web('evil', { team: 'shop' }, 9));
     const shown = await run('show', `proposal/${id}`);
     for (const text of [(await review(id)).err, shown.out + shown.err]) {
-      expect(text).toMatch(/^Summary:\n +image .*: v1 -> evil \(movable tag\)\n[^]*^@@/m);
+      expect(text).toMatch(/^Summary: +image .*: v1 -> evil \(movable tag\)\n[^]*^@@/m);
       expect(text).toMatch(/@@ also approved[^]*\/image\n- v1\n\+ evil\n/);
       expect(text).toMatch(
         /warning: UPDATE deployments.apps prod-web\/web has another old object than record \d+ left/,
@@ -104,8 +104,8 @@ describe.each([5, 7])('P1 under version %i, a review', (appVersion) => {
   test('shows the whole result for an object that is older than the log', async () => {
     const { propose, review } = shop(appVersion);
     const { err } = await review(propose(web('evil'), web('evil', { team: 'shop' })));
-    expect(err).toMatch(/@@ also approved: the whole resulting object[^]*image: evil/);
-    expect(err).toMatch(/^Summary:\n +image .*: evil [^]*the summary may be incomplete/m);
+    expect(err).toMatch(/@@ also approved: the (whole resulting object|rest of the object)[^]*image: evil/);
+    expect(err).toMatch(/^Summary: +image .*: evil [^]*the summary may be incomplete/m);
   });
 
   test('shows all of a status that the change writes, because nobody checks the old one', async () => {
@@ -155,6 +155,23 @@ test('verify lists what was kept beside an approved difference', async () => {
   store(web('v1', { by: 'operator' }, 2), web('v2', { by: 'operator' }, 3));
   const { out } = await run('verify', 'deploy/web', '-n=prod-web', '-o=json');
   expect(JSON.parse(out)).toMatchObject({ outcome: 'MATCH', proposal: 2, unapproved: ['/metadata/labels/by'] });
+});
+
+describe.each([5, 9])('P1 under version %i, the author reads what the voters will', (appVersion) => {
+  const diffsIn = (text: string): string | undefined =>
+    /^@@ [^]*?(?=\n*^(?:warning|note|Grants)|$(?![^]))/m.exec(text)?.[0].trimEnd();
+
+  test.each(['is older than the log', 'has changed without votes'])('of an object that %s', async (past) => {
+    const { release, store, stored, world, run, review } = shop(appVersion);
+    const drifted = web('evil', {}, 2);
+    if (past === 'has changed without votes') release(null, web('v1'));
+    if (past === 'has changed without votes' && appVersion > 5) store(web('v1'), drifted, 'admin');
+    stored.set(`${PATH}/web`, drifted);
+    world.stdin = JSON.stringify(web('evil', { team: 'shop' }, 2));
+    const { out, err } = await run('propose', 'change', '-f=-', '--yes', '-o=jsonpath={.proposal}');
+    expect(err).toMatch(/@@ also approved[^]*evil/);
+    expect(diffsIn(err)).toBe(diffsIn((await review(Number(out))).err));
+  });
 });
 
 describe('propose change', () => {

@@ -108,6 +108,16 @@ test.each(['web', 'web:2', 'registry.example:5000/web', 'web@sha256:abc'])('%s i
   expect(summaryText(highlights(web({ image }), web()), false)).not.toContain('tag');
 });
 
+test('of two long references the summary shows what differs, such as the registry', () => {
+  const [old, other] = ['registry.example/shop/', 'evil.example/shop/'].map((folder) => folder + PINNED);
+  const text = (image = '', isFull = false) => summaryText(highlights(web({ image: old! }), web({ image })), isFull);
+  expect(text(old!.replaceAll('aa', 'bb'))).toMatch(
+    /: \.{3}\/web@sha256:a{12}\.{3} -> \.{3}\/web@sha256:b{12}\.{3}\n$/,
+  );
+  expect(text(other)).toMatch(/: registry.example\/shop\/web@.* -> evil.example\/shop\/web@/);
+  expect(text(other, true)).toContain(other);
+});
+
 test('many images hide neither a deletion nor a privilege, and --full shows all', () => {
   const images = Array.from({ length: 50 }, (_, i) => highlights(null, web({ image: `web:${i}` })));
   const all = [...images.flat(), ...highlights(web(), secured({ privileged: true })), ...highlights(service({}), null)];
@@ -119,7 +129,7 @@ test('many images hide neither a deletion nor a privilege, and --full shows all'
 
 test("the requester's text can neither add a line, move the cursor nor fill the screen", () => {
   const text = summaryText(highlights(null, web({ image: `a\n\u001b[2J${'b'.repeat(10_000)}` })), false);
-  expect(text.trim().split('\n')).toHaveLength(2);
+  expect(text.trim().split('\n')).toHaveLength(1);
   expect(text).not.toContain('\u001b');
   expect(text.length).toBeLessThan(700);
 });

@@ -10,6 +10,8 @@ import { objectFacts } from './object-facts.ts';
 const LINES_PER_TOPIC_MAX = 6;
 /** Two image references with digests fit. */
 const LINE_LENGTH_MAX = 400;
+/** Of a terminal with 80 columns, without the labels. */
+const TWO_ROWS = 139;
 const PINNED_IMAGE = /@sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/;
 /** Ways to take over a node or the cluster. */
 const SEVERE =
@@ -80,27 +82,6 @@ function changedFacts(before: readonly Fact[], after: readonly Fact[]): { fact: 
   ];
 }
 
-/** For a voter, who must know what the summary cannot tell. */
-export function proposalSummary(
-  { origin, changes }: Pick<ProposalJson, 'origin' | 'changes'>,
-  highlights: readonly (readonly Highlight[] | null)[],
-  bases: readonly CheckedBase[],
-  isFull: boolean,
-): string {
-  const text = summaryText(
-    highlights.flatMap((ofOne) => ofOne ?? []),
-    isFull,
-  );
-  // The approval scope `diff` covers the changed fields alone, so only the proposer states the others.
-  const hasStatedBase = changes.some(
-    ({ operation, binding }, i) =>
-      operation === 'UPDATE' && origin === 'propose' && (binding === 'diff' || bases[i]?.checkedOld === null),
-  );
-  if (text === '') return '';
-  if (highlights.includes(null)) return `${text}note: the summary lacks the changes whose content cannot be read\n`;
-  return hasStatedBase ? `${text}note: the summary may be incomplete: only the proposer states an old object\n` : text;
-}
-
 /** The lines above the diffs; empty if there is no highlight. Each topic has its own limit, so many images cannot push a privilege out. */
 export function summaryText(highlights: readonly Highlight[], isFull: boolean): string {
   if (highlights.length === 0) return '';
@@ -109,17 +90,33 @@ export function summaryText(highlights: readonly Highlight[], isFull: boolean): 
       .filter((one) => one.topic === topic)
       .toSorted(severeFirst)
       .map(lineOf);
-    const shown = isFull ? all : all.slice(0, LINES_PER_TOPIC_MAX).map(clipped);
+    const shown = isFull
+      ? all
+      : all
+          .slice(0, LINES_PER_TOPIC_MAX)
+          .map((line) => (topic === 'image' ? abridged(line) : line))
+          .map(clipped);
     const more = all.length > shown.length ? [`and ${all.length - shown.length} more: see --full`] : [];
     return [...shown, ...more].map((line) => `  ${topic.padEnd(11)}${printable(line)}\n`);
   });
-  return `Summary:\n${lines.join('')}${isFull && highlights.some(({ movableTag }) => movableTag) ? MOVABLE_NOTE : ''}`;
+  return `Summary:${lines.length === 1 ? '' : '\n'}${lines.join('')}${isFull && highlights.some(({ movableTag }) => movableTag) ? MOVABLE_NOTE : ''}`;
 }
 
 const severeFirst = (a: Highlight, b: Highlight): number => Number(SEVERE.test(b.text)) - Number(SEVERE.test(a.text));
 
 const lineOf = ({ object, text, movableTag }: Highlight): string =>
   `${object}${text && `, ${text}`}${movableTag ? ' (movable tag)' : ''}`;
+
+/** Of two long references of an image, what differs. The diff has both in full. */
+function abridged(line: string): string {
+  const [, start, old = '', changed = '', end] = /^(.*: )(\S+) -> (\S+)( \(movable tag\))?$/.exec(line) ?? [];
+  if (start === undefined || line.length <= TWO_ROWS) return line;
+  const folderOf = (image: string): string => image.slice(0, image.lastIndexOf('/') + 1);
+  const shared = folderOf(old) === folderOf(changed) ? folderOf(old) : '';
+  const short = (image: string): string =>
+    (shared && '.../') + image.slice(shared.length).replace(/(?<=@sha\d+:[0-9a-f]{12})[0-9a-f]+$/, '...');
+  return `${start}${short(old)} -> ${short(changed)}${end ?? ''}`;
+}
 
 const clipped = (line: string): string =>
   line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}... see --full` : line;

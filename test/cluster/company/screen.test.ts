@@ -1,0 +1,92 @@
+/** A review fits on a screen, also for workloads that are older than their policy. */
+import { expect, test } from 'vitest';
+import { succeeded } from '../../../tools/playground/run-command.ts';
+import { proposalIn } from '../harness/committee.ts';
+import { withCompany } from '../harness/with-playground.ts';
+
+const COLUMNS = 80;
+const SOURCE = ['--source=https://github.com/acme/deployments/pull/1234', `--commit=${'c'.repeat(40)}`];
+const pinned = (digit: string): string =>
+  `123456789012.dkr.ecr.eu-central-1.amazonaws.com/shop/web@sha256:${digit.repeat(64)}`;
+
+/** As `helm create` makes it. */
+const CHART = {
+  container: {
+    ports: [{ name: 'http', containerPort: 80 }],
+    readinessProbe: { httpGet: { path: '/', port: 'http' } },
+    resources: { limits: { cpu: '100m', memory: '128Mi' } },
+  },
+  pod: { serviceAccountName: 'web' },
+};
+
+function deployment(name: string, image: string, { container = {}, pod = {} } = {}): string {
+  const labels = { app: name };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image, ...container }], ...pod } };
+  const spec = { selector: { matchLabels: labels }, template };
+  return JSON.stringify({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name, namespace: 'shop', labels },
+    spec,
+  });
+}
+
+const OLD = [
+  deployment('chart', 'nginx:1.27', CHART),
+  deployment('linked', 'nginx:1.27'),
+  deployment('pinned', pinned('a')),
+  deployment('both', pinned('a')),
+];
+
+const world = withCompany(
+  {
+    async beforeInstall({ kubectl }) {
+      succeeded(['apply'], await kubectl('alice', ['apply', '-f=-'], { stdin: OLD.join('\n') }));
+    },
+  },
+  async ({ playground }) => {
+    const verified = async () => (await playground.chain('bob', ['verify', 'deployment/both', '-n=shop'])).stdout;
+    await expect.poll(verified, { timeout: 60_000, interval: 1_000 }).toContain('as adopted');
+  },
+);
+
+/** What Alice reads when she proposes, and the lines that Bob reads, with one for the question. */
+async function review(stdin: string, flags: readonly string[]): Promise<{ preview: string; lines: string[] }> {
+  const { chain } = world.playground;
+  const args = ['propose', 'change', '-f=-', '--reason=SHOP-7: a green shop', '--yes', ...flags];
+  const proposed = succeeded(args, await chain('alice', args, { stdin }));
+  const id = proposalIn(proposed.stdout);
+  await world.committee.until(id, ({ deadlineVotingMs }) => deadlineVotingMs !== null);
+  const { stderr } = succeeded(['approve'], await chain('bob', ['approve', String(id), '--dry-run']));
+  return { preview: proposed.stderr, lines: [...stderr.trimEnd().split('\n'), '[y/N]'] };
+}
+
+const rowsOf = (lines: readonly string[]): number =>
+  lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(line.length / COLUMNS)), 0);
+
+test.each([
+  ['of a chart', deployment('chart', 'nginx:1.28', CHART), [], 'pod: {serviceAccountName: web}'],
+  ['with a source', deployment('linked', 'nginx:1.28'), SOURCE, '+ "nginx:1.28"'],
+  ['with a digest', deployment('pinned', pinned('b')), [], `+ "${pinned('b')}"`],
+])('the first new image %s takes at most 20 rows, and its author reads the same', async (_, file, flags, shown) => {
+  const { preview, lines } = await review(file, flags);
+  const text = lines.join('\n');
+  console.log(rowsOf(lines), text, preview);
+  expect(rowsOf(lines), text).toBeLessThanOrEqual(20);
+  const diff = text.slice(text.indexOf('@@ '), text.indexOf('[y/N]'));
+  for (const part of ['@@ also approved', shown]) expect(diff).toContain(part);
+  expect(preview).toContain(diff);
+});
+
+test('with a source and a digest, it takes at most 20 lines, and fits a screen of 24 rows', async () => {
+  const { lines } = await review(deployment('both', pinned('b')), SOURCE);
+  console.log(rowsOf(lines), lines.join('\n'));
+  expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(20);
+  expect(rowsOf(lines), lines.join('\n')).toBeLessThanOrEqual(24);
+});
+
+test('a new Deployment with a source and a digest takes at most 35 rows', async () => {
+  const { lines } = await review(deployment('new', pinned('a')), SOURCE);
+  console.log(rowsOf(lines), lines.join('\n'));
+  expect(rowsOf(lines), lines.join('\n')).toBeLessThanOrEqual(35);
+});
