@@ -14,7 +14,7 @@ import {
   isLive,
   unusedCount,
 } from '../../governance/transitions.ts';
-import { repeatsHelmRelease, successorOf } from './succession.ts';
+import { areRivals, repeatsHelmRelease, successorOf } from './succession.ts';
 import { termsHashOf } from './terms.ts';
 import { activePolicies, metaOf, organisations } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
@@ -201,11 +201,36 @@ function failedWith(x: Execution, cluster: string, digest: Hash): readonly strin
   return isFailure ? [...new Set([...failed, requester.user])] : failed;
 }
 
-/** Requests for the changes of a proposal use its approvals from now on. */
-export function takeDigests(x: Execution, { id, cluster, instance }: Proposal): void {
+/** Requests for the changes of a proposal use its approvals from now on, except those for the digests in `left`. */
+export function takeDigests(x: Execution, { id, cluster, instance }: Proposal, left: readonly Hash[] = []): void {
   digestsOfProposal(x.docs, id).forEach((digest, index) => {
-    x.docs.put(digestKey(cluster, digest), { proposal: id, instance, index } satisfies DigestDocument);
+    if (!left.includes(digest))
+      x.docs.put(digestKey(cluster, digest), { proposal: id, instance, index } satisfies DigestDocument);
   });
+}
+
+const isWaiting = (proposal: Proposal): boolean => holdsDigest(proposal, proposal.unused);
+
+/** The waiting rivals of a Helm release that have one of its changes, such as a hook. Approved ones come first. */
+export function rivalsOf(docs: ReadDocuments, proposal: Proposal): readonly Proposal[] {
+  if (proposal.grants?.helm === undefined || proposal.source === undefined) return [];
+  const digests = new Set(digestsOfProposal(docs, proposal.id));
+  return liveProposalIds(docs)
+    .flatMap((id) => readProposal(docs, id) ?? [])
+    .filter((other) => other.cluster === proposal.cluster && isWaiting(other) && areRivals(proposal, other))
+    .filter(({ id }) => digestsOfProposal(docs, id).some((digest) => digests.has(digest)))
+    .toSorted((a, b) => Number(a.state === 'OPEN') - Number(b.state === 'OPEN'));
+}
+
+/** Only one proposal holds a digest. When it ends, a rival gets the unused changes that they share. */
+function passDigests(x: Execution, ended: Proposal): void {
+  for (const rival of rivalsOf(x.docs, ended))
+    digestsOfProposal(x.docs, rival.id).forEach((digest, index) => {
+      const key = digestKey(rival.cluster, digest);
+      const held = x.docs.get<DigestDocument>(key);
+      if (held?.proposal === ended.id && useOf(x.docs, ended.id, held.index) === undefined)
+        x.docs.put(key, { ...held, proposal: rival.id, index } satisfies DigestDocument);
+    });
 }
 
 /** Adds changes to a proposal without votes. Nodes must then fetch all its bodies again. */
@@ -241,6 +266,7 @@ export function saveProposal(x: Execution, before: Proposal, after: Proposal): P
   if (before.state !== after.state) checkProposalTransition(before.state, after.state);
   x.docs.put(proposalKey(after.id), after);
   x.changedProposals.add(after.id);
+  if (isWaiting(before) && !isWaiting(after)) passDigests(x, after);
   if (before.state === 'OPEN' && after.state !== 'OPEN') {
     removeDue(x, new Set([dueId(after.id, 'bodies'), dueId(after.id, 'voting')]));
     for (const key of openLists(x, after)) {

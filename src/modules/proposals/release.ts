@@ -1,11 +1,19 @@
-import { mayEnd, repeatsHelmRelease, successorOf } from './succession.ts';
+import { areRivals, mayEnd, repeatsHelmRelease, successorOf } from './succession.ts';
 import type { Proposal, Release, ProposalPayload } from './types.ts';
 import { isLive } from '../../governance/transitions.ts';
 import { RELEASED_MAX } from '../../schema/limits.ts';
 import { activePolicies, metaOf } from '../../execution/active-config.ts';
 import type { ReadDocuments } from '../../execution/documents.ts';
 import type { Execution } from '../../execution/execution.ts';
-import { digestsOfProposal, liveProposalIds, proposalById, readProposal, takeDigests } from './proposals.ts';
+import {
+  digestsOfProposal,
+  heldDigest,
+  liveProposalIds,
+  proposalById,
+  readProposal,
+  rivalsOf,
+  takeDigests,
+} from './proposals.ts';
 import { endOutdated } from './reconcile.ts';
 import { noteTask } from '../tasks/task.ts';
 import { RELEASES_KEY } from './state-keys.ts';
@@ -64,7 +72,10 @@ export function replaceEarlier(x: Execution, { release }: Proposal): void {
   for (const id of release.proposals) takeDigests(x, proposalById(x, id));
 }
 
-/** Call this when a proposal is approved. Earlier ones that share changes with this Helm release end, because they could no longer be applied whole. */
+/**
+ * Call this when a proposal is approved. Earlier ones that share changes with this Helm release end, because they could no longer be applied whole. A rival
+ * stays, and if it is approved it keeps what it holds, because it may be under way. Their proposer withdraws the one that is not merged.
+ */
 export function replaceEarlierHelmRelease(x: Execution, approved: Proposal): void {
   const { id, cluster, grants } = approved;
   if (grants?.helm === undefined) return;
@@ -72,9 +83,12 @@ export function replaceEarlierHelmRelease(x: Execution, approved: Proposal): voi
   const digests = new Set(digestsOfProposal(x.docs, id));
   for (const other of liveProposalIds(x.docs).filter((one) => one < id)) {
     const earlier = proposalById(x, other);
-    const isSame = earlier.cluster === cluster && repeatsHelmRelease(successor, earlier);
+    const isSame =
+      earlier.cluster === cluster && repeatsHelmRelease(successor, earlier) && !areRivals(approved, earlier);
     if (isSame && digestsOfProposal(x.docs, other).some((digest) => digests.has(digest)))
       endOutdated(x, earlier, 'GOVERNANCE_RELEASE_REPLACED');
   }
-  takeDigests(x, approved);
+  const keeping = rivalsOf(x.docs, approved).flatMap((rival) => (rival.state === 'APPROVED' ? [rival.id] : []));
+  const kept = [...digests].filter((digest) => keeping.includes(heldDigest(x.docs, cluster, digest)?.proposal.id ?? 0));
+  takeDigests(x, approved, kept);
 }

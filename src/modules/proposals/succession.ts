@@ -30,3 +30,12 @@ export function repeatsHelmRelease(later: Successor, earlier: Proposal): boolean
   const [own, other] = [later.helm, earlier.grants?.helm];
   return own !== undefined && other?.namespace === own.namespace && other.name === own.name && mayEnd(later, earlier);
 }
+
+type Sourced = Pick<Proposal, 'source'> & { readonly requester: Pick<Proposal['requester'], 'user'> };
+
+/** One pipeline proposed them for two pull requests. Either may be merged, so neither corrects the other. */
+export const areRivals = (one: Sourced, other: Sourced): boolean =>
+  one.source !== undefined &&
+  other.source !== undefined &&
+  one.source.url !== other.source.url &&
+  one.requester.user === other.requester.user;

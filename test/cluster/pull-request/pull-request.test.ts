@@ -15,6 +15,10 @@ import { EXAMPLE, REPOSITORY, Repository, WAIT, WORKFLOW, type Files } from './r
 const PASSWORD = 'open-sesame';
 const MARKUP = '@alice <img src=x> [click](https://example.org/x)\n```\n/merge\n';
 const BLOCKED = 'status checks';
+const HELM = parse(/^RENDER: helm[^`]*/m.exec(readFileSync(join(EXAMPLE, 'README.md'), 'utf8'))?.[0] ?? '') as Record<
+  string,
+  string
+>;
 
 const configMap = (name: string, data: object): string =>
   stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data });
@@ -270,19 +274,40 @@ describe('P1 from a pull request to the cluster', { timeout: 400_000 }, () => {
   test('a Helm release is installed and upgraded with one round of votes each', async () => {
     const { helm } = await ensureBinaries(['helm']);
     symlinkSync(helm, join(world.playground.layout.binDir, 'helm'));
-    const recipe = /^RENDER: helm[^`]*/m.exec(readFileSync(join(EXAMPLE, 'README.md'), 'utf8'))?.[0] ?? '';
-    const variables = parse(recipe) as Record<string, string>;
     const chart = (soup: string): Files => ({
       'chart/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
       'chart/templates/menu.yaml': configMap('menu', { soup }),
     });
     for (const soup of ['leek', 'pea']) {
       number = await repository.open(soup, chart(soup));
-      await approve((id = await proposed(number, variables)));
-      expect(await repository.refresh(number, variables)).toMatch(/^success/);
+      await approve((id = await proposed(number, HELM)));
+      expect(await repository.refresh(number, HELM)).toMatch(/^success/);
       expect(await repository.merge(number)).toBe('merged');
-      await deployed(id, variables);
+      await deployed(id, HELM);
       expect(await inCluster('menu')).toContain(soup);
     }
+  });
+
+  test('pull requests that share a Helm hook keep their approvals and rejections, until one is deployed', async () => {
+    const metadata = { name: 'hook', annotations: { 'helm.sh/hook': 'pre-upgrade' } };
+    const hook = { 'chart/templates/hook.yaml': stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata }) };
+    const open = async (name: string) => {
+      const pull = await repository.open(name, {
+        ...hook,
+        [`chart/templates/${name}.yaml`]: configMap(name, { name }),
+      });
+      return { pull, id: await proposed(pull, HELM) };
+    };
+    const [wine, beer] = [await open('wine'), await open('beer')];
+    for (const one of [wine, beer]) await approve(one.id);
+    for (const one of [wine, beer])
+      expect(await repository.refresh(one.pull, HELM)).toBe(`success: proposal/${one.id} is approved`);
+    const rum = await open('rum');
+    for (const voter of ['bob', 'carol']) await world.playground.chain(voter, ['reject', String(rum.id), '-y']);
+    expect(await repository.refresh(rum.pull, HELM)).toMatch(/^failure: rejected/);
+
+    expect(await repository.merge(beer.pull)).toBe('merged');
+    await deployed(beer.id, HELM);
+    expect(await world.committee.proposal(wine.id)).toMatchObject({ endCode: 'GOVERNANCE_WITHDRAWN', executed: 0 });
   });
 });

@@ -1,4 +1,4 @@
-import { mayEnd, repeatsHelmRelease, type Successor } from '../../../../src/modules/proposals/succession.ts';
+import { areRivals, mayEnd, repeatsHelmRelease, type Successor } from '../../../../src/modules/proposals/succession.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { digestsOf } from '../../../../src/modules/proposals/details.ts';
@@ -142,13 +142,18 @@ async function proposeParts(
   }
   const policies = parts.flatMap(({ found }) => found.flatMap((one) => one.policies));
   const successor = { policies, inForce: await policiesInForce(session) };
+  const repeated = parts.flatMap((part, i) => repeatedHelmReleases(part, { ...successor, helm: matched[i]?.helm }));
+  const source = askedSource(options);
+  const own = { ...(source && { source }), requester: { user: `${identity.org}/${identity.member.name}` } };
+  for (const { id } of repeated.filter((one) => !areRivals(own, one)))
+    terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);
   const replaces = [
     ...replacedBy(
       parts,
       earlier.map(({ proposal }) => proposal),
       successor,
     ),
-    ...parts.flatMap((part, i) => repeatedHelmReleases(terminal, part, { ...successor, helm: matched[i]?.helm })),
+    ...repeated.map(({ id }) => id),
   ];
   const plans = parts.map((part): ProposalPlan => ({ ...planProposal(part, replaces), terms: { ...options.terms } }));
   for (const plan of plans) checkPlannedTerms(plan, options, terminal.nowMs());
@@ -189,14 +194,7 @@ async function proposeParts(
     await confirm(terminal, options, `${question}, add your vote where it counts, and apply once approved`);
   const votesNow = options.apply !== true && (await confirmWithVote(terminal, options, identity, question));
   const release = matched.length > 1 ? { replaces, ...(options.isTask && { task: true as const }) } : undefined;
-  const { record, ids } = await submitProposals(
-    session,
-    identity,
-    fresh,
-    options.reason ?? '',
-    release,
-    askedSource(options),
-  );
+  const { record, ids } = await submitProposals(session, identity, fresh, options.reason ?? '', release, source);
   const names = ids.map((id) => `proposal/${id}`);
   const outcome = { proposal: ids[0], proposals: [...others, ...ids], changes, org, member, record };
   await printOutcome(terminal, options, names, 'proposed', outcome);
@@ -253,13 +251,12 @@ function replacedBy(
 }
 
 /** The live proposals for the same Helm release whose changes a new one repeats. None if nothing is new. */
-function repeatedHelmReleases(terminal: Terminal, part: ClusterChanges, successor: Successor): readonly number[] {
-  const ids = new Set(
-    part.existing.flatMap((one) => (one && repeatsHelmRelease(successor, one.proposal) ? [one.proposal.id] : [])),
+function repeatedHelmReleases(part: ClusterChanges, successor: Successor): readonly Proposal[] {
+  const repeated = part.existing.flatMap((one) =>
+    one && repeatsHelmRelease(successor, one.proposal) ? [one.proposal] : [],
   );
-  if (ids.size === 0 || planProposal(part, []).fresh.length === 0) return [];
-  for (const id of ids) terminal.stderr(`note: the approval of this release ends what is left of proposal/${id}\n`);
-  return [...ids];
+  if (repeated.length === 0 || planProposal(part, []).fresh.length === 0) return [];
+  return [...new Map(repeated.map((one) => [one.id, one])).values()];
 }
 
 async function partOf(

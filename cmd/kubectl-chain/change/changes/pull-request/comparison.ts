@@ -6,6 +6,7 @@ import { coversPolicies } from '../../../../../src/governance/requirement.ts';
 import {
   digestsOfProposal,
   readProposal,
+  rivalsOf,
   type DigestDocument,
 } from '../../../../../src/modules/proposals/proposals.ts';
 import { digestKey } from '../../../../../src/modules/proposals/state-keys.ts';
@@ -34,6 +35,8 @@ export interface ComparedChange {
   readonly isOvertaken: boolean;
   /** Without a holder: the last proposal that had it. */
   readonly former: Proposal | undefined;
+  /** The proposals of the source that have it, also if they have ended. */
+  readonly listedIn: readonly number[];
 }
 
 /** A rendering beside the proposals of the chain. */
@@ -41,6 +44,8 @@ export interface Comparison {
   readonly changes: readonly ComparedChange[];
   /** Those of its source in its clusters, newest first. */
   readonly ofSource: readonly Proposal[];
+  /** The approvals for other pull requests that could be used in place of those of the holders. */
+  readonly rivals: readonly number[];
 }
 
 export function compare(
@@ -50,29 +55,53 @@ export function compare(
   ofSource: readonly Proposal[],
 ): Comparison {
   const changes = parts.flatMap(({ cluster, found, existing, admitted }) => {
-    const own = ofSource.filter((one) => one.cluster === cluster && isWithdrawable(one));
     const digests = found.map(({ change }) => boundDigest(change.digest, change.binding));
+    const listing = (proposal: Proposal) => ({ proposal, has: new Set(digestsOfProposal(docs, proposal.id)) });
+    const own = ofSource.filter((one) => one.cluster === cluster).map(listing);
+    // A proposal for a Helm release also lists changes that another one holds. After the merge, it is not of this source.
+    const whole = distinct(existing.flatMap((one) => (one?.proposal.grants?.helm ? [one.proposal] : [])))
+      .map(listing)
+      .filter(({ has }) => digests.every((digest, i) => has.has(digest) || admitted[i] !== undefined));
+    const preferred = [...own.filter(({ proposal }) => isWithdrawable(proposal)), ...whole];
     return found.flatMap(({ change }, i): ComparedChange[] => {
       const digest = boundDigest(change.digest, change.binding);
       if (digests.indexOf(digest) !== i) return [];
       const held = existing[i];
-      // A proposal for a Helm release lists changes that an earlier one holds until the approval.
-      const holder = own.find(({ id }) => digestsOfProposal(docs, id).includes(digest)) ?? held?.proposal;
+      const holder = preferred.find(({ has }) => has.has(digest))?.proposal ?? held?.proposal;
+      const isAdmitted = admitted[i] !== undefined;
+      const isSpentByRival = holder?.state === 'APPROVED' && holder.grants?.helm !== undefined && !held && !isAdmitted;
       const isOutdated = held?.proposal.id === holder?.id && (held?.isOutdated === true || held?.hasOtherBase === true);
       const isCovered = !holder || coversPolicies(holder.requirements, matchedPolicies(policies, change.attributes));
       const latest = holder ? undefined : docs.get<DigestDocument>(digestKey(cluster, digest));
       const former = latest && readProposal(docs, latest.proposal);
-      return [{ isAdmitted: admitted[i] !== undefined, holder, isOvertaken: isOutdated || !isCovered, former }];
+      const listedIn = own.filter(({ has }) => has.has(digest)).map(({ proposal }) => proposal.id);
+      return [{ isAdmitted, holder, isOvertaken: isOutdated || isSpentByRival || !isCovered, former, listedIn }];
     });
   });
-  return { changes, ofSource: ofSource.filter((one) => parts.some(({ cluster }) => cluster === one.cluster)) };
+  const holders = holdersOf({ changes });
+  const rivals = distinct(holders.flatMap((one) => rivalsOf(docs, one)))
+    .filter(({ id, state }) => state === 'APPROVED' && holders.every((holder) => holder.id !== id))
+    .map(({ id }) => id);
+  return { changes, rivals, ofSource: ofSource.filter((one) => parts.some(({ cluster }) => cluster === one.cluster)) };
+}
+
+const distinct = (proposals: readonly Proposal[]): Proposal[] => [
+  ...new Map(proposals.map((one) => [one.id, one])).values(),
+];
+
+/** The proposals that the rendering needs, newest first. */
+export function holdersOf({ changes }: Pick<Comparison, 'changes'>): readonly Proposal[] {
+  const needed = changes.flatMap(({ holder, isAdmitted }) => (holder === undefined || isAdmitted ? [] : [holder]));
+  return distinct(needed).toSorted((a, b) => b.id - a.id);
 }
 
 export const isUnproposed = ({ isAdmitted, holder }: ComparedChange): boolean => !isAdmitted && holder === undefined;
 
 /** Whether the rendering has all changes of a proposal, and needs no further one. */
 export function hasSameResult({ changes }: Comparison, { id, changeCount, release }: Proposal): boolean {
-  const shared = changes.filter(({ holder, former }) => (holder ?? former)?.id === id);
+  const shared = changes.filter(
+    ({ holder, former, listedIn }) => (holder ?? former)?.id === id || listedIn.includes(id),
+  );
   const ids = release?.proposals ?? [id];
   return (
     shared.length >= changeCount && changes.filter(isUnproposed).every(({ former }) => ids.includes(former?.id ?? 0))

@@ -11,8 +11,8 @@ import { isOwn, isWithdrawable, proposalsOfSource } from '../../../core/proposal
 import { printable } from '../../../core/terminal/printable.ts';
 import { withdrawAll } from '../../votes/withdraw-source.ts';
 import { hasAskedTerms, type TermFlags } from '../asked-terms.ts';
-import { compare, type Comparison, type RenderedPart } from './comparison.ts';
-import { holdersOf, staleness, verdictOn } from './verdict.ts';
+import { compare, holdersOf, type Comparison, type RenderedPart } from './comparison.ts';
+import { staleness, verdictOn } from './verdict.ts';
 
 interface Options extends SigningOptions, TermFlags {
   readonly terms?: Terms;
@@ -33,11 +33,16 @@ export async function checkApproval(
     nowMs: terminal.nowMs(),
   });
   const proposals = holdersOf(comparison).map(({ id }) => id);
-  const fields = { reason, message: printable(message), proposal: proposal?.id, proposals };
+  const { rivals } = comparison;
+  const fields = { reason, message: printable(message), proposal: proposal?.id, proposals, rivals };
   const names = proposal === undefined ? [] : [`proposal/${proposal.id}`];
   await printOutcome(terminal, options, names, reason, fields);
   if (reason !== 'approved') throw new ChainError('CLI_NOT_APPROVED', { reason, message: fields.message });
   if (proposal === undefined) terminal.stderr(`${message}\n`);
+  for (const id of rivals)
+    terminal.stderr(
+      `note: proposal/${id} shares changes with this release; before you apply: kubectl chain withdraw ${id}\n`,
+    );
 }
 
 /** A new commit withdraws the proposals of its source, unless they have the same result. Returns the parts as they are then. */

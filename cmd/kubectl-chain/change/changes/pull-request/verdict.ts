@@ -4,7 +4,7 @@ import type { Proposal } from '../../../../../src/modules/proposals/types.ts';
 import { isWithdrawable } from '../../../core/proposals/of-source.ts';
 import { whyEnded } from '../../../core/proposals/rejections.ts';
 import { restrictionText } from '../../../core/proposals/window.ts';
-import { hasSameResult, isOvertaken, isUnproposed, type Comparison } from './comparison.ts';
+import { hasSameResult, holdersOf, isOvertaken, isUnproposed, type Comparison } from './comparison.ts';
 
 /** Whether a rendering may be applied, and why not. Scripts read `reason`: values may be added, never removed. */
 export interface Verdict {
@@ -42,12 +42,6 @@ export function verdictOn(comparison: Comparison, expected: Expectation): Verdic
     verdicts.find(({ reason }) => reason === 'waiting') ??
     verdicts[0] ?? { reason: 'approved', message: 'no change needs a vote' }
   );
-}
-
-/** The proposals that the rendering needs, newest first. */
-export function holdersOf({ changes }: Comparison): readonly Proposal[] {
-  const needed = changes.flatMap(({ holder, isAdmitted }) => (holder === undefined || isAdmitted ? [] : [holder]));
-  return [...new Map(needed.map((one) => [one.id, one])).values()].toSorted((a, b) => b.id - a.id);
 }
 
 function ofHolder({ changes }: Comparison, proposal: Proposal, expected: Expectation): Verdict {

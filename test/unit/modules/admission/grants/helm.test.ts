@@ -211,6 +211,67 @@ describe('no release is left half done', () => {
   });
 });
 
+describe('two pull requests that share a hook', () => {
+  function withTwo() {
+    const shop = running();
+    const [first = 0, second = 0] = [shop.web, shop.settings].map((object, i) => {
+      shop.source = `https://git.example/pulls/${i}`;
+      return Number(
+        shop.propose(
+          [
+            [shop.migration, HOOK],
+            [object, V2],
+          ],
+          HELM,
+        ),
+      );
+    });
+    return { shop, first, second };
+  }
+
+  test.each([
+    [0, 0],
+    [0, 1],
+    [1, 0],
+    [1, 1],
+  ])('both stay approved, and either is applied whole (%i is approved first, %i is merged)', (early, merged) => {
+    const { shop, first, second } = withTwo();
+    const ids = [first, second];
+    for (const id of [ids[early]!, ids[1 - early]!]) shop.web.approve(id);
+    expect(ids.map((id) => shop.chain.proposal(id).unused)).toEqual(['READY', 'READY']);
+    expect(shop.chain.withdraw('alpha', ids[1 - merged]!)).toBe('DONE OK');
+    const admitted = { isAdmitted: true, proposal: ids[merged] };
+    expect(shop.migration.request(HOOK)).toMatchObject(admitted);
+    expect([shop.web, shop.settings][merged]!.request(V2)).toMatchObject(admitted);
+  });
+
+  test('an approval takes the hook from an open proposal, but not from a release that is under way', () => {
+    const { shop, first, second } = withTwo();
+    shop.web.approve(second);
+    expect([shop.chain.proposal(first).state, shop.ask(shop.settings, V2)]).toEqual(['OPEN', 'apply']);
+    shop.web.approve(first);
+    expect(shop.migration.request(HOOK)).toMatchObject({ isAdmitted: true, proposal: second });
+  });
+
+  test('P1 an open proposal that gets the hook admits nothing', () => {
+    const { shop, second } = withTwo();
+    shop.chain.withdraw('alpha', shop.web.approve(second));
+    expect(shop.migration.request(HOOK).isAdmitted).toBe(false);
+  });
+
+  test('a later proposal for the same pull request still replaces the earlier one', () => {
+    const { shop, second } = withTwo();
+    shop.approve(
+      [
+        [shop.migration, HOOK],
+        [shop.firewall, V2],
+      ],
+      HELM,
+    );
+    expect(shop.chain.proposal(second).endCode).toBe('GOVERNANCE_RELEASE_REPLACED');
+  });
+});
+
 describe('P1 a release keeps its grants', () => {
   const remaining = (shop: Shop) => [shop.store(), shop.ask(shop.probe, HOOK), shop.ask(shop.database, null)];
 

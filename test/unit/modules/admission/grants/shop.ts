@@ -49,6 +49,8 @@ export class Shop {
   readonly migration: GovernedObject;
   readonly probe: GovernedObject;
   readonly cleanup: GovernedObject;
+  /** Of the next proposals. */
+  source: string | undefined;
   readonly bodies = new Map<number, ProposalDetails>();
 
   constructor({ spec, appVersion = 9, chain, prefix = '' }: Options = {}) {
@@ -77,7 +79,7 @@ export class Shop {
     );
     const body = { ...(terms && { terms }), ...(followUps.length > 0 && { followUps }) };
     const changes = steps.map(attested);
-    const verdict = chain.propose('alpha', changes, { body });
+    const verdict = chain.propose('alpha', changes, { body, ...(this.source && { source: { url: this.source } }) });
     if (verdict !== 'DONE OK') return verdict;
     const { id } = chain.app.liveProposals().at(-1)!;
     this.bodies.set(id, { ...chain.details(changes), ...body });
