@@ -1,7 +1,7 @@
 import { isLive } from '../../../../src/governance/transitions.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { counted, when, type ChangeReview } from './change-review.ts';
-import { COLUMNS, foldDiffs } from '../proposals/fold.ts';
+import { COLUMNS, foldDiffs } from '../proposals/folding/fold.ts';
 import { changeReview } from '../proposals/proposal-review.ts';
 import { printable } from '../terminal/printable.ts';
 import { paintDiff, type Terminal } from '../terminal/terminal.ts';

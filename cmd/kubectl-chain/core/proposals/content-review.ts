@@ -3,7 +3,7 @@ import { changeTitle } from '../../../../src/codec/change-title.ts';
 import type { Proposal } from '../../../../src/modules/proposals/types.ts';
 import { printable } from '../terminal/printable.ts';
 import { contentWarningText } from './content-warnings.ts';
-import { foldDiffs } from './fold.ts';
+import { foldDiffs } from './folding/fold.ts';
 import type { BoundChange, CheckedBase } from './stated-base.ts';
 import { highlightsOf, summaryText } from './summary/summary.ts';
 

@@ -30,7 +30,7 @@ import type { LoadedProposal } from './proposal.ts';
 import { otherRecreationStep } from './recreation-steps.ts';
 import { baselineLines } from './rollback-notes.ts';
 import { recordedObjects, type RecordedObject } from '../records/recorded-object.ts';
-import { restOfWorkload } from './rest-of-workload.ts';
+import { restOfWorkload } from './folding/rest-of-workload.ts';
 
 const { sha256 } = nativeBackend;
 const checkedAtOnceMax = 8;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { restOfWorkload } from '../../../../cmd/kubectl-chain/core/proposals/rest-of-workload.ts';
+import { restOfWorkload } from '../../../../cmd/kubectl-chain/core/proposals/folding/rest-of-workload.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 
 const PLACE = { group: 'apps', resource: 'deployments', subresource: '', namespace: 'shop', name: 'web' };

@@ -1,4 +1,4 @@
-import { lineDiff } from '../output/line-diff.ts';
+import { lineDiff } from '../../output/line-diff.ts';
 
 /** A field, an element of a list or a line of a text, with the lines of the diff that show it. */
 export interface DiffNode {

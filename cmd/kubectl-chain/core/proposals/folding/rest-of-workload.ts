@@ -1,6 +1,6 @@
-import { yamlScalar, type VerifiedBody } from '../../../../src/change/index.ts';
-import { at, isList, isObject, textAt } from '../../../../src/change/json.ts';
-import type { Json, JsonObject } from '../../../../src/types/json.ts';
+import { yamlScalar, type VerifiedBody } from '../../../../../src/change/index.ts';
+import { at, isList, isObject, textAt } from '../../../../../src/change/json.ts';
+import type { Json, JsonObject } from '../../../../../src/types/json.ts';
 import { defaultsOf, type Place } from './defaults.ts';
 
 // Fields are written as in `defaults.ts`.

@@ -1,4 +1,4 @@
-import type { ObjectPlace } from '../../../../src/types/change.ts';
+import type { ObjectPlace } from '../../../../../src/types/change.ts';
 import { diffTree, type DiffNode } from './diff-tree.ts';
 
 /** What a diff is about. It is attested, unlike the `kind` in a proposed object. */
