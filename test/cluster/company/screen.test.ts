@@ -71,7 +71,6 @@ test.each([
 ])('the first new image %s takes at most 20 rows, and its author reads the same', async (_, file, flags, shown) => {
   const { preview, lines } = await review(file, flags);
   const text = lines.join('\n');
-  console.log(rowsOf(lines), text, preview);
   expect(rowsOf(lines), text).toBeLessThanOrEqual(20);
   const diff = text.slice(text.indexOf('@@ '), text.indexOf('[y/N]'));
   for (const part of ['@@ also approved', shown]) expect(diff).toContain(part);
@@ -80,13 +79,11 @@ test.each([
 
 test('with a source and a digest, it takes at most 20 lines, and fits a screen of 24 rows', async () => {
   const { lines } = await review(deployment('both', pinned('b')), SOURCE);
-  console.log(rowsOf(lines), lines.join('\n'));
   expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(20);
   expect(rowsOf(lines), lines.join('\n')).toBeLessThanOrEqual(24);
 });
 
 test('a new Deployment with a source and a digest takes at most 35 rows', async () => {
   const { lines } = await review(deployment('new', pinned('a')), SOURCE);
-  console.log(rowsOf(lines), lines.join('\n'));
   expect(rowsOf(lines), lines.join('\n')).toBeLessThanOrEqual(35);
 });

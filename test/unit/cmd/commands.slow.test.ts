@@ -484,7 +484,7 @@ describe('vote', () => {
     refused(made, 'v1', 'v3');
     const bob = keyFile(world, 'bob of beta');
     world.replies = ['y'];
-    const { out, err } = await world.run('vote', '1', 'proposal/2', '--approve', '--key', bob);
+    const { out, err } = await world.run('vote', '1', 'proposal/2', '--approve', '--full', '--key', bob);
     expect(out).toBe('proposal/1 voted\nproposal/2 voted\n');
     expect(world.paged.join('')).toMatch(/\+ v2[^]*\+ v3/);
     const progress = '1 of 2: beta/bob; waiting for delta (ann or bob) or gamma (ann or bob)';

@@ -11,7 +11,7 @@ const files = execFileSync('git', ['ls-files'], { cwd: ROOT, encoding: 'utf8' })
 const pages = files.filter((path) => path.endsWith('.md'));
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const found = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, one = '']) => one);
-const prose = (text: string): string => text.replaceAll(/^ *```.*?^ *```$/gms, '');
+const prose = (text: string): string => text.replaceAll(/^ *(`{3,}).*?^ *\1$/gms, '');
 
 function brokenLinks(page: string, text: string): string[] {
   return found(prose(text).replaceAll(/`[^`\n]*`/g, ''), /\]\((?!https?:)([^)\s]+)\)/g).filter((link) => {
