@@ -50,6 +50,7 @@ export function offChainParts({ config, self, host, own, log, info, warn, now }:
     isErased: (hash) => app.isErased(hash),
     retentionMs: () => app.params().bodyRetentionMs,
     nowMs: now,
+    chainTimeMs: () => app.info().timeMs,
     publish: async (proposal, details) => {
       void commandLines.hold(details).catch((error: Error) => warn('no command line', { reason: error.message }));
       const gathered = app.gatheredDetails(proposal) === undefined ? {} : { gathered: true as const };

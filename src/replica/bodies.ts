@@ -53,6 +53,8 @@ interface Deps {
   /** How long a body is kept after it was last needed. */
   readonly retentionMs: () => number;
   readonly nowMs: () => number;
+  /** The time of the last block. */
+  readonly chainTimeMs: () => number;
   /** Signs and submits that this node has the bodies. Resolves when this is in the log, or its outcome is unknown. */
   readonly publish: (proposal: number, details: Hash) => Promise<void>;
   readonly warn: (message: string, details: object) => void;
@@ -109,11 +111,12 @@ export class Bodies {
     lifeMs = this.#deps.retentionMs(),
     sealed?: string,
   ): Promise<void> {
-    const { store, isErased, nowMs } = this.#deps;
+    const { store, isErased, nowMs, chainTimeMs } = this.#deps;
     if (isErased(hash)) return;
     const before = store.bodyInfo(hash);
     const known = before?.orgs ?? [];
-    const expiresMs = nowMs() + lifeMs;
+    // By a clock that is far behind, the body would expire as soon as that clock is corrected.
+    const expiresMs = Math.max(nowMs(), chainTimeMs()) + lifeMs;
     const isLonger = before !== undefined && (before.expiresMs === null || before.expiresMs >= expiresMs);
     const hidden = before?.sealed ?? sealed;
     await store.putBody(hash, bytes, {

@@ -68,6 +68,7 @@ describe('P8: proposals whose bodies nobody has', () => {
         isErased: () => false,
         retentionMs: () => 1_000,
         nowMs: () => 0,
+        chainTimeMs: () => 0,
         publish: async (id) => {
           bodies.stop();
           resolve(id);

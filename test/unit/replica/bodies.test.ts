@@ -56,6 +56,7 @@ function node(more: Partial<Deps> = {}) {
     isErased: () => false,
     retentionMs: () => 1_000,
     nowMs: () => 0,
+    chainTimeMs: () => 0,
     publish: async (id) => void published.push(id),
     warn: () => undefined,
     ...more,
@@ -138,6 +139,16 @@ test('an expired body is deleted, but not while an open proposal names it', asyn
   nowMs = 4_000;
   await bodies.dropExpired(10);
   expect(held.size).toBe(0);
+});
+
+test('a body that was stored while the clock was far behind outlasts the correction of the clock', async () => {
+  let nowMs = 0;
+  const { bodies } = node({ nowMs: () => nowMs, chainTimeMs: () => 50_000 });
+  await bodies.keep(bodyHash, body, ['alpha']);
+  nowMs = 50_900;
+  expect(await bodies.dropExpired(10)).toBe(0);
+  nowMs = 51_100;
+  expect(await bodies.dropExpired(10)).toBe(1);
 });
 
 test('P1: a node signs that it has the bodies when all are checked and durable, not before', async () => {

@@ -64,6 +64,7 @@ function node(peers: readonly Peer[] = []): Peer {
     isErased: () => false,
     retentionMs: () => 1_000,
     nowMs: () => 0,
+    chainTimeMs: () => 0,
   } as never);
   const lines = new CommandLines({
     bodies,
