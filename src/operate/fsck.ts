@@ -3,25 +3,15 @@ import { signBytes } from '../vote-formats.ts';
 import { nativeBackend } from '../crypto/index.ts';
 import { ChainError } from '../errors/chain-error.ts';
 import { createApplication } from '../state-machine/application.ts';
-import {
-  decodeBlock,
-  decodeCertificate,
-  validatorsHashOf,
-  verifyCertificateAt,
-  type LoadedGenesis,
-} from '../ledger/index.ts';
+import { decodeBlock, decodeCertificate, type LoadedGenesis } from '../ledger/index.ts';
 import type { BlockWrites, TreeSource } from '../ports/state.ts';
 import { checkStore, lackedHeights, openStoreForReading, type Store } from '../db/index.ts';
-import type { Hash } from '../types/brand.ts';
-import type { Validator } from '../types/chain.ts';
 import { readNodeConfig } from '../config/config.ts';
-import type { Progress } from './backup/progress.ts';
 import { readGenesis } from './genesis-command.ts';
+import { quorumCheckOf } from './quorum-check.ts';
 import { checkStoreFolder } from './store-folder.ts';
 import { ledgerFunctions } from '../replica/blocks/ledger-functions.ts';
-import { storedSets } from '../replica/blocks/stored-sets.ts';
 
-const { sha256 } = nativeBackend;
 /** Maximum number of problems that are printed; a corrupt file may have millions. */
 const problemsMax = 1_000;
 
@@ -78,22 +68,6 @@ export async function runFsck(options: FsckOptions): Promise<number> {
   }
 }
 
-/** The same checks, up to the first problem. Throws the errors of `openStoreForReading`. */
-export async function firstProblemIn(
-  dataDir: string,
-  genesis: LoadedGenesis,
-  progress: Progress,
-): Promise<string | undefined> {
-  const store = await openStoreForReading(dataDir, { chain: genesis.hash, whole: true });
-  try {
-    const [inChain] = problemsOf(store, genesis, progress);
-    const problem = inChain ?? (await checkStoreFolder(dataDir)).problems[0];
-    return problem && `${problem.where}: ${problem.detail}`;
-  } finally {
-    await store.close();
-  }
-}
-
 function pathsOf({ config, dataDir, genesis }: FsckOptions): { dataDir: string; genesisFile: string } {
   if (config !== undefined) {
     const read = readNodeConfig(config);
@@ -103,38 +77,25 @@ function pathsOf({ config, dataDir, genesis }: FsckOptions): { dataDir: string; 
   return { dataDir, genesisFile: genesis ?? join(dirname(dataDir), 'genesis.json') };
 }
 
-function* problemsOf(store: Store, genesis: LoadedGenesis, progress?: Progress): Generator<FsckProblem> {
+function* problemsOf(store: Store, genesis: LoadedGenesis): Generator<FsckProblem> {
   let isSound = true;
-  for (const problem of checkStore(store, ledgerFunctions, progress)) {
+  for (const problem of checkStore(store, ledgerFunctions)) {
     isSound = false;
     yield problem;
   }
-  yield* badCertificates(store, genesis, progress);
+  yield* badCertificates(store, genesis);
   // If hashes are wrong, executing the blocks would find nothing more.
-  if (isSound) yield* badExecution(store, genesis, progress);
+  if (isSound) yield* badExecution(store, genesis);
 }
 
-/** Every validator set that the state names, by its hash, and always that of the genesis. */
-function setsIn(store: Store, genesis: LoadedGenesis['genesis']): ReadonlyMap<Hash, readonly Validator[]> {
-  const sets = [genesis.validators, ...storedSets(store).map(({ validators }) => validators)];
-  return new Map(sets.map((validators) => [validatorsHashOf(validators, sha256), validators]));
-}
-
-function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis, progress?: Progress): Generator<FsckProblem> {
-  const sets = setsIn(store, genesis);
+function* badCertificates(store: Store, genesis: LoadedGenesis): Generator<FsckProblem> {
+  const checkQuorum = quorumCheckOf(store, genesis);
   for (let height = 1; height <= store.lastHeight(); height += 1) {
-    progress?.('verifying signatures', height, store.lastHeight());
     const bytes = store.certificate(height);
     if (bytes === undefined) continue;
     try {
       const block = store.block(height);
-      if (block === undefined) continue;
-      const { validatorsHash } = decodeBlock(block).header;
-      const validators = sets.get(validatorsHash);
-      if (validators === undefined) throw new Error(`the validator set ${validatorsHash} is not in the node database`);
-      const certificate = decodeCertificate(bytes);
-      const crypto = { ...nativeBackend, precommitBytes: signBytes };
-      verifyCertificateAt(certificate, validators, hash, crypto, certificate.comet);
+      if (block !== undefined) checkQuorum(decodeCertificate(bytes), decodeBlock(block).header);
     } catch (error) {
       yield { code: 'CERTIFICATE_INVALID', where: `height ${height}`, detail: (error as Error).message };
     }
@@ -142,11 +103,10 @@ function* badCertificates(store: Store, { genesis, hash }: LoadedGenesis, progre
 }
 
 /** Executes every block, beginning with an empty state; stops at the first block with another result. */
-function* badExecution(store: Store, { genesis }: LoadedGenesis, progress?: Progress): Generator<FsckProblem> {
+function* badExecution(store: Store, { genesis }: LoadedGenesis): Generator<FsckProblem> {
   const tree = new ReplayedTree(store);
   const app = createApplication({ genesis, backend: nativeBackend, source: tree, precommitBytes: signBytes });
   for (let height = 1; height <= store.lastHeight(); height += 1) {
-    progress?.('replaying blocks', height, store.lastHeight());
     const bytes = store.block(height);
     // The block is corrupt, or in the gap of a database that began with a snapshot: later blocks cannot be executed.
     if (bytes === undefined) return;

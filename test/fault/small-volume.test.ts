@@ -54,7 +54,7 @@ afterAll(() => committee?.close());
 
 test('P3: a backup is restored where it does not fit beside the old database, and says how far it is', async () => {
   const said = await onVolume(`chain_node backup --archive new.tgz && ${RESTORE} - <new.tgz && chain_node fsck`);
-  expect(said).toMatch(/unpacking[^]*replaying blocks[^]*deleted .*data.mdb[^]*restored at height[^]*no problems/);
+  expect(said).toMatch(/unpacking[^]*verifying signatures[^]*deleted .*data.mdb[^]*restored at height[^]*no problems/);
 });
 
 test('P3: the old database stays if the backup is damaged, or if no disk has room', async () => {

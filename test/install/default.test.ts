@@ -179,7 +179,7 @@ test('P3: after the loss of the volume, a backup brings back the log, and member
 
   leaveLockOfDeadMachine();
   const restore = 'kubectl chain node restore acme.tar.gz --accept-data-loss INC-42';
-  expect(await alice(restore)).toMatch(/replaying blocks[^]*node chain\/acme restored/);
+  expect(await alice(restore)).toMatch(/verifying signatures[^]*node chain\/acme restored/);
   expect(await bob('! kubectl chain proposals')).toMatch(/"INC-42"[^]*trust accept-loss/);
   await bob('kubectl chain trust accept-loss');
   expect(await bob('kubectl chain audit deployment/web -n shop')).toMatch(/alice.* ADMITTED/);

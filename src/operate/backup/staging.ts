@@ -9,10 +9,10 @@ import { fileBytes } from '../../files/disk-space.ts';
 import { createDurableFile, renameDurably, replaceDurableFile } from '../../files/durable-file.ts';
 import { syncDirectory } from '../../files/sync-directory.ts';
 import type { LoadedGenesis } from '../../ledger/index.ts';
-import { firstProblemIn } from '../fsck.ts';
 import { accessFiles, DATABASES, dataKeysIn, identityFiles } from './node-files.ts';
 import type { Overflow } from './overflow.ts';
 import { counted, type Progress } from './progress.ts';
+import { firstProblemIn } from './verify.ts';
 
 interface Staging {
   readonly staged: string;
