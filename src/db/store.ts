@@ -202,7 +202,7 @@ export class Store implements TreeSource {
 
   readLeaf(index: number): Uint8Array | undefined {
     const record = this.table.get(numberKey('leaf', index));
-    return record === undefined ? undefined : decodeLeaf(index, record);
+    return record === undefined ? undefined : decodeLeaf(index, record, this.chain);
   }
 
   /** The block in its wire format. Throws STORE_DAMAGED if its pieces cannot be put together. */
@@ -335,7 +335,8 @@ export class Store implements TreeSource {
     for (const [bucket, bytes] of changed.buckets)
       writes.push([stateBucketKey(bucket, space), compact && bytes !== null ? encodeStateBucket(bytes) : bytes]);
     for (const [level, index, hash] of changed.nodes) writes.push([nodeKey(level, index), hash]);
-    for (const [index, bytes] of changed.leaves) writes.push([numberKey('leaf', index), encodeLeaf(bytes, compact)]);
+    for (const [index, bytes] of changed.leaves)
+      writes.push([numberKey('leaf', index), encodeLeaf(bytes, this.chain, compact)]);
     writes.push(...this.#indexes.writes(changed.indexes));
     for (const [key, bytes] of changed.archive) writes.push([localKey(archiveName(key)), bytes]);
     for (const [name, value] of block.local ?? []) writes.push([localKey(name), value]);

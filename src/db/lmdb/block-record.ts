@@ -1,6 +1,6 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ChainError } from '../../errors/chain-error.ts';
-import { joinDigests, SPLIT_BYTES_MAX, splitDigests } from './digests.ts';
+import { digestsIn, joinDigests, SPLIT_BYTES_MAX, splitDigests } from './digests.ts';
 
 /**
  * Bytes are stored once. The wire format of a block contains its transactions, and each of them is also, byte for byte, in
@@ -82,7 +82,9 @@ function deflatedRecord(
     const head = Buffer.alloc(7, splits ? SPLIT : deflated);
     head.writeUIntBE(last[0], 1, 6);
     const deflate = (dictionary: Uint8Array) => (text: Buffer) => deflateRawSync(text, { ...settings, dictionary });
-    const small = splits ? splitDigests(pieces, deflate(HEADER_DICTIONARY), last[1]) : deflate(last[1])(pieces);
+    const small = splits
+      ? splitDigests(pieces, deflate(HEADER_DICTIONARY), digestsIn(last[1]))
+      : deflate(last[1])(pieces);
     if (head.length + small.length < pieces.length) return Buffer.concat([head, small]);
   }
   return Buffer.concat([Buffer.from([plain]), pieces]);
@@ -98,7 +100,7 @@ function piecesOf(record: Buffer, leaf: (index: number) => Uint8Array | undefine
   const inflate = (dictionary: Uint8Array) => (text: Buffer) =>
     inflateRawSync(text, { dictionary, maxOutputLength: piecesBytesMax });
   const rest = record.subarray(7);
-  return record[0] === SPLIT ? joinDigests(rest, inflate(HEADER_DICTIONARY), last) : inflate(last)(rest);
+  return record[0] === SPLIT ? joinDigests(rest, inflate(HEADER_DICTIONARY), digestsIn(last)) : inflate(last)(rest);
 }
 
 /** Throws STORE_DAMAGED if a piece refers to missing data. */

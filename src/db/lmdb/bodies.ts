@@ -4,6 +4,7 @@ import { chunksIn, decodePieces, encodeBody, encodePieces, PACKED_BYTES_MAX } fr
 import { buckets } from './bucket-registry.ts';
 import { Chunks } from './chunks.ts';
 import { hashKey, localKey, u48Bytes, writeU48 } from './key.ts';
+import { abbreviate, expand } from './phrases.ts';
 import { fitsRun } from './runs.ts';
 import { isCompact } from './schema.ts';
 import type { Table, Write } from './table.ts';
@@ -42,7 +43,8 @@ export class Bodies {
     const dropped = kept === undefined && this.has(hash) ? this.#table.write(this.#deletion(hash)) : undefined;
     const { record, writes } = kept === undefined ? this.#encode(bytes) : { record: kept, writes: this.#removal(hash) };
     const { orgs, expiresMs, sealed } = info;
-    writes.push([hashKey('bodyInfo', hash), Buffer.from(JSON.stringify({ orgs, expiresMs, sealed }))]);
+    const json = Buffer.from(JSON.stringify({ orgs, expiresMs, sealed }));
+    writes.push([hashKey('bodyInfo', hash), isCompact(this.#table) ? abbreviate(json) : json]);
     // In the order of their expiry, short bodies fill their pages, and free whole ones.
     const isWithExpiry = expiresMs !== null && isCompact(this.#table) && fitsRun(record);
     if (!isWithExpiry) writes.push([hashKey('body', hash), record]);
@@ -75,7 +77,7 @@ export class Bodies {
 
   info(hash: Hash): BodyInfo | undefined {
     const bytes = this.#table.get(hashKey('bodyInfo', hash));
-    return bytes === undefined ? undefined : (JSON.parse(Buffer.from(bytes).toString('utf8')) as BodyInfo);
+    return bytes === undefined ? undefined : (JSON.parse(expand(Buffer.from(bytes)).toString('utf8')) as BodyInfo);
   }
 
   *hashes(): Generator<Hash> {

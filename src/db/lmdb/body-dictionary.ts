@@ -1,4 +1,4 @@
-/** Text that many bodies have, the most frequent last. Part of the format: a change of one byte makes stored bodies unreadable. */
+/** Text that many bodies have, with the markers of digests.ts, the most frequent last. Part of the format: a change of one byte makes stored bodies unreadable. */
 export const BODY_DICTIONARY = Buffer.from(
   '"apiVersion":"rbac.authorization.k8s.io/v1""rules":[{"apiGroups":[""],"resources":["verbs":["get","list","watch"]' +
     '"apiVersion":"batch/v1""apiVersion":"apps/v1","kind":"Deployment""kind":"Secret""type":"Opaque""kind":"Service"' +
@@ -17,9 +17,10 @@ export const BODY_DICTIONARY = Buffer.from(
     '"finalizers":["ownerReferences":[{"apiVersion":"","blockOwnerDeletion":true,"controller":true,"kind":"' +
     '"meta.helm.sh/release-name":"","meta.helm.sh/release-namespace":"","helm.sh/chart":"' +
     '"labels":{"app.kubernetes.io/instance":"","app.kubernetes.io/managed-by":"Helm","app.kubernetes.io/name":"' +
-    '"creationTimestamp":"20Z","generation":"resourceVersion":"","uid":"' +
-    '"old":null,"operation":"CREATE""new":null,"operation":"DELETE"' +
+    '"creationTimestamp":"20Z","generation":"resourceVersion":"","uid":"\xfc"' +
+    '"exact":"\xfb","next":"\xfb","old":null,"operation":"CREATE""new":null,"operation":"DELETE"' +
     '{"alg":"sha256","change":{"new":{"apiVersion":"v1","data":{"},"kind":"ConfigMap","metadata":{"annotations":{"' +
     '"},"name":"","namespace":"kube-system"}},"old":{"apiVersion":"v1","operation":"UPDATE","options":"","v":1},' +
-    '"salts":{"base":"","delta":"","diff":"","exact":"","next":"","result":"","strict":"","undo":""},"v":1}',
+    '"salts":{"base":"\xfb","delta":"\xfb","diff":"\xfb","result":"\xfb","strict":"\xfb","undo":"\xfb"},"v":1}',
+  'latin1',
 );

@@ -1,12 +1,13 @@
 import { brotliCompressSync, brotliDecompressSync, constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { BODY_DICTIONARY } from './body-dictionary.ts';
+import { joinDigests, splitDigests } from './digests.ts';
 
 /**
  * The stored form of a body. The body of a change has the old and the new object, which are nearly the same:
  *
  *     body bytes, which are JSON and so begin with none of the bytes below
  *     0x01 Brotli of the body bytes
- *     0xfe deflate of the body bytes, with the dictionary
+ *     0xfe the body bytes as digests.ts splits them, deflated with the dictionary
  *     0xff, then in one of the two forms above: count u32, count times (length of the literal before the chunk u32, chunk u48), all literals
  *
  * The last two need the compact schema. No UTF-8 text has their first bytes.
@@ -66,15 +67,17 @@ export function chunksIn(record: Uint8Array | undefined): ReadonlySet<number> {
 
 export function pack(bytes: Uint8Array): Uint8Array {
   if (bytes.length > DEFLATE_BYTES_MAX) return brotli(bytes);
-  return Buffer.concat([Buffer.of(FORM.deflate), deflateRawSync(bytes, DEFLATE)]);
+  return Buffer.concat([Buffer.of(FORM.deflate), splitDigests(bytes, (text) => deflateRawSync(text, DEFLATE))]);
 }
 
 /** Undefined if the value is corrupt. */
 export function unpack(packed: Uint8Array): Buffer | undefined {
-  const limit = { maxOutputLength: PACKED_BYTES_MAX };
   try {
-    if (packed[0] === FORM.brotli) return brotliDecompressSync(packed.subarray(1), limit);
-    return inflateRawSync(packed.subarray(1), { ...DEFLATE, ...limit });
+    if (packed[0] === FORM.brotli)
+      return brotliDecompressSync(packed.subarray(1), { maxOutputLength: PACKED_BYTES_MAX });
+    // Escapes can double the text.
+    const settings = { ...DEFLATE, maxOutputLength: 2 * DEFLATE_BYTES_MAX };
+    return joinDigests(packed.subarray(1), (text) => inflateRawSync(text, settings));
   } catch {
     return undefined;
   }

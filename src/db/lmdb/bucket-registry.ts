@@ -27,7 +27,7 @@ export const buckets = {
   index: { number: 8, key: 'SHA-256(name 0x00 key) first 16 bytes, leaf index u48', value: 'empty' },
   orderedIndex: { number: 9, key: 'name 0x00 key', value: 'first leaf index of that key, u48' },
   body: { number: 10, key: 'SHA-256 of the body, 32', value: 'body bytes, packed as body-record.ts says' },
-  bodyInfo: { number: 11, key: 'SHA-256 of the body, 32', value: 'JSON {orgs, expiresMs, sealed?}' },
+  bodyInfo: { number: 11, key: 'SHA-256 of the body, 32', value: 'JSON {orgs, expiresMs, sealed?}, see phrases.ts' },
   bodyExpiry: {
     number: 12,
     key: 'expiry in ms u48, SHA-256 of the body 32',

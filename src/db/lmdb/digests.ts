@@ -25,11 +25,11 @@ export const SPLIT_BYTES_MAX = 2 ** (8 * LENGTH_BYTES) - 1;
 type Convert = (text: Buffer) => Uint8Array;
 
 /**
- * Gives: length of the digests u24, the digests, the rest as `pack` makes it. The digests in `known` are not stored; the reader must have the same
- * bytes.
+ * Gives: length of the digests u24, the digests, the rest as `pack` makes it. The digests in `known` are not stored; the reader must know the same
+ * ones.
  */
-export function splitDigests(bytes: Uint8Array, pack: Convert, known?: Uint8Array): Buffer {
-  const seen = digestsIn(known);
+export function splitDigests(bytes: Uint8Array, pack: Convert, known: readonly string[] = []): Buffer {
+  const seen = [...known];
   const digests: Buffer[] = [];
   const text = latin1(bytes).replace(DIGEST, (match) => {
     if (match.length === 1) return ESCAPE + match;
@@ -51,10 +51,10 @@ export function splitDigests(bytes: Uint8Array, pack: Convert, known?: Uint8Arra
 }
 
 /** The reverse of `splitDigests`. Throws if the parts do not fit together. */
-export function joinDigests(record: Uint8Array, unpack: Convert, known?: Uint8Array): Buffer {
+export function joinDigests(record: Uint8Array, unpack: Convert, known: readonly string[] = []): Buffer {
   const stored = Buffer.from(record.buffer, record.byteOffset, record.length);
   const end = LENGTH_BYTES + stored.readUIntBE(0, LENGTH_BYTES);
-  const seen = digestsIn(known);
+  const seen = [...known];
   let at = LENGTH_BYTES;
   const text = latin1(unpack(stored.subarray(end))).replace(MARKER, (match) => {
     if (match.startsWith(ESCAPE)) return match.charAt(1);
@@ -68,8 +68,8 @@ export function joinDigests(record: Uint8Array, unpack: Convert, known?: Uint8Ar
   return at === end && end <= stored.length ? Buffer.from(text, 'latin1') : fail();
 }
 
-function digestsIn(bytes: Uint8Array | undefined): string[] {
-  const matches = bytes === undefined ? [] : (latin1(bytes).match(DIGEST) ?? []);
+export function digestsIn(bytes: Uint8Array): string[] {
+  const matches = latin1(bytes).match(DIGEST) ?? [];
   return [...new Set(matches.flatMap((match) => (match.length > 1 ? [match.slice(1)] : [])))].slice(0, REPEATABLE_MAX);
 }
 

@@ -8,7 +8,7 @@ import { joinDigests, splitDigests } from './digests.ts';
  *
  *     0x00 leaf bytes
  *     0x01 deflate with dictionary 1 of: payload offset u16, payload length u16, leaf bytes with the payload decoded
- *     0x02 the same with dictionary 2, and split as digests.ts says; needs the compact schema
+ *     0x02 the same with dictionary 2, and split as digests.ts says, without the hash of the chain; needs the compact schema
  *
  * A packed form is taken only if it is smaller and gives back the identical bytes.
  */
@@ -57,7 +57,7 @@ const SPLIT_DICTIONARY = Buffer.concat([
       '"secretType":"Opaque","trait":"status-report","subresource":"status","paths":["/status/conditions"' +
       '"groups":["system:nodes","system:masters","kubeadm:cluster-admins",' +
       '{"block":{"appVersion":9,"height":1,"nextValidatorsHash":"\xfb","paramsHash":"\xfb","previous":"\xfb","stateRoot":"\xfb",' +
-      '"timeMs":18,"validatorsHash":"\xfe\x00"},"v":1}' +
+      '"timeMs":18,"validatorsHash":"\xfe\x01"},"v":1}' +
       '{"height":1,"index":1,"prev":{"namespace":1,"object":1},"result":{"binding":null,"code":"OK","decision":"ADMITTED",' +
       '"original":null,"proposal":null,"witnesses":[]},"tx":{"payload":"{"_type":"https://in-toto.io/Statement/v1",' +
       '"predicate":{"alg":"ed25519","attestation":{"admissionUid":"\xfc","attributes":{"cluster":"main","credential":"token",' +
@@ -65,8 +65,8 @@ const SPLIT_DICTIONARY = Buffer.concat([
       '"name":"","namespace":"","operation":"UPDATE","options":"","paths":["/data/","/metadata/annotations/"],"pathsTruncated":false,' +
       '"resource":"configmaps","resourceVersion":"","subresource":"","uid":"\xfc","user":"system:serviceaccount:-controller","version":"v1"},' +
       '"bodyHash":"\xfb","commitment":{"base":"\xfb","delta":"\xfb","diff":"\xfb","result":"\xfb","strict":"\xfb","undo":"\xfb"},' +
-      '"digest":{"diff":"\xfb","result":"\xfb","strict":"\xfb"},"keyId":"\xfb"},"chain":"\xfb","height":1,"kind":"mutation","node":"",' +
-      '"notAfterMs":18,"v":1},"predicateType":"https://kubectl-chain.dev/mutation/v1","subject":[{"digest":{"sha256":"\xfe\x09"},' +
+      '"digest":{"diff":"\xfb","result":"\xfb","strict":"\xfb"},"keyId":"\xfb"},"chain":"\xfe\x00","height":1,"kind":"mutation","node":"",' +
+      '"notAfterMs":18,"v":1},"predicateType":"https://kubectl-chain.dev/mutation/v1","subject":[{"digest":{"sha256":"\xfe\x0a"},' +
       '"name":"main//configmaps/"}]}","payloadType":"application/vnd.in-toto+json","signatures":[{"keyid":"\xfb","sig":"\xfd"}]},"v":1}',
     'latin1',
   ),
@@ -74,12 +74,12 @@ const SPLIT_DICTIONARY = Buffer.concat([
 /** Level 3 stops at the first match, and would miss the long ones. */
 const SPLIT_SETTINGS = { ...settings, level: 6, dictionary: SPLIT_DICTIONARY };
 
-export function encodeLeaf(leaf: Uint8Array, isCompact = false): Uint8Array {
+export function encodeLeaf(leaf: Uint8Array, chain: string, isCompact = false): Uint8Array {
   const bytes = Buffer.from(leaf.buffer, leaf.byteOffset, leaf.length);
   const packed = unpackPayload(bytes);
   if (packed.length <= leafBytesMax) {
     const small = isCompact
-      ? splitDigests(packed, (text) => deflateRawSync(text, SPLIT_SETTINGS))
+      ? splitDigests(packed, (text) => deflateRawSync(text, SPLIT_SETTINGS), [chain])
       : deflateRawSync(packed, { ...settings, dictionary });
     if (small.length < bytes.length) return Buffer.concat([Buffer.of(isCompact ? SPLIT : deflated), small]);
   }
@@ -87,10 +87,10 @@ export function encodeLeaf(leaf: Uint8Array, isCompact = false): Uint8Array {
 }
 
 /** Throws STORE_DAMAGED. */
-export function decodeLeaf(index: number, record: Uint8Array): Uint8Array {
+export function decodeLeaf(index: number, record: Uint8Array, chain: string): Uint8Array {
   if (record[0] === plain) return record.subarray(1);
   try {
-    const packed = inflated(record);
+    const packed = inflated(record, chain);
     const offset = packed.readUInt16BE(0);
     const end = offset + packed.readUInt16BE(2);
     const body = packed.subarray(headBytes);
@@ -107,13 +107,14 @@ export function decodeLeaf(index: number, record: Uint8Array): Uint8Array {
   }
 }
 
-function inflated(record: Uint8Array): Buffer {
+function inflated(record: Uint8Array, chain: string): Buffer {
   // Escapes can double the text.
   const limits = { maxOutputLength: 2 * leafBytesMax, chunkSize: settings.chunkSize };
   if (record[0] === deflated)
     return inflateRawSync(record.subarray(1), { ...limits, dictionary, maxOutputLength: leafBytesMax });
   if (record[0] !== SPLIT) throw new Error(`unknown form ${record[0]}`);
-  return joinDigests(record.subarray(1), (text) => inflateRawSync(text, { ...limits, dictionary: SPLIT_DICTIONARY }));
+  const inflate = (text: Buffer): Buffer => inflateRawSync(text, { ...limits, dictionary: SPLIT_DICTIONARY });
+  return joinDigests(record.subarray(1), inflate, [chain]);
 }
 
 /** Head and leaf with the payload decoded. The payload is empty if there is none, or if encoding it again would give other bytes. */

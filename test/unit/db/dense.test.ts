@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkStore, Table, type Store, type TableWrite } from '../../../src/db/index.ts';
 import { buckets } from '../../../src/db/lmdb/bucket-registry.ts';
-import { joinDigests, splitDigests } from '../../../src/db/lmdb/digests.ts';
+import { digestsIn, joinDigests, splitDigests } from '../../../src/db/lmdb/digests.ts';
 import { numberKey } from '../../../src/db/lmdb/key.ts';
 import { SCHEMA, schemaWrite } from '../../../src/db/lmdb/schema.ts';
 import { ledgerFunctions } from '../../../src/replica/blocks/ledger-functions.ts';
@@ -76,8 +76,10 @@ test('any bytes come back from their digests and the rest', () => {
     .array(fc.tuple(fc.constantFrom('', '"', '"'), piece), { maxLength: 1_200, size: 'max' })
     .map((pieces) => Buffer.from(pieces.flat().join(''), 'latin1'));
   const same = (text: Buffer): Buffer => text;
-  const property = fc.property(bytes, fc.option(bytes, { nil: undefined, freq: 2 }), (original, known) => {
-    expect(hex(joinDigests(splitDigests(original, same, known), same, known))).toBe(hex(original));
+  const property = fc.property(bytes, fc.option(bytes.map(digestsIn), { nil: undefined, freq: 2 }), (original, known) => {
+    expect(hex(joinDigests(splitDigests(original, same, known), same, known))).toBe(
+      hex(original),
+    );
   });
   fc.assert(property, { seed: 53, numRuns: 30 });
 });
