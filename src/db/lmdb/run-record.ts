@@ -9,6 +9,9 @@ export const RUN_KEY_BYTES_MAX = 255;
 const RUN_BYTES_MAX = 4096 - 24;
 /** A write decodes and encodes its whole run. This many nodes of the tree still fill a page. */
 const RUN_ROWS_MAX = 112;
+/** Rows of indexes would not fill a page anyway, and each record adds one to eight runs. */
+const INDEX_RUN_ROWS_MAX = 32;
+const INDEX_VALUE_BYTES_MAX = 6;
 
 /** The key is Latin-1 text, which compares like its bytes. */
 export type Row = readonly [key: string, value: Buffer];
@@ -31,11 +34,13 @@ export function decodeRun(run: Buffer): { readonly rows: Row[]; readonly isWhole
 /** As many of the first rows as fit. */
 export function encodeRun(rows: readonly Row[]): { readonly run: Buffer; readonly count: number } {
   const run = Buffer.allocUnsafe(RUN_BYTES_MAX);
+  const isIndex = (rows[0]?.[1].length ?? 0) <= INDEX_VALUE_BYTES_MAX;
+  const rowsMax = isIndex ? INDEX_RUN_ROWS_MAX : RUN_ROWS_MAX;
   let [at, count, last] = [0, 0, ''];
   for (const [key, value] of rows) {
     let shared = 0;
     while (shared < key.length && key.charCodeAt(shared) === last.charCodeAt(shared)) shared += 1;
-    if (count === RUN_ROWS_MAX || at + HEAD_BYTES + key.length - shared + value.length > RUN_BYTES_MAX) break;
+    if (count === rowsMax || at + HEAD_BYTES + key.length - shared + value.length > RUN_BYTES_MAX) break;
     run[at] = shared;
     run[at + 1] = key.length - shared;
     at = run.writeUInt16BE(value.length, at + 2);

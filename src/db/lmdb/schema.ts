@@ -7,7 +7,7 @@ import { nameKey } from './key.ts';
  */
 export const SCHEMA = {
   first: 1,
-  /** Bodies share chunks, small rows are in runs, and digests are stored as bytes. */
+  /** Bodies share chunks, small rows are in runs, digests are stored as bytes, and common phrases as numbers. */
   compact: 2,
 } as const;
 

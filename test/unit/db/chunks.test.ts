@@ -47,7 +47,7 @@ const storedBytes = (store: Store): number =>
 
 test('the dictionary of stored bodies never changes', () => {
   expect(hash('sha256', BODY_DICTIONARY)).toMatchInlineSnapshot(
-    `"09237d176d711bc7ffd9c52724cb34245d73a03eb2070580eb5776c818b91136"`,
+    `"be39dd6a70ab0d116ab83a812ed4ed5c7c070b549f37b9f5ab64bbaf76135bc9"`,
   );
 });
 

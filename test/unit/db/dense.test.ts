@@ -76,11 +76,13 @@ test('any bytes come back from their digests and the rest', () => {
     .array(fc.tuple(fc.constantFrom('', '"', '"'), piece), { maxLength: 1_200, size: 'max' })
     .map((pieces) => Buffer.from(pieces.flat().join(''), 'latin1'));
   const same = (text: Buffer): Buffer => text;
-  const property = fc.property(bytes, fc.option(bytes.map(digestsIn), { nil: undefined, freq: 2 }), (original, known) => {
-    expect(hex(joinDigests(splitDigests(original, same, known), same, known))).toBe(
-      hex(original),
-    );
-  });
+  const property = fc.property(
+    bytes,
+    fc.option(bytes.map(digestsIn), { nil: undefined, freq: 2 }),
+    (original, known) => {
+      expect(hex(joinDigests(splitDigests(original, same, known), same, known))).toBe(hex(original));
+    },
+  );
   fc.assert(property, { seed: 53, numRuns: 30 });
 });
 
