@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { clusterKeyId } from '../../src/change/index.ts';
 import { changeDigests } from '../../src/codec/change-digest.ts';
 import { signBytes } from '../../src/consensus/index.ts';
 import { decodePrivateKeyPem, nativeBackend } from '../../src/crypto/index.ts';
@@ -23,6 +25,10 @@ const CLUSTER = CLUSTER_NAME as ClusterId;
 /** A busy committee's: natural keys of the last minute are in the state, as they are in a node under load. */
 const BLOCK_INTERVAL_MS = 1_000;
 const LIFE_MS = 8_000;
+/** To wait for the disk after each block would take most of the time. */
+const RECORDS_PER_SYNC = 500;
+const CLUSTER_KEY = sha256('cluster key');
+const KEY_ID = clusterKeyId(CLUSTER_KEY, sha256);
 /** 20,000 objects in 50 namespaces, changed by 200 users: a large cluster's. */
 const OBJECTS = 20_000;
 const ACTORS = 200;
@@ -64,9 +70,9 @@ export class RecordMaker {
   readonly #keys: readonly Keys[];
   readonly #store: Store;
   readonly #app: Application;
-  readonly #keyId: Hash;
   #certificate: Certificate | null;
   #made: number;
+  #durable = Promise.resolve();
 
   /** On what is in the folder of the committee's first node already. */
   static async open({ founded }: Committee): Promise<RecordMaker> {
@@ -81,7 +87,7 @@ export class RecordMaker {
     const store = await openStore(files.dataDir, { chain: genesis.hash });
     if (genesis.genesis.appVersion >= SINCE_VERSION.compactSchema) await store.useCompactSchema();
     const maker = new RecordMaker(genesis, keys, store);
-    if (maker.#app.info().height === 0) await maker.#register();
+    if (maker.#app.info().height === 0) maker.#register(files.dataDir);
     return maker;
   }
 
@@ -89,7 +95,6 @@ export class RecordMaker {
     this.#genesis = genesis;
     this.#keys = keys;
     this.#store = store;
-    this.#keyId = hashOf('cluster key');
     const height = store.lastHeight();
     const block = height > 0 ? store.block(height) : undefined;
     const state = height > 0 ? store.state(height) : undefined;
@@ -113,20 +118,23 @@ export class RecordMaker {
   async make(records: number, perBlock: number): Promise<void> {
     for (let left = records; left > 0; left -= perBlock) {
       const count = Math.min(perBlock, left);
-      await this.#commit(Array.from({ length: count }, (_, i) => this.#mutation(this.#made + i)));
+      this.#commit(Array.from({ length: count }, (_, i) => this.#mutation(this.#made + i)));
       this.#made += count;
+      if (this.#made % RECORDS_PER_SYNC < count) await this.#durable;
     }
+    await this.#durable;
   }
 
   close(): Promise<void> {
     return this.#store.close();
   }
 
-  async #register(): Promise<void> {
+  /** Without the key, the node would never be ready. */
+  #register(dataDir: string): void {
+    mkdirSync(join(dataDir, 'cluster-keys'), { recursive: true, mode: 0o700 });
+    writeFileSync(join(dataDir, 'cluster-keys', `${CLUSTER}.key`), CLUSTER_KEY, { mode: 0o600 });
     const node = this.#keys[0]?.id as ValidatorId;
-    await this.#commit([
-      this.#sign({ kind: 'cluster-key', node, cluster: CLUSTER, keyId: this.#keyId }, this.#keys[0]),
-    ]);
+    this.#commit([this.#sign({ kind: 'cluster-key', node, cluster: CLUSTER, keyId: KEY_ID }, this.#keys[0])]);
   }
 
   #mutation(n: number): Uint8Array {
@@ -159,7 +167,7 @@ export class RecordMaker {
       commitment,
       digest: changeDigests(sha256, attributes, commitment),
       bodyHash: hashOf(`body ${n}`),
-      keyId: this.#keyId,
+      keyId: KEY_ID,
       admissionUid: randomUUID(),
     };
     const keys = this.#keys[n % this.#keys.length] as Keys;
@@ -172,7 +180,7 @@ export class RecordMaker {
     return signTransaction(payload, (keys as Keys).tx, sha256);
   }
 
-  async #commit(txs: readonly Uint8Array[]): Promise<void> {
+  #commit(txs: readonly Uint8Array[]): void {
     const { height, blockId, validators, timeMs } = this.#app.info();
     const blockTimeMs = timeMs + BLOCK_INTERVAL_MS;
     for (const tx of txs) {
@@ -190,7 +198,7 @@ export class RecordMaker {
     });
     if (executed.txs.length !== txs.length) throw new Error(`${executed.txs.length} of ${txs.length} were taken`);
     const certificate = this.#certify(executed);
-    const durable = this.#store.commitBlock({
+    this.#durable = this.#store.commitBlock({
       height: executed.block.header.height,
       blockId: executed.blockId,
       blockBytes: encodeBlock(executed.block),
@@ -200,7 +208,6 @@ export class RecordMaker {
     });
     this.#app.commit(executed);
     this.#certificate = certificate;
-    await durable;
   }
 
   #certify({ block, blockId }: ExecutedBlock): Certificate {
