@@ -76,7 +76,7 @@ export function* checkStore(store: Store, ledger: LedgerFunctions, progress?: On
   const last = stateAt(store, store.lastHeight());
   const size = typeof last === 'object' ? last.logSize : 0;
   yield* checkLeaves(store, ledger, size, progress);
-  yield* checkNodes(store, ledger, size);
+  yield* checkNodes(store, ledger, size, progress);
   yield* checkState(store, ledger, typeof last === 'object' ? last : undefined);
   yield* checkIndexes(store, size);
   yield* checkBodies(store, progress);
@@ -207,7 +207,7 @@ function leavesThrough(store: Store, { through }: HistoryGap): number {
 }
 
 /** Nodes are sorted by level, then index; of level l there are floor(size / 2^l). */
-function* checkNodes(store: Store, ledger: LedgerFunctions, size: number): Generator<Problem> {
+function* checkNodes(store: Store, ledger: LedgerFunctions, size: number, progress?: OnProgress): Generator<Problem> {
   let level = 0;
   let next = 0;
   for (const [key, hash] of entriesOf(store, 'node')) {
@@ -226,6 +226,7 @@ function* checkNodes(store: Store, ledger: LedgerFunctions, size: number): Gener
     yield* missingNodes(store, level, next, index);
     next = index + 1;
     if (level === 0) continue;
+    progress?.('checking the tree', size - countAt(size, level - 1) + index, size);
     const left = store.readNode(level - 1, 2 * index);
     const right = store.readNode(level - 1, 2 * index + 1);
     if (left !== undefined && right !== undefined && !equal(hash, ledger.nodeHash(left, right))) {
