@@ -1,6 +1,4 @@
-import { nativeBackend } from '../../../src/crypto/index.ts';
 import { ChainError } from '../../../src/errors/chain-error.ts';
-import { versionHash } from '../../../src/ledger/version-hash.ts';
 import { BRAKES_KEY } from '../../../src/modules/emergency/state-keys.ts';
 import type { Brake } from '../../../src/modules/emergency/types.ts';
 import type { ConfigChange } from '../../../src/types/config-change.ts';
@@ -8,6 +6,7 @@ import { freshNonce, identityOf, signAndSubmit } from '../core/chain/identity.ts
 import { clusterNameOf, durationOption, withSession } from '../core/chain/session.ts';
 import { readDocument } from '../core/chain/state-documents.ts';
 import { scopesOf, scopeText } from '../core/cluster/scope.ts';
+import { versionOf } from '../core/config/comparison.ts';
 import { proposeConfig } from '../core/config/propose-config.ts';
 import { humanDuration } from '../core/output/age.ts';
 import type { SigningOptions } from '../core/output/options.ts';
@@ -73,6 +72,6 @@ export function proposeBrake(terminal: Terminal, options: BrakeVoteOptions): Pro
     if (found === undefined || found.untilMs <= terminal.nowMs())
       throw new ChainError('CLI_NOT_FOUND', { what: `a brake of ${name} that has not ended` });
     const untilMs = release === undefined ? found.untilMs + moreMs : 0;
-    return [{ type: 'brake-set', org: found.org, untilMs, replaces: versionHash(nativeBackend.sha256, found) }];
+    return [{ type: 'brake-set', org: found.org, untilMs, replaces: versionOf(found) }];
   });
 }

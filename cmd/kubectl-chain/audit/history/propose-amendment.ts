@@ -1,9 +1,8 @@
-import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { amendmentKey } from '../../../../src/modules/amendments/state-keys.ts';
 import type { Amendment } from '../../../../src/modules/amendments/types.ts';
 import { REASON_MAX } from '../../../../src/schema/limits.ts';
 import { readDocument } from '../../core/chain/state-documents.ts';
+import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig } from '../../core/config/propose-config.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
 import { recordByIndex, recordIndex } from '../../core/records/record-reference.ts';
@@ -29,7 +28,7 @@ export function proposeAmendment(terminal: Terminal, word: string, options: Amen
     await recordByIndex(session, record);
     const before = await readDocument<Amendment>(session.reader, amendmentKey(record));
     if (before?.action === action && before.text === text) return [];
-    const replaces = before === undefined ? null : versionHash(nativeBackend.sha256, before);
+    const replaces = before === undefined ? null : versionOf(before);
     return [{ type: 'amendment-put', record, action, text, replaces }];
   });
 }

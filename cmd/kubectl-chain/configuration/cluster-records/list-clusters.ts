@@ -1,8 +1,7 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
-import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import type { ClusterRecord, UserBinding } from '../../../../src/types/chain.ts';
 import { clusterNameOf, withReadSession } from '../../core/chain/session.ts';
-import { listedDocuments, userBindings } from '../../core/chain/state-documents.ts';
+import { clusterRecords, userBindings } from '../../core/chain/state-documents.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
@@ -28,7 +27,7 @@ const clusterView: View<ClusterJson> = {
 
 export async function clusters(terminal: Terminal, name: string | undefined, options: ListOptions): Promise<void> {
   await withReadSession(terminal, options, async ({ reader }) => {
-    const all = await listedDocuments<ClusterRecord>(reader, KEY.clusters, clusterKey);
+    const all = await clusterRecords(reader);
     const found = all
       .filter((record) => name === undefined || record.name === withoutKind(name, 'cluster'))
       .map(({ name: each, ...spec }): ClusterJson => ({ metadata: { name: each }, spec }));

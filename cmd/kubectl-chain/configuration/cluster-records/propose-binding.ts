@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import { decodeWith } from '../../../../src/codec/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { userBindingKey } from '../../../../src/execution/state-keys.ts';
 import type { ClusterId, OrgId } from '../../../../src/types/brand.ts';
 import type { UserBinding } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { clusterNameOf } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
+import { versionOf } from '../../core/config/comparison.ts';
 import {
   documentHeader,
   proposeConfig,
@@ -71,6 +71,6 @@ function bindingDelete(
   { cluster, user }: Pick<UserBinding, 'cluster' | 'user'>,
 ): ConfigChange {
   const before = documentOf<UserBinding>(values, userBindingKey(sha256, cluster, user));
-  const replaces = requireVersion(before === undefined ? null : versionHash(sha256, before), `binding of ${user}`);
+  const replaces = requireVersion(before === undefined ? null : versionOf(before), `binding of ${user}`);
   return { type: 'binding-delete', cluster, user, replaces };
 }

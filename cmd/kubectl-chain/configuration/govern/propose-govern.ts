@@ -7,7 +7,6 @@ import { matchesAnyGlob } from '../../../../src/governance/pattern.ts';
 import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { recoveryNamespaces } from '../../../../src/governance/zone.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import { STORE_KEY } from '../../../../src/modules/store/state-keys.ts';
 import type { StoreRecord } from '../../../../src/modules/store/types.ts';
 import { TX_BYTES_MAX } from '../../../../src/schema/limits.ts';
@@ -18,7 +17,7 @@ import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
 import { clusterOf, withClusterContext, type Session } from '../../core/chain/session.ts';
-import { listedDocuments, readDocument } from '../../core/chain/state-documents.ts';
+import { clusterRecords, readDocument } from '../../core/chain/state-documents.ts';
 import { namespaceOfPods } from '../cluster-records/propose-cluster.ts';
 import { missingIn } from '../../core/config/change-review.ts';
 import { proposeConfig, putIfChanged } from '../../core/config/propose-config.ts';
@@ -164,7 +163,7 @@ async function reachedClusters(
   drafts: readonly Named[],
   { clusterNames = [] }: Options,
 ): Promise<readonly ClusterRecord[]> {
-  const all = await listedDocuments<ClusterRecord>(reader, KEY.clusters, clusterKey);
+  const all = await clusterRecords(reader);
   const names = all.map(({ name }) => name);
   const [unknown] = missingIn<string>(names, clusterNames);
   if (unknown !== undefined)

@@ -3,13 +3,12 @@ import { isEnforcedIn } from '../../../../src/governance/match.ts';
 import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { listOf } from '../../../../src/execution/lists.ts';
-import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
+import { KEY } from '../../../../src/execution/state-keys.ts';
 import { faultyMax } from '../../../../src/math/quorum.ts';
 import { enforcedAdoptions } from '../../../../src/modules/baselines/adoption.ts';
 import { baselineProgress, hasFinished } from '../../../../src/modules/baselines/baseline-report.ts';
 import type { BaselineProgress } from '../../../../src/modules/baselines/types.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { evaluateOnState, listedDocuments } from '../../core/chain/state-documents.ts';
+import { clusterRecords, evaluateOnState } from '../../core/chain/state-documents.ts';
 import { counted, when } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 
@@ -34,7 +33,7 @@ export async function baselineNotes(
   // The review of an ended proposal is part of reports, which must not change afterwards.
   if (!context.isPending) return [summary];
   const validators = (await context.document<readonly unknown[]>(KEY.validators))?.length ?? 0;
-  const clusters = await listedDocuments<ClusterRecord>(reader, KEY.clusters, clusterKey);
+  const clusters = await clusterRecords(reader);
   const details = await evaluateOnState(reader, (docs) =>
     clusters
       .filter(({ name }) => isEnforcedIn(spec, name))

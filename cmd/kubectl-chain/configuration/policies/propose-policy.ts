@@ -13,15 +13,15 @@ import { checkPolicyName, parsePolicySpec } from '../../../../src/governance/pol
 import type { Policy, PolicySpec, ResourcePattern } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY, policyKey } from '../../../../src/execution/state-keys.ts';
+import { policyKey } from '../../../../src/execution/state-keys.ts';
 import { unreachablePartsOf } from '../../../../src/modules/committee/policy-reach.ts';
-import type { ClusterRecord, Organisation } from '../../../../src/types/chain.ts';
+import type { Organisation } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { appVersionInForce } from '../../core/chain/app-version.ts';
 import { organisations } from '../../core/chain/identity.ts';
 import type { Session } from '../../core/chain/session.ts';
-import { documentOf, listedDocuments } from '../../core/chain/state-documents.ts';
+import { clusterRecords, documentOf } from '../../core/chain/state-documents.ts';
 import { resourceOfKind } from '../../core/cluster/resource-types.ts';
 import {
   proposeConfig,
@@ -183,7 +183,7 @@ function suggestionText(named: ResourcePattern, meant: ResourcePattern): string 
  */
 async function checkPolicies(session: Session, puts: readonly Put[], appVersion: number): Promise<void> {
   if (puts.length === 0) return;
-  const clusters = await listedDocuments<ClusterRecord>(session.reader, KEY.clusters, clusterKey);
+  const clusters = await clusterRecords(session.reader);
   const orgs = await organisations(session);
   const teams = await readTeams(session);
   const { problemsOf, unchecked } = await checkNames(

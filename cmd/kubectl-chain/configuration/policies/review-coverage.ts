@@ -1,9 +1,7 @@
 import { configChangeSchema } from '../../../../src/ledger/payload-schemas.ts';
-import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { policiesInForce } from '../../core/chain/policies-in-force.ts';
-import { listedDocuments } from '../../core/chain/state-documents.ts';
+import { clusterRecords } from '../../core/chain/state-documents.ts';
 import type { ChangeOf, PartialReview } from '../../core/config/change-review.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
 import { reviewHoles } from '../../core/coverage/review-holes.ts';
@@ -17,7 +15,7 @@ export async function reviewPolicyWithHoles(
 ): Promise<PartialReview | undefined> {
   const review = await reviewPolicy(context, change);
   if (review === undefined || !context.isPending) return review;
-  const records = await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey);
+  const records = await clusterRecords(context.session.reader);
   const clusters = new Map(records.map((record) => [record.name, record]));
   const specs = new Map((await policiesInForce(context.session)).map(({ name, spec }) => [name, spec]));
   const before = specs.get(change.name);

@@ -4,10 +4,10 @@ import { parsePolicySpec } from '../../../../src/governance/policy-parse.ts';
 import type { Policy, PolicySpec } from '../../../../src/governance/policy.ts';
 import { APP_VERSION_NEWEST } from '../../../../src/ledger/index.ts';
 import { policyDigest } from '../../../../src/ledger/version-hash.ts';
-import { clusterKey, KEY, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
+import { KEY, policyKey, policyVersionKey } from '../../../../src/execution/state-keys.ts';
 import { adopts } from '../../../../src/modules/baselines/adoption.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
-import { listedDocuments } from '../../core/chain/state-documents.ts';
+import { clusterRecords } from '../../core/chain/state-documents.ts';
 import { when, type ChangeOf, type PartialReview } from '../../core/config/change-review.ts';
 import { compare } from '../../core/config/comparison.ts';
 import type { ReviewContext } from '../../core/config/review-context.ts';
@@ -29,9 +29,7 @@ export async function reviewPolicy(
   const [after] = change.type === 'policy-put' ? canonical(change.spec) : [];
   if (change.type === 'policy-put' && after === undefined) return undefined;
   const isSole = (await context.document<readonly string[]>(KEY.orgs))?.length === 1;
-  const clusters = context.isPending
-    ? await listedDocuments<ClusterRecord>(context.session.reader, KEY.clusters, clusterKey)
-    : [];
+  const clusters = context.isPending ? await clusterRecords(context.session.reader) : [];
   const zone = after && zoneNotes(clusters, after);
   const baseline = after?.baseline === undefined ? [] : await baselineNotes(context, name, after);
   const inForce = (await context.document<Policy>(policyKey(name)))?.spec;

@@ -2,8 +2,8 @@ import type { ChainReader } from '../../../../src/client/reader.ts';
 import { documentOf } from '../../../../src/client/state-values.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
 import type { ReadDocuments } from '../../../../src/execution/documents.ts';
-import { userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
-import type { UserBinding } from '../../../../src/types/chain.ts';
+import { clusterKey, KEY, userBindingKey, userBindingsKey } from '../../../../src/execution/state-keys.ts';
+import type { ClusterRecord, UserBinding } from '../../../../src/types/chain.ts';
 
 export { documentOf };
 
@@ -23,6 +23,9 @@ export async function listedDocuments<T>(
   const { values } = await reader.state(names.map(keyOf));
   return names.flatMap((name) => documentOf<T>(values, keyOf(name)) ?? []);
 }
+
+export const clusterRecords = (reader: Pick<ChainReader, 'state'>): Promise<readonly ClusterRecord[]> =>
+  listedDocuments(reader, KEY.clusters, clusterKey);
 
 /** The Kubernetes users of a cluster that are mapped to members. */
 export const userBindings = (reader: Pick<ChainReader, 'state'>, cluster: string): Promise<readonly UserBinding[]> =>

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { nativeBackend } from '../../../../src/crypto/index.ts';
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { configProposal } from '../../../../src/modules/proposals/config-proposal.ts';
@@ -18,8 +17,7 @@ import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
-
-const { sha256 } = nativeBackend;
+import { versionOf } from './comparison.ts';
 
 export interface FileOptions extends SigningOptions {
   readonly filename?: readonly string[];
@@ -106,8 +104,8 @@ export function putIfChanged<T extends Parameters<typeof versionHash>[1]>(
   after: T,
   change: (replaces: Hash | null) => ConfigChange,
 ): ConfigChange[] {
-  const replaces = before === undefined ? null : versionHash(sha256, before);
-  return replaces === versionHash(sha256, after) ? [] : [change(replaces)];
+  const replaces = before === undefined ? null : versionOf(before);
+  return replaces === versionOf(after) ? [] : [change(replaces)];
 }
 
 export function requireVersion(replaces: Hash | null, what: string): Hash {

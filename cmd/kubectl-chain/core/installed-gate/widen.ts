@@ -3,7 +3,6 @@ import { GUARD_NAME, guardManifests, textAt, withoutZone, zoneEntries } from '..
 import { isChainError } from '../../../../src/errors/chain-error.ts';
 import { coversScope } from '../../../../src/governance/scope-order.ts';
 import { requiredScope } from '../../../../src/governance/zone.ts';
-import { clusterKey, KEY } from '../../../../src/execution/state-keys.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
@@ -11,7 +10,7 @@ import type { ValidatingWebhook, ValidatingWebhookConfiguration } from '../../..
 import type { GateScope, Zone } from '../../../../src/types/zone.ts';
 import { policiesInForce } from '../chain/policies-in-force.ts';
 import { clusterNameOf, withClusterContext, type Session } from '../chain/session.ts';
-import { listedDocuments } from '../chain/state-documents.ts';
+import { clusterRecords } from '../chain/state-documents.ts';
 import { KubeApi } from '../cluster/kube-api.ts';
 import { nameOf } from '../cluster/objects.ts';
 import { printable } from '../terminal/printable.ts';
@@ -34,7 +33,7 @@ export async function wideningsOf(session: Session, config: readonly ConfigChang
   const proposed = proposedPolicies(config);
   const changed = config.flatMap((change) => (change.type === 'cluster-put' ? [change.cluster] : []));
   if (proposed.length === 0 && changed.length === 0) return [];
-  const records = await listedDocuments<ClusterRecord>(session.reader, KEY.clusters, clusterKey);
+  const records = await clusterRecords(session.reader);
   const inForce = records.some(({ failClosed }) => failClosed === 'governed') ? await policiesInForce(session) : [];
   return records.flatMap((record) => {
     const next = changed.find(({ name }) => name === record.name) ?? record;

@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { concealedUrl, hookClientHash, RECORD_HOOK, textAt, withUrl } from '../../../../src/change/index.ts';
 import { nativeBackend } from '../../../../src/crypto/index.ts';
-import { versionHash } from '../../../../src/ledger/version-hash.ts';
 import { expectedHooksKey } from '../../../../src/modules/findings/state-keys.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import type { ConfigChange } from '../../../../src/types/config-change.ts';
 import { SINCE_VERSION } from '../../../../src/types/rules.ts';
 import { caBundleOf, clusterOf } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
+import { versionOf } from '../../core/config/comparison.ts';
 import { proposeConfig, requireVersion } from '../../core/config/propose-config.ts';
 import { addressOf, hookUrls, recordUrl } from './gate-flags.ts';
 import type { SigningOptions } from '../../core/output/options.ts';
@@ -48,7 +48,7 @@ export function proposeAuthority(terminal: Terminal, options: AuthorityOptions):
       const hashes = announced.map((client) => hookClientHash(client, sha256));
       if (isDeepStrictEqual(hashes, expected?.announced)) return [];
       const replaces = requireVersion(
-        expected === undefined ? null : versionHash(sha256, expected),
+        expected === undefined ? null : versionOf(expected),
         `the expected configuration of webhook ${name}`,
       );
       return [{ type: 'guard-put', cluster: record.name, hook: name, announced, replaces }];
