@@ -6,6 +6,7 @@ import { humanDuration } from '../core/output/age.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
+import { countOption } from '../core/terminal/count-option.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../core/terminal/usage-error.ts';
@@ -34,9 +35,7 @@ export async function openBreakGlass(
   const incident = incidentOption('--incident', options.incident);
   const forMs = durationOption('--for', options.for, hourMs);
   if (forMs < 1 || forMs > hourMs) throw usageError(`--for ${options.for}: at most 1h`);
-  const uses = Number(options.uses ?? usesDefault);
-  if (!Number.isInteger(uses) || uses < 1 || uses > usesMax)
-    throw usageError(`--uses ${options.uses}: must be from 1 to ${usesMax}`);
+  const uses = countOption('--uses', options.uses, usesMax) ?? usesDefault;
   await withSession(terminal, options, async (session) => {
     const identity = await identityOf(session, options);
     const { org, member } = identity;

@@ -23,6 +23,7 @@ import { proposeConfig } from '../core/config/propose-config.ts';
 import type { SigningOptions } from '../core/output/options.ts';
 import { printOutcome } from '../core/output/outcome.ts';
 import { confirm } from '../core/terminal/confirm.ts';
+import { countOption } from '../core/terminal/count-option.ts';
 import { printable } from '../core/terminal/printable.ts';
 import type { Terminal } from '../core/terminal/terminal.ts';
 import { usageError } from '../core/terminal/usage-error.ts';
@@ -48,9 +49,7 @@ export function issueTickets(terminal: Terminal, words: readonly string[], optio
   if (problem !== undefined) throw usageError(`tickets: ${problem}`);
   const forMs = durationOption('--for', options.for, 90 * dayMs);
   if (forMs > 365 * dayMs) throw usageError(`--for ${options.for}: at most 365d`);
-  const asked = options.count === undefined ? undefined : Number(options.count);
-  if (asked !== undefined && (!Number.isInteger(asked) || asked < 1 || asked > countMax))
-    throw usageError(`--count ${options.count}: must be from 1 to ${countMax}`);
+  const asked = countOption('--count', options.count, countMax);
   const [, org, member] = /^([^/]+)\/(.+)$/.exec(options.member ?? '') ?? [];
   if (options.member !== undefined && org === undefined)
     throw usageError(`--member ${options.member}: must be ORG/NAME`);

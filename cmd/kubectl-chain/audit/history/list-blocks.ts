@@ -5,6 +5,7 @@ import { withReadSession } from '../../core/chain/session.ts';
 import { ageOf } from '../../core/output/age.ts';
 import type { ListOptions } from '../../core/output/options.ts';
 import { printList, printOne, withoutKind, type View } from '../../core/output/print.ts';
+import { countOption } from '../../core/terminal/count-option.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
@@ -44,9 +45,7 @@ const blocksDefault = 20;
 const blocksMax = 500;
 
 export async function blocks(terminal: Terminal, height: string | undefined, options: BlocksOptions): Promise<void> {
-  const count = Number(options.limit ?? blocksDefault);
-  if (!Number.isInteger(count) || count < 1 || count > blocksMax)
-    throw usageError(`--limit ${options.limit ?? ''}: must be from 1 to ${blocksMax}`);
+  const count = countOption('--limit', options.limit, blocksMax) ?? blocksDefault;
   if (height !== undefined && !/^(block\/)?[1-9]\d{0,14}$/.test(height))
     throw usageError(`"${height}" is not a block height`);
   await withReadSession(terminal, options, async ({ reader }) => {

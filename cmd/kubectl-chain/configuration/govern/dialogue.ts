@@ -1,5 +1,6 @@
 /** How `propose govern` and `init --govern` learn what the user wants. */
 import type { SigningOptions } from '../../core/output/options.ts';
+import { isConfirmed } from '../../core/terminal/confirm.ts';
 import { printable } from '../../core/terminal/printable.ts';
 import type { Terminal } from '../../core/terminal/terminal.ts';
 import type { TemplateMode } from './store-templates.ts';
@@ -19,5 +20,5 @@ export const say = (terminal: Terminal, lines: readonly string[]): void =>
 export const mayAsk = (terminal: Terminal, { yes, dryRun }: SigningOptions): boolean =>
   terminal.isInteractive && yes !== true && dryRun !== true;
 
-export const agrees = async (terminal: Terminal, question: string): Promise<boolean> =>
-  /^y(es)?$/i.test((await terminal.ask(`${printable(question)}? [y/N] `, false)).trim());
+export const agrees = (terminal: Terminal, question: string): Promise<boolean> =>
+  isConfirmed(terminal, printable(question));

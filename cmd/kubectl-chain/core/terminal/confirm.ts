@@ -1,10 +1,12 @@
 import { ChainError } from '../../../../src/errors/chain-error.ts';
 import type { Terminal } from './terminal.ts';
 
+export const isConfirmed = async (terminal: Terminal, question: string): Promise<boolean> =>
+  /^y(es)?$/i.test((await terminal.ask(`${question}? [y/N] `, false)).trim());
+
 /** Asks for confirmation before signing. Throws CLI_DECLINED, and CLI_CONFIRM without a terminal. */
 export async function confirm(terminal: Terminal, options: { readonly yes?: boolean }, what: string): Promise<void> {
   if (options.yes === true) return;
   if (!terminal.isInteractive) throw new ChainError('CLI_CONFIRM', { what });
-  const reply = await terminal.ask(`${what}? [y/N] `, false);
-  if (!/^y(es)?$/i.test(reply.trim())) throw new ChainError('CLI_DECLINED', { what });
+  if (!(await isConfirmed(terminal, what))) throw new ChainError('CLI_DECLINED', { what });
 }

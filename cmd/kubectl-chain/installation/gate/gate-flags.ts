@@ -3,6 +3,7 @@ import { hookAddress, type HookAddress, type HookProfile } from '../../../../src
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import { caBundleOf } from '../../core/chain/session.ts';
 import type { GateSettings } from '../../core/installed-gate/settings.ts';
+import { isEndpoint } from '../../core/terminal/home.ts';
 import { usageError } from '../../core/terminal/usage-error.ts';
 
 /** Choices of the person who installs the gate. */
@@ -54,8 +55,7 @@ export function hookUrls(
     given.map((text) => {
       const at = text.indexOf('=');
       const url = text.slice(at + 1);
-      if (at < 1 || !URL.canParse(url) || new URL(url).protocol !== 'https:')
-        throw usageError(`--hook ${text}: must be NAME=https://HOST:PORT/PATH`);
+      if (at < 1 || !isEndpoint(url)) throw usageError(`--hook ${text}: must be NAME=https://HOST:PORT/PATH`);
       addressOf(url);
       return [text.slice(0, at), url] as const;
     }),
@@ -73,8 +73,7 @@ export function hookUrls(
 /** The nodes of the first webhook answer it too, under a separate path. */
 export function recordUrl(urls: ReadonlyMap<string, string>, given: string | undefined): string {
   if (given !== undefined) {
-    if (!URL.canParse(given) || new URL(given).protocol !== 'https:')
-      throw usageError(`--record-hook ${given}: must be https://HOST:PORT/PATH`);
+    if (!isEndpoint(given)) throw usageError(`--record-hook ${given}: must be https://HOST:PORT/PATH`);
     addressOf(given);
     return given;
   }
