@@ -17,6 +17,7 @@ import { addAuthorVote, confirmWithVote } from '../proposals/author-vote.ts';
 import { confirm } from '../terminal/confirm.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { usageError } from '../terminal/usage-error.ts';
+import { counted } from './change-review.ts';
 import { versionOf } from './comparison.ts';
 
 export interface FileOptions extends SigningOptions {
@@ -59,7 +60,7 @@ export async function submitConfig(
   await printPaged(terminal, options, 'stderr', text);
   terminal.stderr(note);
   const { org, member } = identity;
-  const what = `${config.length} configuration change${config.length === 1 ? '' : 's'}`;
+  const what = counted(config.length, 'configuration change');
   if (options.dryRun === true) {
     await printOutcome(
       terminal,

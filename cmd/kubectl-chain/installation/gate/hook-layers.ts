@@ -18,6 +18,7 @@ import type { JsonObject } from '../../../../src/types/json.ts';
 import type { GateScopes } from '../../../../src/types/zone.ts';
 import { describeWrites } from '../../configuration/cluster-records/operator-exemptions.ts';
 import type { List } from '../../core/cluster/list-of.ts';
+import { counted } from '../../core/config/change-review.ts';
 import { CONFIGURATIONS } from '../../core/installed-gate/configurations.ts';
 import type { Layer } from './layer.ts';
 
@@ -63,7 +64,7 @@ function scope({ namespaces }: ClusterRecord): readonly Layer[] {
       layer: 'scope',
       state: 'ok',
       required: false,
-      summary: `${namespaces.length} ${namespaces.length === 1 ? 'namespace' : 'namespaces'}, not the whole cluster`,
+      summary: `${counted(namespaces.length, 'namespace')}, not the whole cluster`,
       found: `the gate covers only the namespaces ${namespaces.join(', ')}`,
       notCovered: 'everything else in the cluster, and the deletion of these namespaces',
     },

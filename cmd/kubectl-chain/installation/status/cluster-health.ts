@@ -8,6 +8,7 @@ import { gateScopesOf, missingScopeLine } from '../../core/chain/gate-scopes.ts'
 import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import type { FindingJson } from '../../audit/findings/findings.ts';
+import { counted } from '../../core/config/change-review.ts';
 import { assessObservers, type ClusterReport, type ObserverAssessment } from '../gate/observer-reports.ts';
 import type { StatusJson } from './status-json.ts';
 
@@ -83,8 +84,6 @@ function alarmOf(cluster: string, findings: readonly FindingJson[]): readonly st
     `cluster ${cluster} is NOT PROTECTED now (${what}): run kubectl chain install again, then kubectl chain check`,
   ];
 }
-
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** With no more than f webhooks or observers, f lying nodes can admit a change or hide a bypass. */
 export function clusterWarnings(

@@ -2,7 +2,7 @@ import { observersNeeded } from '../../../../src/execution/active-config.ts';
 import { gapsOf, isGap } from '../../../../src/modules/gaps/gaps.ts';
 import { lastState } from '../../../../src/modules/gaps/timeline.ts';
 import type { CanaryState } from '../../../../src/modules/gaps/types.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
+import type { ClusterRecord, Genesis } from '../../../../src/types/chain.ts';
 import { loggedTimelines } from '../../core/chain/canary-timelines.ts';
 import type { Session } from '../../core/chain/session.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
@@ -75,14 +75,10 @@ export function pastGapLines(gaps: readonly GapJson[], nowMs: number): readonly 
 }
 
 /** If no node answers, the installed gate says whether there is an open zone; without access to it, only the stored genesis. */
-export async function unreachableGapLines({ reader }: Session, gate: InstalledGate['mode']): Promise<string> {
+export function unreachableGapLines(genesis: Genesis | undefined, gate: InstalledGate['mode']): string {
   const line = (cluster: string): string => `warning: if the nodes are down, ${cluster} has a gap now: ${RISK}\n`;
   if (gate !== 'unknown') return gate === 'governed' ? line('the cluster') : '';
-  const clusters = await reader.genesis().then(
-    ({ genesis }) => genesis.clusters,
-    () => [],
-  );
-  return clusters
+  return (genesis?.clusters ?? [])
     .filter(({ failClosed }) => failClosed === 'governed')
     .map(({ name }) => line(`cluster ${name} (failClosed: governed in the genesis)`))
     .join('');

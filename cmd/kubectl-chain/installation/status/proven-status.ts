@@ -14,6 +14,7 @@ import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import { brokenTicketLines, emergencies, ratificationLine, type EmergenciesJson } from '../../emergency/emergencies.ts';
 import { describeFinding, findingLine, openFindings } from '../../audit/findings/findings.ts';
+import { counted } from '../../core/config/change-review.ts';
 import type { ClusterReport } from '../gate/observer-reports.ts';
 import { loadProposals } from '../../core/proposals/proposal.ts';
 import { releasesNow } from '../../optional/releases/releases.ts';
@@ -186,7 +187,7 @@ function spoolWarning({ node, gaps, lost, openSinceMs }: SpoolTotals & { readonl
   if (gaps === 0) return [];
   const open = openSinceMs === null ? '' : `, the last one open since ${new Date(openSinceMs).toISOString()}`;
   return [
-    `spooled records have ${gaps} ${gaps === 1 ? 'gap' : 'gaps'} at ${node}: ${lost} writes are not in the log${open}; kubectl chain audit --actor=${node}`,
+    `spooled records have ${counted(gaps, 'gap')} at ${node}: ${lost} writes are not in the log${open}; kubectl chain audit --actor=${node}`,
   ];
 }
 
@@ -197,7 +198,7 @@ function doubleSignerLine({
   recordedHeight,
   inStore,
 }: StatusJson['doubleSigners'][number]): string {
-  return `${validator} signed two different votes at height ${signedHeight}${inStore ? ' of the store' : ''} (${count} ${count === 1 ? 'proof' : 'proofs'} on the log, the last in block ${recordedHeight})`;
+  return `${validator} signed two different votes at height ${signedHeight}${inStore ? ' of the store' : ''} (${counted(count, 'proof')} on the log, the last in block ${recordedHeight})`;
 }
 
 function describeEquivocations(all: EquivocationSummary): StatusJson['doubleSigners'] {

@@ -1,4 +1,5 @@
 import { ChainError, isChainError } from '../../../../src/errors/chain-error.ts';
+import type { Genesis } from '../../../../src/types/chain.ts';
 import { isUnavailable } from '../../core/chain/tolerant-reader.ts';
 import { isSameAddress } from '../../core/chain/published-nodes.ts';
 import { durationOption, openSession, type Session } from '../../core/chain/session.ts';
@@ -15,7 +16,7 @@ import { nodeView } from './node-json.ts';
 import { replicaView } from './store-health.ts';
 import { volumeView } from './volume-json.ts';
 import { votingView } from './voting-times.ts';
-import { installedGate, STORE_WAY_OUT, wayOut } from './way-out.ts';
+import { installedGate, STORE_WAY_OUT, storedGenesis, wayOut } from './way-out.ts';
 import { exitCode } from '../../core/terminal/exit-code.ts';
 import { poll } from '../../core/terminal/poll.ts';
 import { printable } from '../../core/terminal/printable.ts';
@@ -66,8 +67,8 @@ export async function status(terminal: Terminal, options: StatusOptions): Promis
         // With --wait-for, unreachable nodes are not an error until the timeout.
         if (options.waitFor !== undefined && isUnavailable(error) && terminal.nowMs() < deadline) return undefined;
         if (isChainError(error, 'CLIENT_UNREACHABLE')) {
-          const gate = await installedGate(session);
-          terminal.stderr((await unreachableLine(session)) + (await unreachableGapLines(session, gate.mode)));
+          const [gate, genesis] = [await installedGate(session), await storedGenesis(session)];
+          terminal.stderr(unreachableLine(session, genesis) + unreachableGapLines(genesis, gate.mode));
           terminal.stderr(await wayOut(session, gate));
         }
         throw error;
@@ -100,11 +101,8 @@ function missingLine({ missing, validators, quorum }: StatusJson): string {
 }
 
 /** If no node answers, only the stored genesis says whose they are. */
-async function unreachableLine({ reader }: Session): Promise<string> {
-  const validators = await reader.genesis().then(
-    ({ genesis }) => genesis.validators,
-    () => [],
-  );
+function unreachableLine({ reader }: Session, genesis: Genesis | undefined): string {
+  const validators = genesis?.validators ?? [];
   const asked = validators.filter(({ apiUrl }) => reader.endpoints.some((url) => isSameAddress(url, apiUrl)));
   return asked.length === 0 ? '' : `warning: missing: ${asked.map(({ org }) => org).join(', ')} (no node answers)\n`;
 }
@@ -118,25 +116,16 @@ async function show(terminal: Terminal, options: StatusOptions, found: StatusJso
   if (!isTable(options)) return printOne(terminal, options, view, found);
   const columns = [...view.columns, ...(found.engine.name === 'embedded' ? [] : [engineColumn])];
   await printOne(terminal, options, { ...view, columns }, found);
-  terminal.stdout('\n');
-  await printList(terminal, options, nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
+  const section = async <T extends object>(of: View<T>, rows: readonly T[]): Promise<void> => {
+    terminal.stdout('\n');
+    await printList(terminal, options, of, rows);
+  };
+  await section(nodeView, [...found.nodes, ...found.unasked.map(unaskedRow)]);
   const volumes = found.nodes.flatMap(({ org, volume }) => (volume === null ? [] : [{ org, ...volume }]));
-  if (volumes.length > 0) {
-    terminal.stdout('\n');
-    await printList(terminal, options, volumeView, volumes);
-  }
-  if (found.store !== undefined) {
-    terminal.stdout('\n');
-    await printList(terminal, options, replicaView(found.store), found.store.replicas);
-  }
-  if (found.voting.some(({ asked }) => asked > 0)) {
-    terminal.stdout('\n');
-    await printList(terminal, options, votingView, found.voting);
-  }
-  if (found.releases.length > 0) {
-    terminal.stdout('\n');
-    await printList(terminal, options, releaseView, found.releases);
-  }
+  if (volumes.length > 0) await section(volumeView, volumes);
+  if (found.store !== undefined) await section(replicaView(found.store), found.store.replicas);
+  if (found.voting.some(({ asked }) => asked > 0)) await section(votingView, found.voting);
+  if (found.releases.length > 0) await section(releaseView, found.releases);
   for (const line of ticketLines(found)) terminal.stderr(`note: ${printable(line)}\n`);
   for (const warning of found.warnings) terminal.stderr(`warning: ${printable(warning)}\n`);
 }

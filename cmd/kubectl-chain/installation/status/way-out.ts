@@ -45,12 +45,13 @@ export async function installedGate(session: Session): Promise<InstalledGate> {
   };
 }
 
+/** Undefined if this machine has not stored it, and no node answers. */
+export const storedGenesis = async ({ reader }: Session): Promise<Genesis | undefined> =>
+  (await reader.genesis().catch(() => undefined))?.genesis;
+
 /** What the gate does meanwhile, why the nodes are down, and how to change production before they are back. */
 export async function wayOut(session: Session, gate: InstalledGate): Promise<string> {
-  const genesis = await session.reader.genesis().then(
-    (loaded) => loaded.genesis,
-    () => undefined,
-  );
+  const genesis = await storedGenesis(session);
   const causes = genesis === undefined ? [] : await causesOf(session, genesis);
   const repairs = causes.map(({ cause, repair }) => `  cause:  ${printable(cause)}\n  repair: ${printable(repair)}\n`);
   return [
