@@ -1,19 +1,9 @@
-import { OPERATORS_NOT_INSTALLED, RECORD_HOOK } from '../../../../src/change/index.ts';
+/** Reads what a node reports about its observers, in the form of any release. */
+import { OPERATORS_NOT_INSTALLED } from '../../../../src/change/index.ts';
 import { listAt } from '../../../../src/change/json.ts';
-import { observersNeeded } from '../../../../src/execution/active-config.ts';
-import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
-import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { Json, JsonObject } from '../../../../src/types/json.ts';
-import type {
-  CheckName,
-  CheckStatus,
-  MutatorStatus,
-  ObserverCoverage,
-  ObserverStatus,
-} from '../../../../src/types/observing.ts';
+import type { CheckName, MutatorStatus, ObserverCoverage, ObserverStatus } from '../../../../src/types/observing.ts';
 
-/** After the installation of a webhook, its observers need a moment to see and test it. */
-const settledAfterMs = 30_000;
 /** Used for a node that reports all webhooks together. */
 const EVERY_HOOK = '*';
 /** Maximum age of the last successful test that such a node reports. */
@@ -170,114 +160,6 @@ export function isReadingAudit({ observing }: ClusterReport): boolean {
   );
 }
 
-export interface ObserverAssessment {
-  /** The webhooks that the chain expects. */
-  readonly hooks: readonly string[];
-  /** Organisations whose observers report that they see everything that they must see. */
-  readonly looking: readonly string[];
-  /** Changes may bypass the chain now, as far as the nodes can tell. */
-  readonly alarms: readonly string[];
-  /** Why the cluster is not healthy, one reason per line. */
-  readonly reasons: readonly string[];
-  /** Notes about a healthy cluster. */
-  readonly notes: readonly string[];
-  /** The webhooks are so new that missing proof is no reason yet. */
-  readonly isSettling: boolean;
-}
-
-/**
- * Judges a cluster by its observers. Once it has webhooks, silence is not enough: as many observers as confirm a finding
- * must watch, and see the webhooks refuse. Only nodes that were asked count.
- */
-export function assessObservers(
-  record: ClusterRecord,
-  guard: ExpectedHooks | undefined,
-  reports: readonly ClusterReport[],
-  { validators, nowMs }: { readonly validators: number; readonly nowMs: number },
-): ObserverAssessment {
-  const { name } = record;
-  const here = reports.filter(({ cluster }) => cluster === name);
-  const asked = here.filter(({ org }) => (record.observers as readonly string[]).includes(org));
-  const looking = asked.filter(isWatching);
-  const hooks = (guard?.hooks ?? []).map((hook) => hook.name).filter((hook) => hook !== RECORD_HOOK);
-  const result: ObserverAssessment = {
-    hooks,
-    looking: looking.map(({ org }) => org),
-    alarms: [],
-    reasons: [],
-    notes: [],
-    isSettling: false,
-  };
-  const sinceMs = hookedSinceMs(guard, here);
-  if (sinceMs === undefined)
-    return {
-      ...result,
-      notes: [`cluster ${name} has no webhooks: nothing is recorded or voted on before kubectl chain install`],
-    };
-  if (asked.length === 0)
-    return {
-      ...result,
-      notes: [`cluster ${name}: none of the nodes that were asked observes it, so its webhooks cannot be checked`],
-    };
-
-  const needed = Math.min(observersNeeded(validators, record), asked.length);
-  const unproven = hooks.filter((hook) => asked.filter((report) => isProvenBy(report, hook)).length < needed);
-  const unseen = unproven.filter((hook) => !asked.some((report) => isProvenBy(report, hook)));
-  const isBlind = unseen.length > 0 && asked.every((report) => ['late', 'off'].includes(stateOf(report)));
-  const judged: ObserverAssessment = {
-    ...result,
-    alarms: isBlind
-      ? [
-          `cluster ${name} is NOT PROTECTED as far as the nodes can tell (nobody sees webhook ${unseen.join(', ')} refuse): run kubectl chain install again, then kubectl chain check`,
-        ]
-      : [],
-    reasons: [
-      ...lateLines(name, asked),
-      ...(looking.length < needed
-        ? [
-            `cluster ${name} needs ${needed} observers that see everything, and has ${looking.length}${unconfiguredNote(asked)}`,
-          ]
-        : []),
-      ...(looking.length >= needed && unproven.length > 0
-        ? [`cluster ${name}: fewer than ${needed} observers see webhook ${unproven.join(', ')} refuse`]
-        : []),
-    ],
-  };
-  const isSound = judged.alarms.length + judged.reasons.length === 0;
-  return isSound || nowMs - sinceMs >= settledAfterMs ? judged : { ...result, isSettling: true };
-}
-
-/** When the cluster got its webhooks: from the chain, or else from the first request to a node. Undefined if it has none. */
-function hookedSinceMs(guard: ExpectedHooks | undefined, reports: readonly ClusterReport[]): number | undefined {
-  if (guard !== undefined) return guard.hooks.length + guard.seen.length > 0 ? guard.sinceMs : undefined;
-  const asked = reports.flatMap(({ askedSinceMs }) => askedSinceMs ?? []);
-  return asked.length === 0 ? undefined : Math.min(...asked);
-}
-
 export function isProvenBy({ observing }: ClusterReport, hook: string): boolean {
   return observing?.hooks.some(({ name, proven }) => proven && (name === hook || name === EVERY_HOOK)) ?? false;
-}
-
-/** If the observer or its API server is down, everything else is late too: only the cause is reported. */
-function lateOf({ observing }: ClusterReport): readonly CheckStatus[] {
-  const late = observing?.looks.filter((look) => look.late) ?? [];
-  const cause = late.find(({ name }) => name === 'observer') ?? late.find(({ name }) => name === 'api-server');
-  return cause === undefined ? late : [cause];
-}
-
-/** Observers with the same reason share a line. */
-function lateLines(cluster: string, reports: readonly ClusterReport[]): readonly string[] {
-  const lines = new Map<string, string[]>();
-  for (const report of reports) {
-    for (const { name, reason } of lateOf(report)) {
-      const line = `${name}: ${reason || 'not finished in time'}`;
-      lines.set(line, [...(lines.get(line) ?? []), report.org]);
-    }
-  }
-  return [...lines].map(([line, orgs]) => `cluster ${cluster} is not fully observed by ${orgs.join(', ')}: ${line}`);
-}
-
-function unconfiguredNote(reports: readonly ClusterReport[]): string {
-  const off = reports.filter(({ observing }) => observing === null).map(({ org }) => org);
-  return off.length === 0 ? '' : `; without a kubeconfig: ${off.join(', ')}`;
 }

@@ -9,7 +9,8 @@ import type { Session } from '../../core/chain/session.ts';
 import { documentOf } from '../../core/chain/state-documents.ts';
 import type { FindingJson } from '../../audit/findings/findings.ts';
 import { counted } from '../../core/config/change-review.ts';
-import { assessObservers, type ClusterReport, type ObserverAssessment } from '../gate/observer-reports.ts';
+import { assessObservers, type ObserverAssessment } from '../gate/observer-assessment.ts';
+import type { ClusterReport } from '../gate/observer-reports.ts';
 import type { StatusJson } from './status-json.ts';
 
 /** Findings that show that changes can bypass the chain now, not only that some did. */

@@ -5,13 +5,13 @@ import {
   isProvenBy,
   isReadingAudit,
   notAppliedLines,
-  assessObservers,
 } from '../../../../cmd/kubectl-chain/installation/gate/observer-reports.ts';
 import type { ClusterRecord } from '../../../../src/types/chain.ts';
 import type { ExpectedHooks } from '../../../../src/modules/findings/types.ts';
 import { observerSummary } from '../../../../src/node/status.ts';
 import type { JsonObject } from '../../../../src/types/json.ts';
 import type { ObserverStatus } from '../../../../src/types/observing.ts';
+import { assessObservers } from '../../../../cmd/kubectl-chain/installation/gate/observer-assessment.ts';
 
 const record = { name: 'prod', uid: '', hooks: [], observers: ['a', 'b', 'c', 'd'] } as unknown as ClusterRecord;
 const guard = { hooks: [{ name: 'east' }, { name: 'record' }], seen: [], sinceMs: 0 } as unknown as ExpectedHooks;
