@@ -1,6 +1,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import type { Route } from '../../../../src/client/transport.ts';
+import { statusIn } from '../terminal/api-status.ts';
 import { findKubectl } from '../terminal/kubectl-process.ts';
 import { withoutUserDefaults } from '../terminal/kuberc.ts';
 import type { Terminal } from '../terminal/terminal.ts';
@@ -88,14 +89,15 @@ export class PortForwards implements Route {
 
 /** The webhooks also review connections to the pods of the chain. Undefined if they did not refuse this one. */
 function refusalIn(reason: string): string | undefined {
-  const isDown = /failed calling webhook "[^"]*\.kubectl-chain\.dev"/.test(reason);
-  if (!isDown && !reason.includes('(NO_QUORUM)')) return undefined;
+  const { causes, codes } = statusIn(reason);
+  const isDown = causes.includes('hook-down');
+  if (!isDown && !codes.includes('NO_QUORUM')) return undefined;
   const why = isDown ? 'all nodes of a webhook are down' : 'the chain has no quorum';
   return `${why}, so the API server refuses connections to its pods. Find the pods that are not running: kubectl get pods -A -l app.kubernetes.io/name=kubectl-chain`;
 }
 
 const rbacRemedy = (reason: string, namespace: string): string =>
-  reason.includes('is forbidden: User')
+  statusIn(reason).causes.includes('rbac-denied')
     ? `. Where \`init\` has created this role, an administrator gives you access: kubectl create rolebinding NAME -n ${namespace} --role ${CLIENT_ROLE} --user USER`
     : '';
 

@@ -13,6 +13,7 @@ const CAUSES = {
   invalid: / is invalid|denied the request.*immutable/is,
   'unknown-path': /could not find the requested resource/,
   'unknown-namespace': /namespaces "[^"]*" not found/,
+  'rbac-denied': /is forbidden: User/,
   'may-not-create': /cannot create resource/,
   'quota-exceeded': /exceeded quota/,
   'port-allocated': /already allocated/,
@@ -55,6 +56,10 @@ export function statusIn(text: string): ApiStatus {
     message: text.replace(/^Error from server( \(\w+\))?: /m, ''),
   };
 }
+
+/** Why the call of a webhook failed, without its URL, whose path is a secret. */
+export const webhookFailureIn = (text: string): string =>
+  text.replace(/^.*failed calling webhook "[^"]*": /, '').replace(/Post "[^"]*": /, '');
 
 /** Whether kubectl failed with one of these. False for any other error. */
 export function failedWith(error: unknown, ...wanted: readonly (Reason | ErrorCode | Cause)[]): boolean {

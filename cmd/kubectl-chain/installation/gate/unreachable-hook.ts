@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../../../src/types/json.ts';
 import type { KubeApi } from '../../core/cluster/kube-api.ts';
 import { itemsOf } from '../../core/installed-gate/configurations.ts';
 import { urlOf } from '../../core/installed-gate/settings.ts';
-import { statusIn } from '../../core/terminal/api-status.ts';
+import { statusIn, webhookFailureIn } from '../../core/terminal/api-status.ts';
 
 /** `answer`: the API server's refusal of the canary; '' if it was admitted. */
 export async function unreachableHook(
@@ -17,12 +17,10 @@ export async function unreachableHook(
   const { hostname, port } = new URL(urlOf(entry));
   const service = at(entry, 'clientConfig', 'service');
   const target = service === undefined ? `port ${port || 443} of ${hostname}` : await podsOf(kube, service);
-  // The path of a webhook is a secret.
-  const cause = answer.replace(/^.*failed calling webhook "[^"]*": /, '').replace(/Post "[^"]*": /, '');
   return new ChainError('CLI_HOOK_UNREACHABLE', {
     hook,
     target,
-    reason: cause || 'the server there admitted the canary',
+    reason: webhookFailureIn(answer) || 'the server there admitted the canary',
     remedy: `Neither the gate nor its roles were written. ${remedyFor(answer, hook, target)}`,
   });
 }
