@@ -245,6 +245,15 @@ export function bypassesBasis(path: string, text: string): string[] {
   return code === undefined ? [] : [`${path} names ${code}: use src/governance/basis.ts`];
 }
 
+const KUBECTL_WORDS = /\((?:AlreadyExists|Conflict|Forbidden|NotFound)\\?\)|failed calling webhook/;
+const API_STATUS = 'cmd/kubectl-chain/core/terminal/api-status.ts';
+
+export function bypassesApiStatus(path: string, text: string): string[] {
+  if (!path.startsWith('cmd/kubectl-chain/') || path === API_STATUS) return [];
+  const words = KUBECTL_WORDS.exec(text)?.[0];
+  return words === undefined ? [] : [`${path} matches "${words}": use ${API_STATUS}`];
+}
+
 const FILES_PER_FOLDER_MAX = 30;
 
 export function crowdedFolders(paths: readonly string[]): string[] {

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
   badNames,
+  bypassesApiStatus,
   bypassesBasis,
   bypassesInterface,
   bypassesOrdering,
@@ -36,6 +37,11 @@ describe('the house rules', () => {
   it('readers of the log learn why a record was admitted from basisOf', () => {
     expect(sources.flatMap((path) => bypassesBasis(path, read(path)))).toEqual([]);
     expect(bypassesBasis('cmd/reader.ts', "code === 'GOVERNANCE_ACCESS'")).toHaveLength(1);
+  });
+
+  it("the plugin reads kubectl's error text in one place", () => {
+    expect(sources.flatMap((path) => bypassesApiStatus(path, read(path)))).toEqual([]);
+    expect(bypassesApiStatus('cmd/kubectl-chain/get.ts', "reason.includes('(Forbidden)')")).toHaveLength(1);
   });
 
   it('folders do not import each other in a circle', () => {
