@@ -14,6 +14,7 @@ import { startCluster, type Cluster } from '../../../tools/control-plane/cluster
 import { CLUSTER_NAME } from '../../../tools/playground/paths.ts';
 import type { StartOptions } from '../../../tools/playground/playground.ts';
 import { mustRunPlugin } from '../../../tools/playground/run-plugin.ts';
+import { proposalIn } from './committee.ts';
 import type { World } from './with-playground.ts';
 
 const HOOK = 'a';
@@ -35,8 +36,25 @@ interface Sharing {
 
 /** A second API server, for which the last node answers. Returns the environment in which kubectl uses it. */
 export async function startSecondCluster(world: World, name: string): Promise<Record<string, string>> {
+  await withdrawLastNode(world);
   const [{ env }] = (await startFurtherClusters(world, [name])) as [FurtherCluster];
   return env;
+}
+
+/** The commands of step 2 in docs/optional/clusters.md. `startFurtherClusters` then takes the node out of the failover. */
+async function withdrawLastNode({ playground, committee }: World): Promise<void> {
+  const staying = playground.state.nodes.slice(0, -1);
+  const file = join(playground.layout.dir, 'first-cluster.yaml');
+  const spec = { hooks: [{ name: HOOK, orgs: staying.map(({ org }) => org) }] };
+  writeFileSync(
+    file,
+    stringify({ apiVersion: 'kubectl-chain.dev/v1alpha1', kind: 'Cluster', metadata: { name: CLUSTER_NAME }, spec }),
+  );
+  const people = staying.map(({ person }) => person);
+  const proposed = await playground.chain(people[0] ?? '', ['propose', 'cluster', '-f', file, '--yes']);
+  await committee.approve(proposalIn(proposed.shown), people, 'EXECUTED');
+  const installed = await playground.chain(null, ['install', '--yes']);
+  if (installed.code !== 0) throw new Error(installed.shown);
 }
 
 /**
