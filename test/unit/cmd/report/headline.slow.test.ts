@@ -101,6 +101,12 @@ describe('in one company', () => {
     },
   );
 
+  test('the page says what the policy requires in words about people', async () => {
+    const { out } = await signedBy(2, 'ann', 'bob').world.run('report', '-o=html');
+    expect(out).toMatch(/Approval by 2 members of alpha[^]*Ask at least two members/);
+    expect(out).not.toContain("An organisation's approval");
+  });
+
   test("the source of a change is shown as its proposer's statement", async () => {
     const { world } = signedBy(2, 'ann', 'bob');
     expect((await world.run('audit', '-n=prod-web', '-o=wide')).out).toMatch(/STATED-SOURCE\n.*git.example\/7/);

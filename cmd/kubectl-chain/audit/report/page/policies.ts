@@ -17,7 +17,7 @@ const TRAITS: Readonly<Record<Trait, string>> = {
   'empty-namespace': 'the namespace is empty',
   'no-namespaced-objects': 'it stores nothing in a namespace',
   'status-report': 'it only reports a status',
-  'harmless-mutator': 'it makes no difference to governed objects',
+  'harmless-mutator': 'it is a mutator (which rewrites objects), and the change makes no difference to governed ones',
 };
 const AUTHOR_RULES = {
   org: "The author's organisation does not count.",
@@ -50,7 +50,7 @@ export function policySection({ summary, scope, decisions: { configuration } }: 
       ? '<p>None at the end of the period: changes needed no approval.</p>'
       : `<p>At the end of the period. What no policy covers needs no approval, nor does the routine work of Kubernetes itself. A * stands for any text.</p>
 ${table('policies', ['Policy', 'Covers', 'Requires', 'Exemptions'], rows)}
-<p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`;
+${voters.length === 1 ? '' : `<p class="quiet">An organisation's approval takes ${html(voters.join(', '))}.</p>`}`;
   return `<section id="policies"><h2>Policies in force</h2>\n${content}${repairs.join('')}</section>`;
 }
 
@@ -74,9 +74,12 @@ function demandsOf({ require, binding }: PolicySpec, voters: readonly string[]):
       approvals > 0,
       voters.length > 1
         ? `Approval by ${amount(approvals, 'organisation')}. ${AUTHOR_RULES[excludeAuthor]}`
-        : `Approval by ${voters[0]}. ${excludeAuthor === 'person' || (excludeAuthor === 'org' && require.approvers) ? 'The author counts only if there are too few others.' : AUTHOR_RULES.none}`,
+        : `Approval by ${voters[0]}. ${excludeAuthor === 'person' || (excludeAuthor === 'org' && require.approvers) ? 'The author counts only if there are too few others.' : 'The author counts, too.'}`,
     ),
-    ...when(requiredOrgs.length > 0, `Must agree: ${requiredOrgs.join(', ')}.`),
+    ...when(
+      requiredOrgs.length > 0 && (voters.length > 1 || approvals === 0),
+      `Must agree: ${(voters.length === 1 ? voters : requiredOrgs).join(', ')}.`,
+    ),
     ...when(veto.length > 0, `May veto: ${veto.join(', ')}.`),
     ...when(signedAuthor === true, 'The author must sign.'),
     ...when(binding === 'result', 'A repetition or rollback may get in without a new vote.'),

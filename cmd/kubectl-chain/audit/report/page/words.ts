@@ -98,7 +98,7 @@ export const amount = (count: number, noun: string): string => `${numberText(cou
 export function titleOf({ exception, operation, object }: Row): string {
   const kind = exception === 'finding' ? /^finding\/\d+: (\S+)/.exec(object)?.[1] : undefined;
   return kind === undefined
-    ? `${VERBS[operation] ?? ''} ${object}`.trim()
+    ? capitalised(`${VERBS[operation] ?? ''} ${object}`.trim())
     : `${FINDINGS[kind as FindingKind]} (${object})`;
 }
 
