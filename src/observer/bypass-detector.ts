@@ -48,6 +48,7 @@ export class BypassDetector {
       publishHooks,
       publishScope,
       caughtUp: deps.caughtUp,
+      isCurrent: deps.isCurrent,
       onChange,
       onRound: (round) => this.#gaps.add(round),
     });

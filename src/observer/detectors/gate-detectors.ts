@@ -23,6 +23,7 @@ interface Deps extends DetectorContext {
   readonly publishHooks: (hooks: readonly SeenHook[], throughVersion: string) => Promise<void>;
   readonly publishScope: (report: ScopeReport) => Promise<void>;
   readonly caughtUp: () => Promise<boolean>;
+  readonly isCurrent: () => boolean;
   /** There may be something to report. */
   readonly onChange: () => void;
   readonly onRound: (round: CanaryRound) => void;
@@ -141,11 +142,12 @@ function webhookDetector(
   });
 }
 
-function reinstallDetector({ findings, local, now }: Deps, webhooks: WebhookDetector): ReinstallDetector {
+function reinstallDetector({ findings, local, now, isCurrent }: Deps, webhooks: WebhookDetector): ReinstallDetector {
   return new ReinstallDetector({
     uids: () => webhooks.gateUids(),
     isReady: webhooks.isReady,
     progress: webhooks.progress,
+    isCurrent,
     webhookFindings: () => findings.registeredHooks().flatMap((hook) => findings.latest('webhook', hook) ?? []),
     latest: () => findings.latest('unasked', GATE_SUBJECT),
     local,

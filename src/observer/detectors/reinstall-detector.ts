@@ -25,6 +25,8 @@ interface Deps {
   readonly uids: () => readonly string[];
   readonly isReady: () => boolean;
   readonly progress: () => WatchProgress;
+  /** False while this node's log may lack findings that others have. */
+  readonly isCurrent: () => boolean;
   /** The latest finding of the kind `webhook` for each webhook. */
   readonly webhookFindings: () => readonly Finding[];
   /** The latest finding of this detector's subject, by any observer. */
@@ -44,6 +46,7 @@ export class ReinstallDetector implements Detector {
   readonly name = 'webhooks';
   readonly kinds = ['unasked'] as const;
   readonly #deps: Deps;
+  readonly #startedMs: number;
   #last: Sighting | undefined;
   /** The newest finding at the first look of this process, until it has seen the stored gate. Later ones do not cover the time before its start. */
   #findingAtStart: number | undefined;
@@ -52,6 +55,7 @@ export class ReinstallDetector implements Detector {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#startedMs = deps.wallClock();
     this.#last = deps.local.json<Sighting>(STORED_NAME);
   }
 
@@ -68,6 +72,7 @@ export class ReinstallDetector implements Detector {
       this.#remember(uids);
       return [];
     }
+    if (!this.#deps.isCurrent()) return [];
     this.#noticedMs ??= now();
     if (now() - this.#noticedMs < GRACE_MS) return [];
     const detail = `the gate was removed and installed again after ${new Date(last.atMs).toISOString()}, and no observer saw it: changes in between needed no votes, and have no record`;
@@ -80,11 +85,14 @@ export class ReinstallDetector implements Detector {
   #isOnLog({ finding }: Sighting): boolean {
     const latest = this.#deps.latest();
     if (latest?.state === 'SEEN' && latest.id > finding) return false;
-    return (this.#hasSeenGate ? this.#newestFinding() : (this.#findingAtStart ?? 0)) > finding;
+    if (this.#hasSeenGate) return this.#newestFinding() > finding;
+    // A node that was down or restored fetches earlier findings only after its first look.
+    return Math.max(this.#findingAtStart ?? 0, this.#newestFinding(this.#startedMs)) > finding;
   }
 
-  #newestFinding(): number {
-    return Math.max(this.#deps.latest()?.id ?? 0, ...this.#deps.webhookFindings().map(({ id }) => id));
+  #newestFinding(beforeMs = Infinity): number {
+    const all = [this.#deps.latest() ?? [], this.#deps.webhookFindings()].flat();
+    return Math.max(0, ...all.filter(({ openedMs }) => openedMs < beforeMs).map(({ id }) => id));
   }
 
   #remember(uids: readonly string[]): void {

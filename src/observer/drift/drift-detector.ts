@@ -36,6 +36,8 @@ export interface DriftDeps {
   readonly log: RecordSources;
   /** True once everything that was decided before the call is executed here. */
   readonly caughtUp: () => Promise<boolean>;
+  /** False while this node has no quorum, or catches up. */
+  readonly isCurrent: () => boolean;
   readonly attestContext: () => AttestContext | undefined;
   /** For changes for which the API server calls no webhook. */
   readonly approvals: Pick<ObservedApprovals, 'of' | 'attest' | 'isApproved'>;

@@ -155,6 +155,15 @@ test("P3: a restore brings the chain's time back, and the heartbeats show what i
   expect(await status()).not.toContain("the chain's time");
 });
 
+test('restarts, the restore and a repeated install are no finding about the gate', async () => {
+  expect(await plugin('alice', 'install', '--yes')).toMatchObject({ code: 0 });
+  // An observer reports another gate after five seconds.
+  await sleep(7_000);
+  const { code, shown } = await plugin('bob', 'audit', '--findings');
+  expect(code, shown).toBe(0);
+  expect(shown).not.toMatch(/FIND +(unasked|webhook) /);
+});
+
 test('the heartbeat stops when the gate is removed', async () => {
   await beats();
   const before = log().length;

@@ -137,6 +137,7 @@ beforeEach(() => {
       await new Promise((resolve) => setTimeout(resolve, commitMs));
       return true;
     },
+    isCurrent: () => true,
     writeCheck: { isForged: async () => false },
     stored: () => undefined,
   };

@@ -6,12 +6,19 @@ import { ReinstallDetector } from '../../../../src/observer/detectors/reinstall-
 /** An observer that has seen the gate `first`. What it stores outlives `restart`. */
 function observer() {
   const stored = new Map<string, string>();
-  const world = { uids: ['first'], webhook: [] as Finding[], own: undefined as Finding | undefined, nowMs: 0 };
+  const world = {
+    uids: ['first'],
+    webhook: [] as Finding[],
+    own: undefined as Finding | undefined,
+    nowMs: 0,
+    isCurrent: true,
+  };
   const start = () =>
     new ReinstallDetector({
       uids: () => world.uids,
       isReady: () => true,
       progress: () => ({ throughMs: 0, obstacle: '' }),
+      isCurrent: () => world.isCurrent,
       webhookFindings: () => world.webhook,
       latest: () => world.own,
       local: {
@@ -30,9 +37,9 @@ function observer() {
     return detector.problems().length > 0;
   };
   expect(sees('first')).toBe(false);
-  return { world, sees, restart: () => void (detector = start()), reported: () => detector.reported() };
+  return { world, stored, sees, restart: () => void (detector = start()), reported: () => detector.reported() };
 }
-const finding = (id: number, state = 'CONFIRMED') => ({ id, state }) as Finding;
+const finding = (id: number, state = 'CONFIRMED', openedMs = 0) => ({ id, state, openedMs }) as Finding;
 
 test('P4: a gate with another uid is reported, across restarts, until that is on the log', () => {
   const { sees, restart, reported } = observer();
@@ -46,6 +53,15 @@ test('P4: a gate with another uid is reported, across restarts, until that is on
   restart();
   expect(sees('second')).toBe(false);
   expect(sees('third')).toBe(true);
+});
+
+test('an upgrade is none: an earlier release stored no uid, and its gate may be outdated until `install` updates it', () => {
+  const { stored, sees, restart } = observer();
+  stored.clear();
+  restart();
+  expect([sees(), sees('second')]).toEqual([false, false]);
+  restart();
+  expect([sees(), sees('second'), sees('third')]).toEqual([false, false, true]);
 });
 
 test('a gate that moves to another configuration without a break is none', () => {
@@ -66,8 +82,17 @@ test('P4: a finding that began after the restart does not cover the time before 
   const { world, sees, restart } = observer();
   restart();
   sees();
-  world.webhook = [finding(1)];
+  world.webhook = [finding(1, 'CONFIRMED', world.nowMs)];
   expect(sees('second')).toBe(true);
+});
+
+test('a node that was down or restored waits for the log, where the others have reported the removal', () => {
+  const { world, sees, restart } = observer();
+  world.isCurrent = false;
+  restart();
+  expect(sees('second')).toBe(false);
+  [world.webhook, world.isCurrent] = [[finding(1)], true];
+  expect([sees('second'), sees('third')]).toEqual([false, true]);
 });
 
 test.each([
